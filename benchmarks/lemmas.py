@@ -17,8 +17,10 @@ from quorate import prove
 from quorate.language.finder import find_model
 from quorate_reports.questions.prove.command import free_numbers
 
-FOLDER = Path(__file__).parent / "duoai"
-SHIPPED = ("two-phase-commit", "lock-server", "raft-election", "paxos")
+FILES = {
+    path.stem: path for folder in ("duoai", "textbook") for path in sorted(Path(__file__).parent.glob(f"{folder}/*.py"))
+}
+SHIPPED = ("two-phase-commit", "lock-server", "raft-election", "dijkstra", "paxos")
 ENDIVE = {
     "toy_consensus": 17, "lock_server_sync": 5, "lock_server_async": 30, "decentralized_lock": 33, "sharded_kv": 235,
     "sharded_kv_no_lost_keys": 12, "two_phase_commit": 65, "client_server": 33, "client_server_db": 4924,
@@ -29,10 +31,10 @@ ENDIVE = {
 
 def main() -> None:
     """Measure, and print one table."""
-    names = sys.argv[1:] or [*sorted(path.stem for path in FOLDER.glob("*.py")), *SHIPPED]
+    names = sys.argv[1:] or [*FILES, *SHIPPED]
     table = Table("protocol", "proved for any", "facts", "seconds", "endive")
     for name in names:
-        model = find_model(name if name in SHIPPED else str(FOLDER / f"{name}.py"))()
+        model = find_model(str(FILES.get(name, name)))()
         began = _seconds()
         result = prove(model, lemmas=[], for_any=free_numbers(model, ()), lemma_time=120)
         proved = ", ".join(result.unbounded) if result and not result.tried else "-"

@@ -32,7 +32,6 @@ from quorate.language.types import (
 )
 from quorate.questions.prove.any_number.asker import AnyAsker
 from quorate.questions.prove.any_number.sequences import listed
-from quorate.questions.prove.any_number.sizes import without_sizes
 from quorate.questions.prove.any_number.values import SentMessage, each_kind
 from quorate.questions.prove.any_number.whole_kinds import HOW_OFTEN
 
@@ -75,11 +74,10 @@ class Structure:
     def __init__(self, model, properties=None):
         self.model = model
         self.free = [name for name, one in model.parameters().items() if one.choices is None]
-        opened, self.sizes = without_sizes(model, self.free)
         listed_ones = [*model.model_properties(), *model.model_lemmas()] if properties is None else properties
         self.properties = [prop for prop in listed_ones if prop.kind in ("invariant", "step_invariant")]
-        self.asker = AnyAsker(Build(opened), self.properties, self.sizes)
-        self.world = self.asker.world
+        self.asker = AnyAsker(Build(model), self.properties, self.free)
+        self.world, self.sizes = self.asker.world, self.asker.world.sizes
         self.kinds = {kind.describe(): kind for kind in self._nodes(model)}
         self.tables, self.perhaps, self.known = {}, {}, {}
         self.meanings, self.wholes, self.told = {}, {}, set()

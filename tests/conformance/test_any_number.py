@@ -15,7 +15,6 @@ from quorate.data.errors import LoadError
 from quorate.language.finder import find_model
 from quorate.questions.prove.any_number.any_number import AnyProver
 from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.sizes import without_sizes
 from quorate.questions.prove.workers import Here
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
@@ -154,9 +153,8 @@ def proved_and_searched(text, probe, folder, most):
     model = probe.load(text, folder)
     note(text)
     invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
-    opened, sizes = without_sizes(model(), ["nodes", "given"])
-    build = Build(opened)
-    asker = AnyAsker(build, invariants, sizes)
+    asker = AnyAsker(Build(model()), invariants, ["nodes", "given"])
+    build = asker.build
     if any(asker.without_formula()):
         return 0, 0
     fit = asker.only([number for number in range(len(invariants)) if asker.refused(number) is None])

@@ -16,7 +16,7 @@ from quorate.data.verdict import Proved, Violated
 from quorate.language.finder import find_model
 from quorate.questions.prove.any_number.any_number import prove_for_any
 from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.sizes import numbers_of_nodes, without_sizes
+from quorate.questions.prove.any_number.sizes import numbers_of_nodes
 from quorate.questions.prove.any_number.smallest import smallest
 from quorate.questions.prove.queries import Query
 from quorate_invariants.raft import election_safety
@@ -24,12 +24,11 @@ from quorate_models.raft_election import RaftElection
 
 PROVED = [
     ("lock-server", ["mutual_exclusion", "one_request_each"]),
-    ("dijkstra", ["alone"]),
     ("two-phase-commit", ["consistent", "implements_commit"]),
     ("gossip", ["versions_monotone", "owner_is_ahead", "implements_anti_entropy"]),
     ("raft-election", ["election_safety"]),
     pytest.param("paxos", ["agreement", "validity"], marks=pytest.mark.full),
-    pytest.param("raft-tla", ["election_safety"], marks=pytest.mark.full),
+    pytest.param("raft-tla", ["election_safety", "log_matching"], marks=pytest.mark.full),
     pytest.param("last-writer-wins", ["converges", "takes_what_is_newer", "holds_the_latest"], marks=pytest.mark.full),
 ]
 SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.full) for seed in (1, 2))]
@@ -98,8 +97,7 @@ def test_what_was_asked_before_does_not_change_how_long_z3_takes(name, taken):
     properties = [prop for prop in (*model.model_properties(), *model.model_lemmas()) if prop.kind == "invariant"]
     everything = tuple(range(len(properties)))
     for turn in (1, -1):
-        opened, sizes = without_sizes(model, numbers(model))
-        asker = AnyAsker(Build(opened), properties, sizes)
+        asker = AnyAsker(Build(model), properties, numbers(model))
         steps = itertools.product(everything, range(len(asker.system.actions)))
         for goal, number in list(steps)[::turn]:
             asker.answer(Query("step", goal, number, everything))

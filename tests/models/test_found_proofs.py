@@ -1,6 +1,7 @@
 """Protocols are proved for any number of everything from models without lemmas, on as few facts as were found first.
 
-Those of the research collection DuoAI lie in `benchmarks/duoai/`, where their times are, too.
+Those of the research collection DuoAI lie in `benchmarks/duoai/`, where their times are, too; others in
+`benchmarks/textbook/`.
 """
 
 import pytest
@@ -18,14 +19,24 @@ FACTS = {
     "raft-election": 5, "two-phase-commit": 7, "lock-server": 10, "three-phase-commit": 4,
     "paxos": 13,
 }  # fmt: skip
-QUICK = ("toy_consensus", "lock_server_sync")
+# each needs words that the others do not
+TEXTBOOK = (
+    "barrier", "bakery", "broadcast", "chain", "fencing", "fifo_lock", "german", "in_order", "learning_switch",
+    "philosophers", "primary_backup", "raft_appends", "raft_logs", "refcount", "register", "ricart_agrawala", "stock",
+    "termination", "token_ring",
+)  # fmt: skip
+SHIPPED = ("dijkstra", "dubbo", "raft-liveness", "tombstones", "zookeeper", "zookeeper-versions")
+QUICK = ("toy_consensus", "lock_server_sync", "stock", "termination")
+CASES = [
+    pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in (*FACTS, *TEXTBOOK, *SHIPPED)
+]
 
 
-@pytest.mark.parametrize("name", [pytest.param(n, marks=[] if n in QUICK else [pytest.mark.full]) for n in FACTS])
+@pytest.mark.parametrize("name", CASES)
 def test_proved_for_any_number_without_a_lemma(name, repository):
-    model = find_model(name if "-" in name else str(repository / "benchmarks" / "duoai" / f"{name}.py"))()
+    model = find_model(str(next(repository.glob(f"benchmarks/*/{name}.py"), name)))()
     free = free_numbers(model, ())
     result = quorate.prove(model, lemmas=[], for_any=free, lemma_time=120)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == (free, ())
-    assert len(result.found) <= FACTS[name]
+    assert 0 < len(result.found) <= FACTS.get(name, 20)

@@ -79,11 +79,6 @@ class Resolver:
             self._done[id(declaration)] = (declaration, resolved.named(resolved.name or declaration.name))
         return self._done[id(declaration)][1]
 
-    def ranges(self) -> Mapping[Type, Int]:
-        """How the types of integers so far are declared. Of two that are alike, it is the one with a parameter."""
-        found = [(kind, one) for one, kind in self._done.values() if isinstance(one, Int) and not one.is_endless]
-        return dict(sorted(found, key=lambda pair: isinstance(pair[1].hi, Expression)))
-
 
 class Declaration(metaclass=Explained):
     """A finite type of state values. With `init=` it declares a state variable, without it names a type.

@@ -14,7 +14,7 @@ from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.job import Job
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.layout import StateLayout, state_layout
-from quorate.machine_code.module import I8, POINTER, Module, Value
+from quorate.machine_code.module import I8, POINTER, Module
 from quorate.machine_code.tables import emit_prepare
 
 
@@ -24,8 +24,8 @@ class ValuesBody(StateBody):
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: Plan) -> None:
         super().__init__(module, system, layout, number, plan, "values")
 
-    def look(self, holds: Value) -> None:
-        b = self.b
+    def look(self) -> None:
+        b, holds = self.b, self.emit(self.property.condition)
         target = b.load_at(self.job, int(Job.BUFFER), POINTER)
         b.store(b.zext(holds, I8), b.at(target, b.sub(self.current.get(), self.get(Job.FIRST)), I8))
 

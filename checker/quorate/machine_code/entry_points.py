@@ -370,13 +370,13 @@ class StateBody(Body):
             source = b.at(store, b.mul(self.current.get(), i64(words)))
             for word in range(words):
                 b.store_at(self.state, word, b.load_at(source, word))
-            self.look(self.emit(self.property.condition))
+            self.look()
             self.current.add(i64(1))
         self.observer.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.current.get())
 
-    def look(self, holds: Value) -> None:
-        """Emit what is done with the value of the property in the current state."""
+    def look(self) -> None:
+        """Emit what is done with the property in the current state."""
         raise NotImplementedError
 
     def fault(self, site: int) -> None:
@@ -392,7 +392,8 @@ class PropertyBody(StateBody):
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: Plan) -> None:
         super().__init__(module, system, layout, number, plan, "property")
 
-    def look(self, holds: Value) -> None:
+    def look(self) -> None:
+        holds = self.emit(self.property.condition)
         with self.b.if_(holds if self.property.kind == "reachable" else self.b.not_(holds), likely=False):
             self.b.branch(self.done)
 

@@ -54,8 +54,6 @@ if TYPE_CHECKING:
     from quorate.questions.prove.lemmas.looking import Looking
 
 EXPLORE_SECONDS = 30.0
-MOST_FOR_ANY = 20.0
-"""The most time for one question about any number of nodes. What z3 shows at all of them, it shows in a few seconds."""
 TRYING_SECONDS = 120.0
 """How long a proof for any number is looked for, if nobody insists on it."""
 
@@ -227,7 +225,7 @@ class Proving:
         until = half if insisted else min(began + TRYING_SECONDS, half or float("inf"))
         for parameters in attempts if needed else filter(None, attempts):
             found = prove_for_any(
-                build, self.chosen, self.everything, parameters, query_time=min(self.query_time, MOST_FOR_ANY),
+                build, self.chosen, self.everything, parameters, query_time=self.query_time,
                 workers=self.workers, stopped=partial(self.stopped, until), told=self.told,
             )  # fmt: skip
             if len(found.goals) == len(self.chosen):

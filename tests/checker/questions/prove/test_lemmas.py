@@ -4,11 +4,12 @@ import pytest
 
 import quorate
 from quorate import Bool, Map, Model, Node, Param, Set, Var, action, invariant, process, require
-from quorate.compiler.build import Build
 from quorate.data.verdict import Proved
 from quorate.language.finder import find_model
+from quorate.questions.prove.lemmas.atoms import TypedAtoms
+from quorate.questions.prove.lemmas.bound import BoundNames
 from quorate.questions.prove.lemmas.phrases import phrases_of
-from quorate.questions.prove.lemmas.vocabulary import HEADER, Vocabulary, properties_from
+from quorate.questions.prove.lemmas.vocabulary import HEADER, atoms_of, properties_from
 
 
 class Token(Model):
@@ -37,10 +38,9 @@ class Token(Model):
 
 
 def test_the_vocabulary_of_a_small_model():
-    build = Build(Token())
-    vocabulary = Vocabulary(build, phrases_of(build), 2, {})
+    atoms = atoms_of(TypedAtoms(BoundNames(Token(), 2), rich=False), phrases_of(Token()))
     # the types say the first five, the guards and the property the rest
-    assert {one.text: "".join(one.names) for one in vocabulary.conditions} == {
+    assert {one.text: "".join(one.names) for one in atoms} == {
         "m.has[i]": "i",
         "m.has[j]": "j",
         "i in m.had": "i",

@@ -123,7 +123,10 @@ def test_seats_are_counted_for_any_number_of_guests():
 
 def to_come(model):
     build = Build(model())
-    return [one.text for one in counts_to_come(build, phrases_of(build), {}, Effort(60, Patience(None, lambda: False)))]
+    return [
+        one.text
+        for one in counts_to_come(build, phrases_of(build.model), {}, Effort(60, Patience(None, lambda: False)))
+    ]
 
 
 def test_who_has_promised_more_can_vote_no_longer():

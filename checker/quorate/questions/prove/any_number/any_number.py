@@ -17,7 +17,7 @@ from quorate.data.reasons.proofs import Gap, LemmaUnproved, NoProofAfter, NoProo
 from quorate.data.reasons.unproved import BrokenElsewhere
 from quorate.data.results import PropertyResult
 from quorate.language.properties import Property
-from quorate.questions.prove.any_number.asker import AnyAsker
+from quorate.questions.prove.any_number.asker import MOST_SECONDS, AnyAsker
 from quorate.questions.prove.any_number.sizes import numbers_of_nodes, opened
 from quorate.questions.prove.induction import Pool, ProofExplainer, Prover
 from quorate.questions.prove.queries import Query, QueryAnswer
@@ -71,7 +71,9 @@ class AnyProver(Prover):
     def idle(self, pool: Pool) -> tuple[str, ...]:
         """The actions that can never be taken, as what is proved shows."""
         proved = tuple(number for number in self.proved() if self.properties[number].kind == "invariant")
-        asked = [Query("idle", -1, action, proved, seconds=self.query_time / 4) for action in self.actions]
+        asked = [
+            Query("idle", -1, action, proved, seconds=min(self.query_time, MOST_SECONDS) / 4) for action in self.actions
+        ]
         answers = pool.answers(asked, self.stopped)
         return tuple(self.names[query.action] for query, answer in answers if answer.status == "yes")
 
@@ -131,12 +133,12 @@ def _attempted(
     told: Callable[[str], None],
 ) -> ForAny:
     """What is proved where exactly these parameters have no value."""
+    everything = list(dict.fromkeys([*goals, *lemmas]))
     try:
-        free, sizes = build.once(opened, names)
+        build.once(opened, names)
     except LoadError as error:
         return ForAny(names, refused=error.diagnostics)
-    everything = list(dict.fromkeys([*goals, *lemmas]))
-    asker = AnyAsker(free, everything, sizes)
+    asker = AnyAsker(build, everything, names)
     unfit = {prop: asker.refused(number) for number, prop in enumerate(everything)}
     steps = tuple(asker.without_formula())
     refused = (*steps, *(found for goal in goals if (found := unfit[goal]) is not None))
@@ -145,7 +147,7 @@ def _attempted(
     if not wanted or steps:
         return ForAny(names, refused=refused)
     fit = asker.only([number for number, prop in enumerate(everything) if unfit[prop] is None])
-    prover = AnyProver(free, fit, query_time, stopped, told, workers=workers)
+    prover = AnyProver(asker.build, fit, query_time, stopped, told, workers=workers)
     with answering(lambda: fit, workers) as pool:
         prover.run(pool, wanted, 1)
         done = [number for number in wanted if number in prover.proved()]

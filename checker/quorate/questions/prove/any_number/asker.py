@@ -15,14 +15,15 @@ import z3
 from quorate.compiler.build import Build
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import Diagnostic
-from quorate.data.reasons.unproved import MayBeBroken, NoFormula, SolverSaid
+from quorate.data.reasons.unproved import MayBeBroken, NoFormula, QueryTimedOut, SolverSaid
 from quorate.formulas.encoding import no_formula
 from quorate.formulas.terms import Truth, and_, not_, truth
 from quorate.formulas.values import CannotEncode
 from quorate.language.properties import Property
 from quorate.questions.prove.any_number import leads
 from quorate.questions.prove.any_number.expressions import AnyEvaluator
-from quorate.questions.prove.any_number.sizes import Sizes
+from quorate.questions.prove.any_number.few import FewHypotheses
+from quorate.questions.prove.any_number.sizes import opened
 from quorate.questions.prove.any_number.statements import AnyStep, step
 from quorate.questions.prove.any_number.values import Value
 from quorate.questions.prove.any_number.world import World
@@ -33,18 +34,36 @@ STEPS = 150_000
 It takes a million in about a second on a machine with nothing else to do.
 
 A limit in steps does not depend on how busy the machine is, so what is proved once is proved each time."""
+MOST_SECONDS = 20.0
+"""What z3 shows at all for any number of nodes, it shows in a few seconds."""
+AGAIN: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
+    (True, 1.0, {}),
+    (False, 0.25, {"relevancy": 0, "case_split": 1}),
+    (True, 0.25, {"random_seed": 1}),
+    (False, 0.25, {"random_seed": 2}),
+)
+"""z3 finds a proof soon or never, so several short tries bring more than a long one. For each: whether it gets only the
+hypotheses that a proof at the model's own numbers needs, its share of the steps, and its options."""
 
 
 class AnyAsker:
-    """Answers queries about a model whose sizes are open. Only a "yes" means anything: a "no" is "unknown"."""
+    """Answers queries about a model whose `free` parameters have no value. Only a "yes" means anything: a "no" is
+    "unknown".
 
-    def __init__(self, build: Build, properties: Sequence[Property], sizes: Sizes) -> None:
-        self.model, self.properties = build.model, tuple(properties)
-        self.system = build.system(properties)
+    Raises LoadError for declarations that have no formula then, ParameterError for a name that is no number.
+    """
+
+    def __init__(self, build: Build, properties: Sequence[Property], free: Sequence[str]) -> None:
+        self.build, sizes = build.once(opened, tuple(free))
+        self.model, self.properties = self.build.model, tuple(properties)
+        self.system = self.build.system(properties)
+        self.few = FewHypotheses(build, self.properties)
         self.world = World(sizes)
         self.before = [self.world.of(kind).unknown(name) for name, kind in self.system.variables]
-        self.slack = 1.0
-        """By how much a question may take longer than its seconds, if the machine is busy."""
+        self.most_seconds = MOST_SECONDS
+        """z3 gets the steps of so many seconds at most. The rest of a question's time is for a busy machine."""
+        self.spent = 0
+        """The steps that z3 has taken for all questions so far."""
         self._steps: dict[int, AnyStep] = {}
         self._holds: dict[int, Truth] = {}
         self._leads: dict[int, tuple[Any, Any]] = {}
@@ -56,7 +75,7 @@ class AnyAsker:
         made.properties = tuple(self.properties[number] for number in numbers)
         made.system = dataclasses.replace(self.system, properties=tuple(self.system.properties[n] for n in numbers))
         made._holds = {new: self.assumed(old) for new, old in enumerate(numbers)}
-        made._followed = {}
+        made._followed, made.few = {}, FewHypotheses(self.few.build, made.properties)
         return made
 
     # -- what has no formula
@@ -156,7 +175,23 @@ class AnyAsker:
                 return follows
         taken = self.step(query.action)
         broken = not_(self.holds(query.goal, taken.after, self.before if is_step_invariant else None))
-        return self._ask([taken.enabled, broken], assumed, query, began)
+        for way in query.ways:
+            answer = self._insisting([taken.enabled, broken], assumed, dataclasses.replace(query, ways=(way,)), began)
+            if answer.status == "yes":
+                break
+        return answer
+
+    def _insisting(self, claims: list[Truth], assumed: Mapping[int, Truth], query: Query, began: float) -> QueryAnswer:
+        """Ask about a step. Where z3 goes astray, and there is a proof at the model's own numbers, ask `AGAIN`."""
+        answer = self._ask(claims, assumed, query, began)
+        is_astray = isinstance(answer.why, QueryTimedOut)
+        if is_astray and (few := self.few.needed(query.goal, query.action, query.hypotheses)) is not None:
+            for is_few, share, options in AGAIN:
+                told = {number: assumed[number] for number in few} if is_few else assumed
+                again = self._ask(claims, told, query, began, share=share, options=options)
+                if again.status == "yes":
+                    return again
+        return dataclasses.replace(answer, seconds=time.perf_counter() - began)
 
     def _follows(self, query: Query, later: Mapping[int, Truth]) -> QueryAnswer:
         """Whether a property is true wherever those listed after it are: then it is after each step, as they are.
@@ -179,16 +214,20 @@ class AnyAsker:
         began: float,
         *,
         briefly: bool = False,
+        share: float = 1.0,
+        options: Mapping[str, int] | None = None,
     ) -> QueryAnswer:
         """Whether the claims contradict each other where the hypotheses hold: "yes" or "unknown".
 
         z3 is asked in the ways of the query, each time first with only those hypotheses that speak of nothing else than
         the claims do. A proof can do without what is asked `briefly`: by matching patterns, with a tenth of the steps.
+        Else z3 gets a `share` of them.
         """
-        steps = max(1, int(query.seconds * STEPS / (10 if briefly else 1)))
+        steps = max(1, int(share * min(query.seconds, self.most_seconds) * STEPS / (10 if briefly else 1)))
         # in a context of its own z3 takes the same steps, whatever it was asked before
         asked, own = self.world.names(claims), z3.Context()
         close = {number: claim for number, claim in assumed.items() if self.world.mentioned(claim).names <= asked}
+        spent = self.spent
         for matching in (True,) if briefly else query.ways:
             for told in (close, assumed) if len(close) < len(assumed) else (assumed,):
                 facts = self.world.facts([*claims, *told.values()], counted=not matching)
@@ -199,9 +238,12 @@ class AnyAsker:
                     assumed_now = {number: self._led(one) for number, one in assumed_now.items()}
                 labels = {f"hypothesis{number}": number for number in told}
                 implied = [z3.Implies(z3.Bool(label), assumed_now[number]) for label, number in labels.items()]
-                solver = self._solver(own, matching, steps, began + self.slack * query.seconds - time.perf_counter())
+                solver = self._solver(own, matching, steps, began + query.seconds - time.perf_counter())
+                solver.set(**options or {})
                 solver.add(*(formula.translate(own) for formula in (*facts, *asked_now, *implied)))
                 status = word(solver.check(*(z3.Bool(label, own) for label in labels)))
+                # all solvers of a context share the number
+                self.spent = spent + solver.statistics().get_key_value("rlimit count")
                 if status == "yes":
                     core = tuple(sorted(labels[str(label)] for label in solver.unsat_core()))
                     return QueryAnswer("yes", time.perf_counter() - began, core=core)

@@ -336,6 +336,10 @@ class AnyEvaluator(Executor):
                 yield from self._elements(container.type, self.value(container), option)
 
     def _elements(self, kind: Any, whole: Value, option: int | None) -> Iterator[tuple[list[Any], Truth, Value, Any]]:
+        if isinstance(kind, SeqType) and isinstance(whole.length, int):
+            # nothing would lead z3 to a variable for the place
+            yield from (([], True, whole.at(place), 1) for place in range(whole.length))
+            return
         if isinstance(kind, SeqType):
             place = fresh("place", z3.IntSort())
             yield [place], sequences.within(whole, place), whole.at(place), 1
@@ -399,7 +403,11 @@ class AnyEvaluator(Executor):
                 first, last = 0, size.size(kind)
             case _:
                 raise CannotEncode("a list of what is in no order")
-        [(place, element)] = [(v, self.plain(node.element)) for [v], _, _ in self.turns(node.loops)]
+        made = [(variables, self.plain(node.element)) for variables, _, _ in self.turns(node.loops)]
+        if not any(variables for variables, _ in made):
+            row: AnySequence = self.world.of(node.type).row([element for _, element in made])
+            return row
+        [([place], element)] = made
         length = sequences.minus(last, first)
 
         def found(at: Any) -> Value:

@@ -17,7 +17,7 @@ from quorate.data.frozen import frozen
 from quorate.formulas.terms import or_
 from quorate.formulas.values import CannotEncode, Maybe
 from quorate.language.types import BagType, MapType, RecordType, SetType, Type
-from quorate.questions.prove.any_number.values import OneOf, SentMessage, Value, exists, replaced
+from quorate.questions.prove.any_number.values import OneOf, SentMessage, Value, exists, replaced, term
 
 Spot = tuple[Any, ...]
 """Where in the keys that lead to a place something stands: the number of the key, the kind of a message, the numbers of
@@ -121,7 +121,7 @@ class AllTurns:
                     found = [_part(path, spot) for spot in self.own]
                     if any(part is None for part in found):
                         return before(key)
-                    return replaced(turn(key), list(zip(self.variables, found, strict=True)))
+                    return replaced(turn(key), list(zip(self.variables, map(term, found), strict=True)))
 
                 return at
         # no turn writes what fewer keys lead to

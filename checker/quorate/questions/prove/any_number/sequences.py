@@ -11,12 +11,16 @@ from quorate.questions.prove.any_number.values import AnySequence, Value, equal_
 
 
 def plus(a: Number, b: Number) -> Number:
-    """The sum of two numbers."""
+    """The sum of two numbers. z3 does not look at a hypothesis about `place + 0` when a question is about a place."""
+    if _is_zero(a) or _is_zero(b):
+        return b if _is_zero(a) else a
     return a + b if isinstance(a, int) and isinstance(b, int) else term(a) + term(b)
 
 
 def minus(a: Number, b: Number) -> Number:
     """The difference of two numbers."""
+    if _is_zero(b):
+        return a
     return a - b if isinstance(a, int) and isinstance(b, int) else term(a) - term(b)
 
 
@@ -84,6 +88,10 @@ def clamped(row: AnySequence, bound: Number, kind: Type) -> Number:
     if not _is_positive(kind):
         place = merged(less(place, 0), 0, place)
     return merged(less(row.length, place), row.length, place)
+
+
+def _is_zero(number: Number) -> bool:
+    return isinstance(number, int) and number == 0
 
 
 def _is_positive(kind: Type) -> bool:

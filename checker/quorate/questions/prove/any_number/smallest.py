@@ -17,7 +17,8 @@ FURTHEST = 3
 """How far the sizes that are searched lie above the smallest, all bounds together."""
 MOST_SIZES, MOST_STATES = 20, 200_000
 """How many sizes are searched at most. The search ends with the first that has more states: larger ones have more."""
-SECONDS = 10.0
+SECONDS, SLACK = 10.0, 20
+"""Processor time after which no further size is searched, and by how much a busy machine may draw that out."""
 MOST_TRIED = 1_000
 """How many steps native Python may try at one size. It takes as long for them as the compiler for the model."""
 
@@ -42,10 +43,10 @@ def failing(
 ) -> tuple[Build, str] | None:
     """The smallest values of some bounds at which a search finds one of some properties false, and which it is. None if
     there are none among the smallest, or it takes longer than `SECONDS`."""
-    until = min(time.perf_counter() + SECONDS, deadline or float("inf"))
+    until, enough = min(time.perf_counter() + SLACK * SECONDS, deadline or math.inf), time.process_time() + SECONDS
     for made in itertools.islice(smallest(build, bounds), MOST_SIZES):
         left = until - time.perf_counter()
-        if left <= 0 or spaces.interrupted():
+        if left <= 0 or time.process_time() > enough or spaces.interrupted():
             return None
         if _is_fine(made.model, names, spaces.interrupted):
             continue

@@ -61,9 +61,8 @@ class Totals:
         those = truth(and_(any_one, inside(one)))
         total = self._total([one], those)
         if total is not None:
-            self.world.note(
-                total == size if z3.simplify(those).eq(z3.simplify(any_one)) else total <= size, total.decl()
-            )
+            everybody = truth(for_all([one], under(any_one, those)))
+            self.world.note(and_(total <= size, truth(total == size) == everybody), total.decl())
         return total
 
     def sum_of(self, things: Sequence[Any], there: Truth, share: Number) -> Any | None:

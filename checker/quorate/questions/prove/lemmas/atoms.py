@@ -9,8 +9,6 @@ import re
 from collections.abc import Iterator, Mapping
 
 from quorate.data.frozen import frozen
-from quorate.language.declarations import Int
-from quorate.language.params import Param
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -26,7 +24,9 @@ from quorate.language.types import (
     SetType,
     Type,
 )
-from quorate.questions.prove.lemmas.bound import MOST_FORMS, BoundNames, are_alike, numbers_of
+from quorate.questions.prove.lemmas.bound import MOST_FORMS, BoundNames, numbers_of
+from quorate.questions.prove.lemmas.places import about_sequences
+from quorate.questions.prove.lemmas.ranges import DeclaredSeq, are_alike
 
 VARIABLE = re.compile(r"(?<![\w.'])[a-ln-z](?!\w)(?!=[^=])")
 """A bound variable in a text: neither `m`, nor an attribute, nor the name of an argument or of a place."""
@@ -42,20 +42,26 @@ class Atom:
 
 
 class TypedAtoms:
-    """The conditions that types bring. Those that are `rich` also say that there is somebody, how many there are, and
-    that some message with a value is on its way."""
+    """The conditions that types bring. Those that are `rich` also say that a number is one more than another, and that
+    some message with a value is on its way."""
 
     def __init__(self, bound: BoundNames, *, rich: bool) -> None:
         self.bound, self.model, self.rich = bound, bound.model, rich
-        self.numbers = numbers_of(bound.model)
+        self.cells = list(self._cells())
+        self.numbers = list(self._numbers())
+        self.about_cells = list(dict.fromkeys(self._about_cells()))
 
     def all(self) -> Iterator[Atom]:
         """All of them; some may be there twice."""
-        about_cells = list(self._about_cells())
-        yield from about_cells
+        yield from self.about_cells
         yield from self._about_network()
         if self.rich:
-            yield from self._about_somebody(about_cells)
+            yield from self._about_neighbours()
+
+    def about_one(self, name: str) -> list[str]:
+        """The conditions on the cells of one node, with `one` in the place of its variable."""
+        own = (one.text for one in self.about_cells if one.names == (name,) and " for " not in one.text)
+        return [renamed(text, {name: "one"}) for text in own]
 
     def atom(self, text: str, weight: float = 1.0) -> Atom:
         """A condition, with the variables that are in it."""
@@ -82,32 +88,30 @@ class TypedAtoms:
             if not isinstance(kind, NetworkType):
                 yield from reach(f"m.{name}", kind)
 
+    def _numbers(self) -> Iterator[tuple[str, IntType]]:
+        """The numbers in a state: cells, and the lengths of sequences."""
+        for text, kind in self.cells:
+            if isinstance(kind, IntType):
+                yield text, kind
+            elif isinstance(kind, DeclaredSeq):
+                yield f"len({text})", kind.lengths
+
     def _about_cells(self) -> Iterator[Atom]:
-        cells = list(self._cells())
-        for text, kind in cells:
+        for text, kind in self.cells:
             yield from map(self.atom, self._about(text, kind))
-        rows = [(text, kind) for text, kind in cells if isinstance(kind, SeqType)]
-        for (a, row), (b, longer) in itertools.permutations(rows, 2):
-            if row.element == longer.element:
-                yield self.atom(f"{a} == {b}[:len({a})]", 1.5)
-                yield self.atom(f"len({a}) < len({b})")
-        numbers = [(text, kind) for text, kind in cells if isinstance(kind, IntType)]
-        for (a, one), (b, other) in itertools.combinations(numbers, 2):
+        rows = [(text, kind) for text, kind in self.cells if isinstance(kind, DeclaredSeq)]
+        yield from itertools.starmap(self.atom, about_sequences(self.bound, rows, rich=self.rich))
+        for (a, one), (b, other) in itertools.combinations(self.numbers, 2):
             if are_alike(one, other):
                 yield from map(self.atom, _compared(a, b))
         for a, b in itertools.combinations(self.bound.types, 2):
             kind = self.bound.types[a]
-            if kind != self.bound.types[b]:
-                continue
-            if isinstance(kind, IntType):
-                yield from map(self.atom, _compared(a, b))
-            else:
-                yield self.atom(f"{a} == {b}")
-            if isinstance(kind, NodeType) and not kind.symmetric:
-                yield self.atom(f"{a}.index < {b}.index")
+            if kind == self.bound.types[b]:
+                yield from map(self.atom, _compared(a, b) if isinstance(kind, IntType) else [f"{a} == {b}"])
+        yield from map(self.atom, self._about_order())
 
     def _about(self, text: str, kind: Type) -> Iterator[str]:
-        """What can be said of one cell."""
+        """The conditions on one cell."""
         match kind:
             case BoolType():
                 yield text
@@ -118,34 +122,32 @@ class TypedAtoms:
                 yield from (f"{text} == {value}" for value in self.bound.values(kind) if value != "None")
             case SetType() | BagType() | SeqType():
                 yield from (f"{value} in {text}" for value in self.bound.values(kind.element))
-                if isinstance(kind, SeqType):
-                    yield from self._about_places(text, kind)
-                elif isinstance(kind.element, NodeType):
-                    yield from (f"len({text}) >= m.{number}" for number in self.numbers)
+                if not isinstance(kind, SeqType) and isinstance(kind.element, NodeType):
+                    yield from (f"len({text}) >= m.{number}" for number in numbers_of(self.model))
             case IntType():
                 names = self.bound.values(kind)
-                # what counts, and is no name of anything, matters when it begins
-                yield from (
-                    itertools.chain(*(_compared(text, name) for name in names)) if names else [f"{text} == {kind.lo}"]
-                )
+                yield from itertools.chain(*(_compared(text, name) for name in names))
+                if self.rich or not names:
+                    # what counts, and is no name of anything, matters when it begins
+                    yield f"{text} == {kind.lo}"
 
-    def _about_places(self, text: str, kind: SeqType) -> Iterator[str]:
-        """What can be said of the places in a sequence: of the first, of their order, and of any where the model has
-        numbers for places."""
-        yield from (f"len({text}) > 0 and {text}[0] == {value}" for value in self.bound.values(kind.element))
-        if isinstance(kind.element, IntType):
-            places = f"for one in range(len({text})) for other in range(one)"
-            yield f"all({text}[other] < {text}[one] {places})"
-            yield f"all({text}[one] == {text}[0] + one for one in range(len({text})))"
-        for place, own in self.bound.types.items():
-            if isinstance(own, IntType) and own.lo >= 0 and own.hi <= kind.max_len:
-                yield f"{place} < len({text})"
-                for cell, part in _parts(f"{text}[{place}]", kind.element):
-                    yield from (
-                        f"{place} < len({text}) and {cell} == {value}"
-                        for value in self.bound.values(part)
-                        if value != place
-                    )
+    def _about_order(self) -> Iterator[str]:
+        """The places of nodes that stand in an order: beside each other, and beside numbers that point at one."""
+        for kind, names in self.bound.groups().items():
+            if isinstance(kind, NodeType) and not kind.symmetric:
+                yield from (f"{a}.index < {b}.index" for a, b in itertools.combinations(names, 2))
+                places = self.bound.resolver.up_to(self.bound.resolver.count(kind) - 1)
+                for name, (text, own) in itertools.product(names, self.numbers):
+                    if are_alike(own, places) and not VARIABLE.search(text):
+                        yield from _compared(f"{name}.index", text)
+
+    def _about_neighbours(self) -> Iterator[Atom]:
+        """That a number is one more than another, and that two flags are the same."""
+        for (a, one), (b, other) in itertools.permutations(self.numbers, 2):
+            if are_alike(one, other) and len({*VARIABLE.findall(f"{a} {b}")}) <= 1:
+                yield self.atom(f"{a} == {b} + 1", 1.5)
+        flags = [text for text, kind in self.cells if isinstance(kind, BoolType) and not VARIABLE.search(text)]
+        yield from (self.atom(f"{a} == {b}", 1.5) for a, b in itertools.combinations(flags, 2))
 
     def _about_network(self) -> Iterator[Atom]:
         for name, kind in self.model.variables.items():
@@ -157,64 +159,34 @@ class TypedAtoms:
     def _about_message(self, network: str, form: str, message: MessageType) -> Iterator[Atom]:
         """That a message is on its way: each field is as said, or only some are, if others cannot be said."""
         fields = {name: self._field(part) for name, part in message.fields.items()}
-        told = [name for name, values in fields.items() if values]
-        is_whole = len(told) == len(fields) and math.prod(map(len, fields.values())) <= MOST_FORMS
+        is_whole = 0 < math.prod(map(len, fields.values())) <= MOST_FORMS
         if is_whole:
             made = self.bound.made(f"m.{message.name}", list(fields.values()), message)
             yield from (self.atom(f"{one} in m.{network}") for one in made)
             if form != "set":
                 yield from (self.atom(f"m.{network}.count({one}) <= 1") for one in made)
-        most = min(2, len(told) - (len(told) == len(fields)))
         if not is_whole or self.rich:
-            for some in itertools.chain.from_iterable(itertools.combinations(told, n) for n in range(1, most + 1)):
-                for values in itertools.islice(itertools.product(*(fields[name] for name in some)), MOST_FORMS):
-                    said = " and ".join(f"one.{name} == {value}" for name, value in zip(some, values, strict=True))
-                    whole = f"any({said} for one in m.{network}.of(m.{message.name}))"
-                    yield self.atom(whole, 1.5 + 0.5 * len(some))
+            parts = dict(self._parts(message))
+            for count in range(1, min(2, len(parts) - is_whole) + 1):
+                for some in itertools.combinations(parts, count):
+                    for values in itertools.islice(itertools.product(*(parts[name] for name in some)), MOST_FORMS):
+                        said = " and ".join(f"one.{name} == {value}" for name, value in zip(some, values, strict=True))
+                        yield self.atom(f"any({said} for one in m.{network}.of(m.{message.name}))", 1.5 + 0.5 * count)
+
+    def _parts(self, record: RecordType) -> Iterator[tuple[str, list[str]]]:
+        """The fields of which something can be said, also those inside of others, each with what it may be."""
+        for name, kind in record.fields.items():
+            if isinstance(kind, RecordType):
+                yield from ((f"{name}.{inner}", values) for inner, values in self._parts(kind))
+            elif values := self._field(kind):
+                yield name, values
 
     def _field(self, kind: Type) -> list[str]:
         """What the field of a message may be: a bound variable, or a number that a node has, such as its term."""
         found = self.bound.values(kind)
         if isinstance(kind, IntType) and self.bound.together(kind) == 1:
-            found += [text for text, own in self._cells() if are_alike(own, kind)]
+            found += [text for text, own in self.cells if are_alike(own, kind)]
         return found
-
-    def _about_somebody(self, atoms: list[Atom]) -> Iterator[Atom]:
-        """What is true of some node, of how many, and what all have together."""
-        counts = [
-            count
-            for text, kind in self._cells()
-            if isinstance(kind, IntType) and not VARIABLE.search(text)
-            for count in (text, *self._rest(text))
-        ]
-        for kind, (first, *_) in self.bound.groups().items():
-            if isinstance(kind, NodeType):
-                for one in atoms:
-                    if one.names == (first,):
-                        each = f"for one in {self.bound.homes[kind]}"
-                        said = renamed(one.text, {first: "one"})
-                        yield self.atom(f"any({said} {each})", 2.0)
-                        those = [said, negated(said)] if re.search(" == | is None", said) else [said]
-                        for count, counted in itertools.product(counts, those):
-                            yield self.atom(f"{count} == sum(1 {each} if {counted})", 3.0)
-                numbers = [text for text, own in self._cells() if isinstance(own, IntType)]
-                for count, text in itertools.product(counts, numbers):
-                    if {*VARIABLE.findall(text)} == {first}:
-                        yield self.atom(f"{count} == sum({renamed(text, {first: 'one'})} {each})", 3.0)
-
-    def _rest(self, text: str) -> Iterator[str]:
-        """How many are missing of a number of things, such as free seats."""
-        declared = self.model._declared.get(text.removeprefix("m."))
-        if isinstance(declared, Int) and declared.lo == 0 and isinstance(declared.hi, int | Param):
-            yield f"{declared.hi} - {text}" if isinstance(declared.hi, int) else f"m.{declared.hi} - {text}"
-
-
-def _parts(text: str, kind: Type) -> Iterator[tuple[str, Type]]:
-    """A value, or the fields of a record."""
-    if isinstance(kind, RecordType):
-        yield from ((f"{text}.{name}", part) for name, part in kind.fields.items())
-    else:
-        yield text, kind
 
 
 def renamed(text: str, names: Mapping[str, str]) -> str:

@@ -6,7 +6,7 @@ import enum
 import itertools
 import math
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from quorate.language.declarations import Int
@@ -27,11 +27,18 @@ from quorate.language.types import (
     SetType,
     Type,
 )
+from quorate.questions.prove.lemmas.ranges import (
+    DeclaredInt,
+    DeclaredSeq,
+    RememberingResolver,
+    are_alike,
+    with_declared_types,
+)
 
-NODES, NUMBERS = ("ijkl", "vwx", "abc", "pqr"), ("tue", "dfg")
+NODES, NUMBERS, PLACES = ("ijkl", "vwx", "abc", "pqr"), ("tue", "dfg"), ("no", "yz")
 """The names of bound variables, for one type after the other."""
 MOST_MEMBERS, MOST_NUMBERS, MOST_FORMS = 16, 64, 100
-MOST_CHOICES = 5_000
+MOST_CHOICES = 20_000
 """The most choices of values that there may be for all bound variables together."""
 
 
@@ -39,28 +46,31 @@ class BoundNames:
     """The variables that lemmas about a model bind, with at most so many of a type of nodes.
 
     `types` has the type of each, `homes` what a text calls the types, and `scope` the names that a text needs beside
-    `m`.
+    `m`. `model` is the model with the types of `ranges`.
     """
 
     def __init__(self, model: Model, most: int) -> None:
-        self.model = model
+        self.model, self.resolver = with_declared_types(model)
         self.homes: dict[Type, str] = {}
-        for name, kind in model.types.items():
+        for name, kind in self.model.types.items():
             if name not in model.variables and isinstance(kind, NodeType | IntType | RecordType):
                 self.homes.setdefault(kind, f"m.{name}")
+        parts = dict.fromkeys(part for one in self.model.variables.values() for part in all_parts(one))
+        places = self._places(parts)
         # a range without a name can be gone through, too
-        self._ranges = model._resolver.ranges()
-        for kind in dict.fromkeys(part for one in model.variables.values() for part in all_parts(one)):
-            if isinstance(kind, IntType) and kind.cardinality <= MOST_NUMBERS and kind in self._ranges:
-                self.homes.setdefault(kind, _range(self._ranges[kind]))
+        for kind in (*parts, *places):
+            if isinstance(kind, DeclaredInt) and kind.cardinality <= MOST_NUMBERS:
+                self.homes.setdefault(kind, _range(kind.declared))
         self.types: dict[str, Type] = {}
-        nodes, numbers = iter(NODES), iter(NUMBERS)
+        nodes, numbers, for_places = iter(NODES), iter(NUMBERS), iter(PLACES)
         for kind in self.homes:
             names = ""
             if isinstance(kind, NodeType):
                 names = next(nodes, "")[: min(most, kind.cardinality)]
             elif isinstance(kind, IntType) and self._is_looked_up(kind):
                 names = next(numbers, "")[: 1 + self.together(kind)]
+            elif kind in places:
+                names = next(for_places, "")
             self.types |= dict.fromkeys(names, kind)
         while math.prod(kind.cardinality for kind in self.types.values()) > MOST_CHOICES:
             # of the type with the most names, numbers first, the last one is the least missed
@@ -70,20 +80,10 @@ class BoundNames:
         self.enums = enums_of(model)
         self.scope = scope_of(model)
 
-    def at(self, model: Model) -> BoundNames:
-        """The same names in the model at other numbers."""
-        other = object.__new__(BoundNames)
-        there = {
-            kind: model.types.get(home.removeprefix("m.")) or model._resolver.type(self._ranges[kind])
-            for kind, home in self.homes.items()
-        }
-        vars(other).update(
-            vars(self),
-            model=model,
-            types={name: there[kind] for name, kind in self.types.items()},
-            homes={there[kind]: home for kind, home in self.homes.items()},
-        )
-        return other
+    def at(self, model: Model) -> dict[str, Type]:
+        """The types of the variables in the model at other numbers."""
+        resolver = RememberingResolver(model)
+        return {name: resolver.type(self.resolver.declarations[kind]) for name, kind in self.types.items()}
 
     def loops(self, names: Sequence[str]) -> list[str]:
         """What binds some of the variables: `for i in m.Server`."""
@@ -125,7 +125,21 @@ class BoundNames:
             for form in forms
         ]
 
+    def places(self, row: DeclaredSeq) -> list[str]:
+        """The variables that can be places in a sequence."""
+        return [name for name, own in self.types.items() if _are_places(own, row)]
+
+    def is_only_a_place(self, name: str) -> bool:
+        """True for a variable that is a place in sequences, and no number of the model."""
+        return name in "".join(PLACES)
+
     # -- which there are
+
+    def _places(self, parts: Collection[Type]) -> list[Type]:
+        """The types of the places in sequences for which the model has no numbers of its own."""
+        own = [kind for kind in parts if isinstance(kind, IntType) and self._is_looked_up(kind)]
+        rows = [kind for kind in parts if isinstance(kind, DeclaredSeq) and kind.max_len > 1]
+        return [row.places for row in rows if not any(_are_places(kind, row) for kind in own)]
 
     def _is_looked_up(self, kind: IntType) -> bool:
         """Whether the state has something to look up by such numbers: messages, keys, elements."""
@@ -167,9 +181,8 @@ def _range(declared: Int) -> str:
     return f"range({least}, {most.removesuffix(' - 1') if most.endswith(' - 1') else f'{most} + 1'})"
 
 
-def are_alike(one: Type, other: Type) -> bool:
-    """Whether these are numbers of one kind, up to one more or less at the end."""
-    return isinstance(one, IntType) and isinstance(other, IntType) and abs(one.hi - other.hi) <= 1 and one.hi >= 1
+def _are_places(kind: Type, row: DeclaredSeq) -> bool:
+    return isinstance(kind, IntType) and kind.lo == 0 and kind.hi >= row.places.hi and are_alike(kind, row.lengths)
 
 
 def _names(model: Model) -> dict[str, Any]:
@@ -191,13 +204,13 @@ def all_parts(kind: Type) -> Iterator[Type]:
         yield from all_parts(part)
 
 
-def numbers_of(model: Model) -> list[str]:
+def numbers_of(model: Model) -> dict[str, Expression]:
     """The whole numbers that a class computes, such as a majority."""
-    return [
-        name
+    return {
+        name: value
         for name, value in _names(model).items()
         if isinstance(value, Expression) and not isinstance(value, Param) and isinstance(getattr(model, name), int)
-    ]
+    }
 
 
 def scope_of(model: Model) -> dict[str, Any]:

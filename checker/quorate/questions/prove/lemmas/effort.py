@@ -6,11 +6,19 @@ from dataclasses import dataclass
 
 from quorate.host.patience import Patience
 
-SOLVER_STEPS, CLAUSE_STEPS, VALUES = 3_000_000, 80_000, 100_000_000
-"""What takes about a second on a machine with nothing else to do: z3's own steps, sets of conditions that are tried,
-and conditions that are evaluated in a state."""
-COMPILED = 700
-"""The conditions that are compiled in a second."""
+# What takes about a second on a machine with nothing else to do.
+SOLVER_STEPS, ANY_STEPS = 3_000_000, 1_500_000
+"""z3's own steps: over bits, and for any number of nodes."""
+CLAUSE_STEPS, WORDS = 300_000, 300_000_000
+"""Sets of conditions that are tried, and words of rows that are compared."""
+VALUES, EVALUATED = 60_000_000, 100_000
+"""Conditions that are evaluated in a state: by machine code, and by Python."""
+COMPILED, ENCODED = 500, 2_000
+"""Conditions of which machine code is made, and formulas."""
+HYPOTHESES = 4_000
+"""Hypotheses that z3 is told, for any number of nodes."""
+STATES = 1_000_000
+"""States that are found."""
 
 
 class OutOfEffort(Exception):  # noqa: N818 - an outcome, not an error

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 
 from quorate.compiler.build import Build
 from quorate.language.properties import Property
 from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.sizes import opened
-from quorate.questions.prove.lemmas.effort import Effort
+from quorate.questions.prove.lemmas.effort import ANY_STEPS, HYPOTHESES, SOLVER_STEPS, Effort, OutOfEffort
 from quorate.questions.prove.queries import Query
 
 SECONDS = 6.0
 """What one question may take at most. What z3 shows for any number, it shows soon."""
 SLACK = 20
 """By how much it may take longer where others keep the machine busy. What is found must not depend on them."""
-ASKED_IN_A_SECOND = 20
 START = -1
 QUICK = (True,)
 """How z3 is asked where it finds a proof at once, or not at all: by matching patterns alone."""
@@ -31,9 +30,8 @@ class AnyNumber:
     def __init__(
         self, build: Build, properties: Sequence[Property], goals: Iterable[int], free: Sequence[str], effort: Effort
     ) -> None:
-        made, sizes = build.once(opened, tuple(free))
-        self.asker = AnyAsker(made, properties, sizes)
-        self.asker.slack = SLACK
+        self.asker = AnyAsker(build, properties, free)
+        self.asker.most_seconds = SECONDS
         self.goals, self.effort = list(goals), effort
         self.names = [action.name for action in self.asker.system.actions]
         self.lost: dict[int, str] = {}
@@ -41,17 +39,21 @@ class AnyNumber:
         self._fit = [number for number in range(len(properties)) if self.asker.refused(number) is None]
         self._known: dict[tuple[int, int], list[frozenset[int]]] = {}
 
-    def needed(self, chosen: Iterable[int], cost: Callable[[int], float]) -> list[int]:
-        """The properties that the goals rest on: of those `chosen` if they do, else of all; without those
-        that can be spared, first what costs most."""
+    def needed(
+        self, chosen: Iterable[int], cost: Callable[[int], float], may_do: Callable[[list[int]], bool]
+    ) -> list[int]:
+        """The properties that the goals rest on: of those `chosen` if they do, else of all; without those that can be
+        spared, first what costs most. `may_do` says whether some are enough at one size."""
         every = list(self._fit)
         found, self.lost = self._resting([number for number in every if number in {*self.goals, *chosen}], every)
         self.goals = [goal for goal in self.goals if goal not in self.lost]
-        for number in sorted(found, key=cost, reverse=True):
-            if number in found:
+        # a proof with a lemma too many is a proof
+        with suppress(OutOfEffort):
+            for number in sorted(found, key=cost, reverse=True):
                 rest = [*self.goals, *sorted(found - {number})]
-                fewer, lost = self._resting(rest, rest, QUICK)
-                found = found if lost else fewer
+                if number in found and (self.lost or may_do(rest)):
+                    fewer, lost = self._resting(rest, rest, QUICK)
+                    found = found if lost else fewer
         return sorted(found)
 
     def _resting(
@@ -88,8 +90,13 @@ class AnyNumber:
                 return core
         kind = "first" if action == START else "step"
         for way, hypotheses in itertools.product(ways, options[:1] if action == START else options):
-            self.effort.spend(1, ASKED_IN_A_SECOND)
-            answer = self.asker.answer(Query(kind, claim, action, tuple(hypotheses), seconds=SECONDS, ways=(way,)))
+            self.effort.spend(20 + len(hypotheses), HYPOTHESES)
+            spent, over_bits = self.asker.spent, self.asker.few.spent
+            answer = self.asker.answer(
+                Query(kind, claim, action, tuple(hypotheses), seconds=SLACK * SECONDS, ways=(way,))
+            )
+            self.effort.spend(self.asker.spent - spent, ANY_STEPS)
+            self.effort.spend(self.asker.few.spent - over_bits, SOLVER_STEPS)
             if answer.status == "yes":
                 known.append(frozenset(answer.core))
                 return known[-1]

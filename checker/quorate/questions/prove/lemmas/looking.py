@@ -13,20 +13,14 @@ from quorate.data.results import FoundLemma
 from quorate.host.patience import OutOfPatience
 from quorate.language.properties import Property
 from quorate.questions.prove.cti import replayed
-from quorate.questions.prove.lemmas.atoms import Atom
 from quorate.questions.prove.lemmas.effort import Effort, OutOfEffort
 from quorate.questions.prove.lemmas.for_any import AnyNumber
-from quorate.questions.prove.lemmas.phrases import phrases_of
+from quorate.questions.prove.lemmas.samples import MOST_STATES
 from quorate.questions.prove.lemmas.search import ClauseSearch
-from quorate.questions.prove.lemmas.states import Clause, larger_sizes, with_room
 from quorate.questions.prove.lemmas.texts import found_lemma
-from quorate.questions.prove.lemmas.to_come import counts_to_come
-from quorate.questions.prove.lemmas.vocabulary import Vocabulary, read_lemmas
+from quorate.questions.prove.lemmas.turns import vocabularies
+from quorate.questions.prove.lemmas.vocabulary import Clause, Vocabulary, read_lemmas
 from quorate.questions.prove.reachable import Spaces
-
-TURNS = 4
-MOST_VARIABLES = 3
-MOST_STATES = 300_000
 
 
 class Looking:
@@ -81,40 +75,25 @@ class Looking:
 
     def _turns(self) -> None:
         self.told("looking for what else is always true")
-        known = dict[Atom, Property]()
-        most, rich, before = MOST_VARIABLES, False, None
-        size = with_room(self.build, most, self.fixed)
-        for _ in range(TURNS):
-            phrases = phrases_of(size)
-            # where votes are counted, three ballots let one say much that is not true of four
-            voting = list(counts_to_come(size, phrases, known, self.effort))
-            vocabulary = Vocabulary(size, [*phrases, *voting], most, known, rich=rich)
+        before: ClauseSearch | None = None
+        for samples, vocabulary, is_voted in vocabularies(self.build, self.fixed, self.spaces, self.effort):
             goals = range(len(self.goals))
-            search = ClauseSearch(
-                size, vocabulary, self.properties, goals, self.spaces, self.fixed, self.effort, self.told,
-                sliced=bool(voting),
-            )  # fmt: skip
+            search = ClauseSearch(samples, vocabulary, self.properties, goals, self.effort, self.told, sliced=is_voted)
             if before is not None:
                 search.adopt(before)
             search.run()
             before = self._proving(search)
             if self.why is None:
                 return
-            if before.odd and not rich:
-                # a state that nothing rules out asks for more words
-                rich = True
-            else:
-                most += 1
 
     def _proving(self, search: ClauseSearch) -> ClauseSearch:
         """Prove what a search has found. What is not proved for any number may fail at a larger one: then the search
         goes on there, as long as that brings anything."""
         self._prove(search)
-        for larger in larger_sizes(search.build, self.fixed):
-            if self.why is None or search.odd:
-                break
-            with suppress(LoadError):
-                further = search.at(larger)
+        if self.why is None or search.odd:
+            return search
+        with suppress(LoadError):
+            for further in search.larger():
                 further.run()
                 if further.lemmas != search.lemmas or further.odd:
                     return self._proving(further)
@@ -138,12 +117,16 @@ class Looking:
         except LoadError:
             self.why = self._why(search, {})
             return
-        needed = anywhere.needed([*search.helpers, *(others + number for number in fewest)], cost)
+
+        def may_do(numbers: Iterable[int]) -> bool:
+            return search.standing([search.lemmas[n - others] for n in numbers if n >= others]) is not None
+
+        needed = anywhere.needed([*search.helpers, *(others + number for number in fewest)], cost, may_do)
         self.why = self._why(search, anywhere.lost)
+        chosen = {number - others for number in needed if number >= others} | {*(fewest if anywhere.lost else ())}
         if len(anywhere.goals) > self._proved:
             self._proved = len(anywhere.goals)
-            chosen = {number - others for number in needed if number >= others}
-            self._keep(search, sorted(chosen | {*fewest} if anywhere.lost else chosen))
+            self._keep(search, sorted(chosen))
 
     def _keep(self, search: ClauseSearch, chosen: Iterable[int]) -> None:
         self.texts = self._named([search.lemmas[number] for number in chosen], search.vocabulary)

@@ -12,13 +12,14 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast
 
-from quorate.compiler.build import Build
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
 from quorate.language.actions import Action
+from quorate.language.model import Model
 from quorate.language.types import BagType, EnumType, MapType, MessageType, NetworkType, SetType, Type
-from quorate.questions.prove.lemmas.bound import all_parts
+from quorate.questions.prove.lemmas.bound import all_parts, numbers_of
 from quorate.questions.prove.lemmas.inlining import Helpers
+from quorate.questions.prove.lemmas.ranges import with_declared_types
 from quorate.questions.prove.lemmas.vocabulary import Phrase
 
 INNER = ("one", "other", "another", "further")
@@ -32,16 +33,16 @@ LONGEST = 160
 Free = Mapping[str, Type]
 
 
-def phrases_of(build: Build) -> list[Phrase]:
+def phrases_of(model: Model) -> list[Phrase]:
     """What the guards and invariants of a model say, each phrase once."""
-    reader = _Reader(build)
+    reader = _Reader(with_declared_types(model)[0])
     found = dict.fromkeys([*reader.of_actions(), *reader.of_properties()])
     return [one for one in found if len(one.text) <= LONGEST]
 
 
 class _Reader:
-    def __init__(self, build: Build) -> None:
-        self.model, self.sources = build.model, Sources()
+    def __init__(self, model: Model) -> None:
+        self.model, self.sources = model, Sources()
         kinds = itertools.chain.from_iterable(map(all_parts, self.model.types.values()))
         self.known = {kind.enum.__name__ for kind in kinds if isinstance(kind, EnumType)} | {*CALLED}
         self.helpers = Helpers(self.model, self._function)
@@ -78,7 +79,11 @@ class _Reader:
                 text = self._text(leaf, me, free)
                 if text is not None and _tells(leaf):
                     yield _phrase(text, free, _weight(leaf))
-        said = [text for guard in guards if (text := self._text(guard, me, free)) is not None]
+            if isinstance(guard, ast.BoolOp) and (text := self._text(guard, me, free)) and self._is_of_no_state(text):
+                # such as who stands beside whom
+                yield _phrase(text, free, 1.0)
+        texts = ((guard, self._text(guard, me, free)) for guard in guards)
+        said = [f"({text})" if isinstance(guard, ast.BoolOp) else text for guard, text in texts if text is not None]
         for place, kind in enumerate(free.values()):
             about = [text for text in said if f"FREE{place}_" in text]
             home = next((home for home, own in self.model.types.items() if own == kind), None)
@@ -86,6 +91,9 @@ class _Reader:
                 whole = " and ".join(about).replace(f"FREE{place}_", INNER[-1])
                 if FREE.search(whole):
                     yield _phrase(f"any({whole} for {INNER[-1]} in m.{home})", free, WEIGHT)
+
+    def _is_of_no_state(self, text: str) -> bool:
+        return not {*re.findall(r"\bm\.(\w+)", text)} - {*self.model.parameters(), *numbers_of(self.model)}
 
     # -- properties
 
@@ -165,13 +173,14 @@ class _PhraseMaker(ast.NodeTransformer):
 
 def _without_double(text: str) -> str:
     """A text without the second parentheses that `ast.unparse` puts around `any((... for ...))`."""
-    while (found := DOUBLE.search(text)) is not None:
+    for found in reversed(list(DOUBLE.finditer(text))):
         first = found.end() - 1
         depth, last = 1, first
         while depth:
             last += 1
             depth += {"(": 1, ")": -1}.get(text[last], 0)
-        text = text[:first] + text[first + 1 : last] + text[last + 1 :]
+        if text[last + 1] == ")":
+            text = text[:first] + text[first + 1 : last] + text[last + 1 :]
     return text
 
 
@@ -180,9 +189,9 @@ def _phrase(text: str, free: Free, weight: float) -> Phrase:
     used = list(dict.fromkeys(int(place) for place in FREE.findall(text)))
     kinds = list(free.values())
     plain = text.replace("{", "{{").replace("}", "}}")
-    return Phrase(
-        FREE.sub(lambda found: f"{{{used.index(int(found[1]))}}}", plain), tuple(kinds[n] for n in used), weight
-    )
+    placed = FREE.sub(lambda found: f"{{{used.index(int(found[1]))}}}", plain)
+    # of three nodes each is the first, the last or between them: much can be said of these that is true of few only
+    return Phrase(placed, tuple(kinds[n] for n in used), weight, rich=bool(re.search(r"\.index == ", text)))
 
 
 def _conjuncts(node: ast.expr) -> list[ast.expr]:
@@ -223,7 +232,9 @@ def _tells(node: ast.expr) -> bool:
     sides = [node.left, *node.comparators]
     if any(isinstance(side, ast.Call) and isinstance(side.func, ast.Name) and side.func.id in CALLED for side in sides):
         return True
-    return any(isinstance(side, ast.Constant) and type(side.value) is int for side in sides)
+    return any(
+        isinstance(side, ast.BinOp) or (isinstance(side, ast.Constant) and type(side.value) is int) for side in sides
+    )
 
 
 def _weight(node: ast.expr) -> float:

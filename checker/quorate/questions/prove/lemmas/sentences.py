@@ -1,16 +1,15 @@
 """A clause as an English sentence, made of the model's own names.
 
-*If role of server i is leader, then the size of votes of i is at least majority.*
+*If role of server i is leader, then a majority is in votes of i.*
 """
 
 from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from quorate.language.types import IntType, NetworkType, NodeType
-from quorate.questions.prove.lemmas.states import Clause
 from quorate.questions.prove.lemmas.vocabulary import Vocabulary
 
 COMPARED = {
@@ -24,24 +23,30 @@ COMPARED = {
 """What a comparison says, and what its negation does."""
 
 OF_SEQUENCES = (
-    (re.compile(r"len\((.+)\) > 0 and \1\[0\] == (.+)"), "{1} is{not} the first in {0}"),
-    (re.compile(r"all\((.+)\[other\] < \1\[one\] for .+"), "{0} is{not} in ascending order"),
-    (re.compile(r"all\((.+)\[one\] == \1\[0\] \+ one for .+"), "{0} is{not} a row of numbers without a gap"),
+    (re.compile(r"len\((.+)\) > 0 and \1\[0\] == (.+)"), "{1} is the first in {0}"),
+    (re.compile(r"(\w) < len\(([^()]+)\)"), "{1} has an entry {0}"),
+    (re.compile(r"all\((.+)\[other\] < \1\[one\] for .+"), "{0} is in ascending order"),
+    (re.compile(r"all\((.+)\[one\] == \1\[0\] \+ one for .+"), "{0} is a row of numbers without a gap"),
 )
 """What is said of a whole sequence."""
+IS_THERE = re.compile(r"^(0 < \w <=|\w <) len\([^()]+\) and ")
+
+TURNED = {"is less than": "is more than", "is at most": "is at least"}
+"""The same with its sides exchanged."""
+RECKONED = {ast.Add: "plus", ast.Sub: "minus", ast.Mult: "times"}
+QUORUMS = ("majority", "quorum")
+"""Names of numbers that are said with an article."""
 
 WAYS = {"src": "from", "dst": "to"}
 """What a message says of who sent it, and who gets it."""
 
 
-def sentence(clause: Clause, vocabulary: Vocabulary) -> str:
-    """A clause in words, with its full stop."""
+def sentence(conditions: Sequence[str], consequences: Sequence[str], vocabulary: Vocabulary) -> str:
+    """That one of some consequences is true under some conditions, in words, with its full stop."""
     speaker = _Speaker(vocabulary)
-    texts = [(vocabulary.conditions[number].text, meant) for number, meant in clause]
-    given = [speaker.said(text, True) for text, meant in texts if not meant]
-    then = [speaker.said(text, True) for text, meant in texts if meant]
+    given, then = ([speaker.said(text) for text in side] for side in (conditions, consequences))
     if not given:
-        whole = f"{'either ' if len(then) > 1 else 'always '}{', or '.join(then)}"
+        whole = f"either {', or '.join(then)}" if len(then) > 1 else _always(then[0])
     elif then:
         whole = f"if {' and '.join(given)}, then {' or '.join(then)}"
     elif len(given) == 1:
@@ -64,13 +69,13 @@ class _Speaker:
         """Whether a bound variable is the number of a place."""
         return isinstance(self.vocabulary.bound.get(name), IntType)
 
-    def said(self, text: str, meant: bool) -> str:
-        """A condition in words, or its negation."""
+    def said(self, text: str) -> str:
+        """A condition in words."""
         for form, words in OF_SEQUENCES:
             if found := form.fullmatch(text):
-                parts = (self.value(ast.parse(part, mode="eval").body) for part in found.groups())
-                return words.format(*parts, **{"not": "" if meant else " not"})
-        return self.condition(ast.parse(text, mode="eval").body, meant)
+                return words.format(*(self.value(ast.parse(part, mode="eval").body) for part in found.groups()))
+        # who speaks of an entry says that there is one
+        return self.condition(ast.parse(IS_THERE.sub("", text), mode="eval").body, True)
 
     def condition(self, node: ast.expr, meant: bool) -> str:
         match node:
@@ -108,16 +113,23 @@ class _Speaker:
             case ast.Call(func=ast.Attribute(attr="count"), args=[message]):
                 return f"the number of copies of {_a(self.message(message))} {word} {self.value(right)}"
             case ast.Call(func=ast.Name(id="len"), args=[whole]):
+                if word == "is at least" and _last(right) in QUORUMS:
+                    return f"a {_last(right)} is in {self.value(whole)}"
                 return f"the size of {self.value(whole)} {word} {self.value(right)}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(generators=[loop])]) if loop.ifs:
-                who, told = self.each(loop)
+                those = _those(*self.each(loop))
+                if word == "is at least" and _last(right) in QUORUMS:
+                    return f"there is a {_last(right)} of {those}"
                 if word in ("is at least", "is less than"):
-                    few = "at least" if word == "is at least" else "fewer than"
-                    return f"of {few} {self.value(right)} {who}s it is true that {told}"
-                return f"the number of {_those(who, told)} {word} {self.value(right)}"
+                    return (
+                        f"there are {'at least' if word == 'is at least' else 'fewer than'} {self.value(right)} {those}"
+                    )
+                return f"the number of {those} {word} {self.value(right)}"
         match right:
             case ast.Subscript(value=whole, slice=ast.Slice()):
                 return f"{self.value(left)} {word} the beginning of {self.value(whole)}"
+        if word in TURNED and _is_of_it(right) and not _is_of_it(left):
+            return f"{self.value(right)} {TURNED[word]} {self.value(left)}"
         return f"{self.value(left)} {word} {self.value(right)}"
 
     def inside(self, left: ast.expr, whole: ast.expr, meant: bool) -> str:
@@ -138,7 +150,8 @@ class _Speaker:
         told = self.condition(each.elt, True)
         if which == "all":
             return f"{'for each' if meant else 'not for each'} {who} {told}"
-        return f"{'for some' if meant else 'for no'} {who} {told}"
+        one = _those(who, told, are_many=False)
+        return f"there is {_a(one)}" if meant else f"there is no {one}"
 
     def share(self, node: ast.expr) -> str:
         """What each of some things adds to a sum."""
@@ -155,7 +168,7 @@ class _Speaker:
             case ast.Call(func=ast.Attribute(attr="of"), args=[ast.Attribute(attr=name)]):
                 who = f"{_plain(name)} on its way"
             case ast.Attribute(attr=name):
-                who = _plain(name)
+                who = _noun(name)
             case _:
                 who = "number"
         return who, " and ".join(self.condition(one, True) for one in loop.ifs)
@@ -186,21 +199,27 @@ class _Speaker:
             case ast.Name(id=name) if name in self.vocabulary.bound and name not in self.introduced:
                 self.introduced.add(name)
                 kind = self.vocabulary.bound[name]
-                return f"{_plain(kind.describe())} {name}" if isinstance(kind, NodeType) else name
+                return f"{_noun(kind.describe())} {name}" if isinstance(kind, NodeType) else name
             case ast.Name(id=name):
                 return {"one": "it", "further": "it"}.get(name, name)
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(generators=[loop])]) if loop.ifs:
                 who, told = self.each(loop)
                 return f"the number of {_those(who, told)}"
+            case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=ast.Constant(), generators=[loop])]):
+                return f"the number of {self.each(loop)[0].replace(' on its way', 's on their way')}"
             case ast.Call(func=ast.Name(id="sum"), args=[ast.GeneratorExp(elt=share, generators=[loop])]):
                 who, _ = self.each(loop)
                 return f"the sum of {self.share(share)} over every {who}"
-            case ast.BinOp(left=left, op=ast.Sub(), right=right):
-                return f"{self.value(left)} minus {self.value(right)}"
+            case ast.BinOp(left=left, op=op, right=right) if type(op) in RECKONED:
+                return f"{self.value(left)} {RECKONED[type(op)]} {self.value(right)}"
             case ast.Call(func=ast.Name(id="len"), args=[whole]):
                 return f"the length of {self.value(whole)}"
             case ast.Subscript(value=whole, slice=ast.Name(id=name)) if self.is_number(name):
                 return f"entry {self.value(ast.Name(name))} of {self.value(whole)}"
+            case ast.Subscript(value=whole, slice=ast.BinOp(left=place, op=ast.Sub())):
+                return f"the entry before {self.value(place)} of {self.value(whole)}"
+            case ast.Subscript(value=whole, slice=ast.Name(id="one" | "further")):
+                return f"its {self.value(whole)}"
             case ast.Subscript(value=whole, slice=key):
                 return f"{self.value(whole)} of {self.value(key)}"
             case ast.Attribute(value=ast.Name(id="m"), attr=name):
@@ -211,6 +230,10 @@ class _Speaker:
                 return f"the place of {self.value(whole)}"
             case ast.Attribute(attr=name) if name.isupper():
                 return name.lower().replace("_", " ")
+            case ast.Attribute(value=ast.Subscript() | ast.Attribute() as whole, attr=name):
+                return f"the {_plain(name)} of {self.value(whole)}"
+            case ast.Constant(value=bool(truth)):
+                return str(truth).lower()
             case ast.Constant(value=None):
                 return "empty"
             case ast.Call(func=ast.Attribute(value=ast.Name(id="m"))):
@@ -223,30 +246,46 @@ def _fields(node: ast.expr) -> dict[str, ast.expr] | None:
     found = {}
     for part in node.values if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.And) else [node]:
         match part:
-            case ast.Compare(
-                left=ast.Attribute(value=ast.Name(id="one"), attr=name), ops=[ast.Eq()], comparators=[value]
-            ):
-                found[name] = value
+            case ast.Compare(left=ast.Attribute() as field, ops=[ast.Eq()], comparators=[value]) if _is_of_it(field):
+                found[ast.unparse(field).partition(".")[2].replace(".", "_")] = value
             case _:
                 return None
     return found
 
 
-def _those(who: str, told: str) -> str:
-    """`workers that are busy`, for a worker of which *it is busy* is true."""
-    match told.split():
-        case ["it", verb, *rest] if not {"and", "or"} & {*rest}:
-            many = {"is": "are", "has": "have", "was": "were", "does": "do"}.get(verb, verb.removesuffix("s"))
-            return " ".join([f"{who}s that", many, *rest])
-    return f"{who}s for which {told}"
+def _always(said: str) -> str:
+    return said.replace("there is", "there is always", 1) if said.startswith("there is") else f"always {said}"
+
+
+def _those(who: str, told: str, *, are_many: bool = True) -> str:
+    """`workers that are busy` or `worker that is busy`, for a worker of which *it is busy* is true."""
+    parts = re.split(r"( and | or )", told)
+    if not all(part.startswith(("it ", "its ")) for part in parts[::2]):
+        return f"{who}{'s' * are_many} for which {told}"
+    for place in range(0, len(parts), 2):
+        it, verb, *rest = parts[place].split()
+        if it == "it" and are_many:
+            verb = {"is": "are", "has": "have", "was": "were", "does": "do"}.get(verb, verb.removesuffix("s"))
+        parts[place] = " ".join(["that" if it == "it" else "whose", verb, *rest])
+    return f"{who}{'s' * are_many} {''.join(parts)}"
+
+
+def _is_of_it(node: ast.expr) -> bool:
+    """True if a value is one of the thing that is being gone through."""
+    return any(isinstance(part, ast.Name) and part.id in ("one", "further") for part in ast.walk(node))
 
 
 def _a(noun: str) -> str:
-    return f"{'an' if noun[0] in 'AEIOU' else 'a'} {noun}"
+    return f"{'an' if noun[0].upper() in 'AEIO' else 'a'} {noun}"
 
 
 def _last(node: ast.expr) -> str:
     return node.attr if isinstance(node, ast.Attribute) else ast.unparse(node)
+
+
+def _noun(name: str) -> str:
+    """What one of a type is called: that of `N` is a node."""
+    return _plain(name) if len(name) > 1 else "node"
 
 
 def _plain(name: str) -> str:

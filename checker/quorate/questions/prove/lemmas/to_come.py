@@ -12,13 +12,15 @@ from collections.abc import Iterator, Sequence
 
 from quorate.compiler.build import Build
 from quorate.data.frozen import frozen
+from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.types import NodeType
-from quorate.questions.prove.lemmas.atoms import Atom, negated, renamed
+from quorate.questions.prove.lemmas.atoms import Atom, TypedAtoms, negated, renamed
+from quorate.questions.prove.lemmas.bound import BoundNames
 from quorate.questions.prove.lemmas.effort import Effort
-from quorate.questions.prove.lemmas.states import Clause, Instances
 from quorate.questions.prove.lemmas.steps import BreakingSteps
-from quorate.questions.prove.lemmas.vocabulary import Phrase, Vocabulary
+from quorate.questions.prove.lemmas.truths import Instances
+from quorate.questions.prove.lemmas.vocabulary import Clause, Phrase, atoms_of, vocabulary_of
 
 COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
 
@@ -36,16 +38,18 @@ def counts_to_come(
     build: Build, phrases: Sequence[Phrase], known: dict[Atom, Property], effort: Effort
 ) -> Iterator[Phrase]:
     """For phrases that count nodes, the same with those who still can. `known` as in `Vocabulary`."""
-    counts = [one for phrase in phrases if (one := _count(build, phrase)) is not None]
+    bound = BoundNames(build.model, 1)
+    counts = [one for phrase in phrases if (one := _count(bound.model, phrase)) is not None]
     if not counts:
         return
-    vocabulary = Vocabulary(build, [one.member for one in counts], 1, known)
+    atoms = atoms_of(TypedAtoms(bound, rich=False), [one.member for one in counts])
+    vocabulary = vocabulary_of(build, bound, atoms, known)
     steps = BreakingSteps(Instances(build, vocabulary), (), effort)
     numbers = {one.text: number for number, one in enumerate(vocabulary.conditions)}
     for number in steps.without_formula():
         del numbers[vocabulary.conditions[number].text]
     for count in counts:
-        options = vocabulary.forms_of(count.member)
+        options = count.member.forms(bound)
         if not options or (text := count.member.text.format(*options[0])) not in numbers:
             continue
         *free, node = options[0]
@@ -61,9 +65,9 @@ def counts_to_come(
                     yield Phrase(count.text.replace("...", also), count.member.free[:-1], 4.0)
 
 
-def _count(build: Build, phrase: Phrase) -> CountOfNodes | None:
+def _count(model: Model, phrase: Phrase) -> CountOfNodes | None:
     found = COUNT.fullmatch(phrase.text)
-    home = build.model.types.get(found[1]) if found else None
+    home = model.types.get(found[1]) if found else None
     if found is None or not isinstance(home, NodeType):
         return None
     member = re.sub(r"\bone\b", f"{{{len(phrase.free)}}}", found[2])

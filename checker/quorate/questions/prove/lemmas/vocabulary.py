@@ -5,14 +5,15 @@ They come from the types of the state (`atoms`), and from the model's own text (
 
 from __future__ import annotations
 
-import copy
 import hashlib
 import itertools
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from typing import Any, TypeAlias
 
 from quorate.compiler.build import Build
+from quorate.data.errors import LoadError
 from quorate.data.frozen import frozen
 from quorate.data.results import FoundLemma
 from quorate.language.model import Model
@@ -24,68 +25,62 @@ from quorate.questions.prove.lemmas.bound import BoundNames, scope_of
 
 MOST_CONDITIONS = 400
 """How many conditions from types there may be. Of more, the easiest to read are taken."""
-Form: TypeAlias = Mapping[str, int]
-"""A value for each bound variable, by its rank."""
-Ground: TypeAlias = tuple[int, tuple[int, ...]]
-"""The number of a condition, and values for its variables."""
+Literal: TypeAlias = tuple[int, bool]
+"""The number of a condition, and whether it is meant as it stands, or negated."""
+Clause: TypeAlias = tuple[Literal, ...]
+"""A disjunction, true for all values of its variables."""
 HEADER = "from quorate import invariant\n\n\n"
 
 
 @frozen
 class Phrase:
-    """A condition out of the model's text, with a place `{0}` for each free variable, which have these types."""
+    """A condition out of the model's text, with a place `{0}` for each free variable, which have these types. One
+    that is `rich` is said with the richer words only."""
 
     text: str
     free: tuple[Type, ...]
     weight: float = 1.0
+    rich: bool = False
+
+    def forms(self, names: BoundNames) -> list[tuple[str, ...]]:
+        """All choices of different variables for the free ones."""
+        options = [[name for name, own in names.types.items() if own == kind] for kind in self.free]
+        return [form for form in itertools.product(*options) if len(set(form)) == len(form)]
 
 
 class Vocabulary:
-    """The conditions about a model, with at most so many bound variables of a type of nodes; `rich` as in `TypedAtoms`.
+    """Some `conditions` about a model.
 
-    For each of the `conditions`, `properties` has whether it is ever true, as a property that can be compiled.
+    Those that differ in the names of their variables only have one of the `shapes`. `uses` says for each which, and the
+    variables that it has in the place of those of the shape. For each shape, `properties` has whether it is ever true,
+    as a property that can be compiled.
     """
 
-    def __init__(
-        self, build: Build, phrases: Sequence[Phrase], most: int, known: dict[Atom, Property], *, rich: bool = False
-    ) -> None:
+    def __init__(self, names: BoundNames, atoms: Iterable[Atom], known: dict[Atom, Property]) -> None:
         """`known` has what earlier vocabularies said of the model, and gets what is new."""
-        self.model, self.names = build.model, BoundNames(build.model, most)
-        self._typed = TypedAtoms(self.names, rich=rich)
-        typed = dict.fromkeys(self._typed.all())
-        easiest = {*sorted(typed, key=lambda one: one.weight)[:MOST_CONDITIONS]}
+        self.model, self.names = names.model, names
         found: dict[str, Atom] = {}
-        for one in itertools.chain((one for one in typed if one in easiest), *map(self._said, phrases)):
+        for one in atoms:
             found.setdefault(one.text, one)
         self.conditions = tuple(found.values())
+        self.shapes: list[Atom] = []
+        self.uses = list(self._uses())
         self.properties = self._properties(known)
-        self._shapes = list(self._alike())
 
     @property
     def bound(self) -> Mapping[str, Type]:
         """The types of the bound variables."""
         return self.names.types
 
-    def at(self, model: Model) -> Vocabulary:
-        """The same conditions about the model at other numbers."""
-        other = copy.copy(self)
-        other.model, other.names = model, self.names.at(model)
-        return other
-
-    def ground(self, number: int, form: Form) -> Ground:
-        """A condition at some values of the bound variables. Conditions that say the same then are the same."""
-        first, names = self._shapes[number]
-        return first, tuple(form[name] for name in names)
-
-    def _alike(self) -> Iterator[tuple[int, tuple[str, ...]]]:
-        """For each condition the first that differs from it in the names of its variables only, and which variables
-        take the places of those of the first."""
+    def _uses(self) -> Iterator[tuple[int, tuple[str, ...]]]:
         shapes: dict[str, tuple[int, list[str]]] = {}
-        for number, one in enumerate(self.conditions):
+        for one in self.conditions:
             order = list(dict.fromkeys(name for name in VARIABLE.findall(one.text) if name in one.names))
             places = {name: f"<{place} {self.names.homes[self.bound[name]]}>" for place, name in enumerate(order)}
-            first, names = shapes.setdefault(renamed(one.text, places), (number, order))
-            yield first, tuple(order[names.index(name)] for name in self.conditions[first].names)
+            shape, names = shapes.setdefault(renamed(one.text, places), (len(self.shapes), order))
+            if shape == len(self.shapes):
+                self.shapes.append(one)
+            yield shape, tuple(order[names.index(name)] for name in self.shapes[shape].names)
 
     def renamings(self) -> list[list[int | None]]:
         """For each way to rename bound variables of a type among each other: which condition becomes which."""
@@ -96,24 +91,40 @@ class Vocabulary:
             made.append([numbers.get(_ordered(renamed(one.text, new))) for one in self.conditions])
         return made
 
-    def _said(self, phrase: Phrase) -> Iterator[Atom]:
-        """A phrase with all choices of variables."""
-        for form in self.forms_of(phrase):
-            yield self._typed.atom(phrase.text.format(*form), phrase.weight)
-
-    def forms_of(self, phrase: Phrase) -> list[tuple[str, ...]]:
-        """All choices of different variables for the free ones of a phrase."""
-        options = [[name for name, own in self.bound.items() if own == kind] for kind in phrase.free]
-        return [form for form in itertools.product(*options) if len(set(form)) == len(form)]
-
     def _properties(self, known: dict[Atom, Property]) -> list[Property]:
-        new, lines = [one for one in self.conditions if one not in known], ["from quorate import invariant"]
+        new, lines = [one for one in self.shapes if one not in known], ["from quorate import invariant"]
         for number, one in enumerate(new, len(known)):
             loops = " ".join(self.names.loops(one.names)) or "for nobody in range(1)"
             lines += ["@invariant", f"def condition_{number}(m):", f"    return any({one.text} {loops})"]
         made = properties_from("\n".join(lines) + "\n", f"conditions of {self.model}", self.names.scope)
         known |= zip(new, made, strict=True)
-        return [known[one] for one in self.conditions]
+        return [known[one] for one in self.shapes]
+
+
+def vocabulary_of(build: Build, names: BoundNames, atoms: Iterable[Atom], known: dict[Atom, Property]) -> Vocabulary:
+    """The vocabulary of some conditions, without those that the compiler refuses out of their place."""
+
+    def compiles(*properties: Property) -> bool:
+        with suppress(LoadError):
+            return bool(build.system(properties))
+        return False
+
+    made = Vocabulary(names, atoms, known)
+    if compiles(*made.properties):
+        return made
+    fit = list(map(compiles, made.properties))
+    return Vocabulary(
+        names, (one for one, (shape, _) in zip(made.conditions, made.uses, strict=True) if fit[shape]), known
+    )
+
+
+def atoms_of(typed: TypedAtoms, phrases: Iterable[Phrase]) -> list[Atom]:
+    """The conditions that types bring, and some phrases with all choices of variables."""
+    plain = dict.fromkeys(typed.all())
+    easiest = {*sorted(plain, key=lambda one: one.weight)[:MOST_CONDITIONS]}
+    told = [one for one in phrases if typed.rich or not one.rich]
+    said = (typed.atom(one.text.format(*form), one.weight) for one in told for form in one.forms(typed.bound))
+    return [*(one for one in plain if one in easiest), *said]
 
 
 def properties_from(text: str, what: str, scope: Mapping[str, Any]) -> list[Property]:
