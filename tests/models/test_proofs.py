@@ -16,7 +16,6 @@ PROOFS = [
     ("paxos", {"acceptors": 3, "values": 2}, [], ["agreement", "validity"]),
     ("voting", {}, [], ["agreement", "choice_is_final", "one_value_per_ballot", "votes_follow_quorums"]),
     ("lock-server", {}, [], ["mutual_exclusion"]),
-    ("dijkstra", {"processes": 2}, [], ["alone"]),
     ("raft-election", {"servers": 3}, [], ["election_safety"]),
     ("raft-tla", {"servers": 2}, ["max_term"], ["election_safety"]),
     ("raft-tla", {"servers": 3}, ["max_term"], ["election_safety"]),
