@@ -304,6 +304,9 @@ def differences(probe, state):
     """How the kernel's answers about a state differ from native Python's, in words; empty when they agree."""
     model, found = probe.model, []
     assert probe.decode(probe.encode(state)) == state
+    if dropped_by(model, state) != (None, None):
+        # no search takes a step from it, and the kernel relies on that
+        return unequal(native_values(model, state), probe.values(state))
     known, seen = bytes(probe.coverage), set()
     with noting_conditions(model, seen):
         native = native_steps(model, state)
@@ -326,11 +329,16 @@ def differences(probe, state):
         steps = () if state._grows else model.transitions(state)
         for new in dict.fromkeys(step.state for step in steps if step.state is not None):
             pairs.append((native_step_values(model, state, new), probe.step_values(state, new)))
-    for expected, got in pairs:
-        for key, value in expected.items():
-            same = isinstance(got[key], str) if isinstance(value, str) else got[key] == value
-            if not same and got[key] not in LIMITS:
-                found.append(f"{key}: native {value!r}, kernel {got[key]!r}")
+    return found + [line for pair in pairs for line in unequal(*pair)]
+
+
+def unequal(expected, got):
+    """The values of properties that differ, in words."""
+    found = []
+    for key, value in expected.items():
+        same = isinstance(got[key], str) if isinstance(value, str) else got[key] == value
+        if not same and got[key] not in LIMITS:
+            found.append(f"{key}: native {value!r}, kernel {got[key]!r}")
     return found
 
 

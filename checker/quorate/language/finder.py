@@ -40,12 +40,12 @@ def find_model(spec: str) -> type[Model]:
     file = file_meant(place)
     if file is not None:
         return _choose(_load_file(file), name, str(file))
-    if Path(spec).is_file():
-        raise LoadError(f"{spec} is no Python file", hint="a model stands in a file that ends in .py")
     shipped = _entry_points()
     if place in shipped:
         with Imports():
             return _installed(shipped[place], name)
+    if Path(spec).is_file():
+        raise LoadError(f"{spec} is no Python file", hint="a model stands in a file that ends in .py")
     if "." in place or name:
         # the current folder comes first, as for `python -m`
         with Imports(""):

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from functools import reduce
 
 from quorate.language.types import BagType, MapType, SeqType, SetType, Type, UnionType
-from quorate.machine_code.layout import WORD, by_word, narrow, slot, width, words
+from quorate.machine_code.layout import WORD, by_word, cells, narrow, slot, width, words
 from quorate.machine_code.memory import PackedPlace
 from quorate.machine_code.module import I64, Value, boolean, i64
-from quorate.machine_code.ordered import OrderedEmitter
+from quorate.machine_code.ordered import OrderedEmitter, has_few_slots
 
 
 def ranked(kind: Type, option: int | None) -> tuple[Type, int]:
@@ -143,6 +144,8 @@ class CollectionEmitter(OrderedEmitter):
         if kind.has_bits:
             address, number = self.bit(place, self.rank(element, item))
             return b.trunc(b.lshr(b.load(address), number), boolean(True).type)
+        if has_few_slots(kind):
+            return b.icmp_unsigned("!=", self.count(place, item), i64(0))
         found = b.variable(boolean(True).type, boolean(False))
         with b.region("found") as leave, self.each_element(place) as other, b.if_(self.equal(element, other, item)):
             found.set(boolean(True))
@@ -152,10 +155,16 @@ class CollectionEmitter(OrderedEmitter):
     def count(self, place: PackedPlace, item: Value) -> Value:
         kind = place.type
         element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
+        if has_few_slots(kind):
+            return self._slots_that_are(place, "==", self.some(slot(kind), item))
         total = self.b.variable(I64, i64(0))
         with self.each_element(place) as other:
             total.add(self.b.zext(self.equal(element, other, item), I64))
         return total.get()
+
+    def _slots_that_are(self, place: PackedPlace, symbol: str, code: Value) -> Value:
+        b = self.b
+        return reduce(b.add, (b.zext(b.icmp_unsigned(symbol, one, code), I64) for one in self.slots(place)), i64(0))
 
     def length(self, place: PackedPlace) -> Value:
         kind, b = place.type, self.b
@@ -168,6 +177,8 @@ class CollectionEmitter(OrderedEmitter):
             for word in range(words(kind)):
                 ones = b.add(ones, b.popcount(b.load_at(place.address, word)))
             return ones
+        if has_few_slots(kind):
+            return self._slots_that_are(place, "!=", i64(0))
         total = b.variable(I64, i64(0))
         if isinstance(kind, MapType):
             with b.for_range(0, kind.key_type.cardinality) as link:
@@ -284,8 +295,25 @@ class CollectionEmitter(OrderedEmitter):
         if not kind.max_len or not target.max_len:
             return
         b = self.b
+        if narrow(kind) and narrow(target) and width(kind.element) == width(target.element):
+            self._extracted_at_once(result, source, start, stop)
+            return
         with b.for_range(start, stop) as index:
             length = self.seq_length(result)
             item = self.load(self.cell(source, index))
             self.store(self.cell(result, length), item)
             self.set_seq_length(result, b.add(length, i64(1)))
+
+    def _extracted_at_once(self, result: PackedPlace, source: PackedPlace, start: Value, stop: Value) -> None:
+        """The same with shifts: the first element has the highest bits, and those of absent ones are zero."""
+        b, theirs, mine = self.b, cells(source.type), cells(result.type)
+        count = b.select(b.icmp_signed("<", start, stop), b.sub(stop, start), i64(0))
+        length = b.add(self.seq_length(result), count)
+
+        def bits(elements: Value) -> Value:
+            return b.mul(elements, i64(mine.bits))
+
+        stretch = b.lshr(self.load(source), bits(b.sub(i64(theirs.count), stop)))
+        stretch = b.and_(stretch, b.sub(b.shl(i64(1), bits(count)), i64(1)))
+        self.store(result, b.or_(self.load(result), b.shl(stretch, bits(b.sub(i64(mine.count), length)))))
+        self.set_seq_length(result, length)

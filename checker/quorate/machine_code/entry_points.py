@@ -11,17 +11,19 @@ Step invariants are functions of their own: see `quorate.machine_code.step_invar
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
 
 from quorate.compiler import ir
+from quorate.compiler.ir_parts import nodes
 from quorate.language.types import GivenType, MapType, SetType, UnionType
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.cell_pairs import only_key
 from quorate.machine_code.coverage import Plan, plans
 from quorate.machine_code.expressions import Frame
 from quorate.machine_code.fan_out import fan_out
-from quorate.machine_code.guards import schedule
+from quorate.machine_code.guards import after_step, schedule
 from quorate.machine_code.job import STRIP, Finding, Job, Live
+from quorate.machine_code.lately import LatelySeen
 from quorate.machine_code.layout import WORD, StateLayout, most, slot, width
 from quorate.machine_code.masks import asked_of
 from quorate.machine_code.memory import PackedPlace
@@ -33,6 +35,9 @@ from quorate.machine_code.step_invariants import StepInvariant, StepValue, emit_
 
 MOST_UNROLLED = 12
 """The most nodes for each of which a step has code of its own."""
+MOST_REPEATED = 1500
+"""An action with few choices has code for each, if that comes to no more than so many nodes of the IR: the place of a
+node's values in a state is a constant then."""
 
 LEAST_SIFTED = 4
 """The values that an argument must have for its sieves to save more than they cost."""
@@ -109,6 +114,9 @@ class ActionBody(Body):
             at: (pairs, key, b.variable(I64)) for (at, pairs), key in zip(found, keys, strict=True) if key is not None
         }
         self.unrolled = {key.slot for _, key, _ in self.rows.values() if key.type.cardinality <= MOST_UNROLLED}
+        if fan_out(self.action) * sum(1 for _ in nodes(self.action.body)) <= MOST_REPEATED:
+            few = (one for one in self.action.choices if isinstance(one.domain, ir.AllOf))
+            self.unrolled |= {one.slot for one in few if one.domain.type.cardinality < LEAST_SIFTED}
         self.finish = b.append_basic_block("finish")
         self.current = b.variable(I64, self.get(Job.FIRST))
         end = self.get(Job.END)
@@ -257,7 +265,7 @@ class ActionBody(Body):
         place = self.filled.get()
         self.write_successor(place)
         for number, constraint in enumerate(self.system.constraints):
-            with b.if_(b.not_(self.condition(constraint))):
+            with b.if_(b.not_(self.condition(after_step(constraint, self.action)))):
                 self.count_at(Job.DROPPED, number)
                 b.branch(self.disabled)
         for position, invariant in enumerate(self.invariants):
@@ -391,11 +399,14 @@ class PropertyBody(StateBody):
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: Plan) -> None:
         super().__init__(module, system, layout, number, plan, "property")
+        self.lately = LatelySeen.of(self.b, system, layout, self.property)
 
     def look(self) -> None:
-        holds = self.emit(self.property.condition)
-        with self.b.if_(holds if self.property.kind == "reachable" else self.b.not_(holds), likely=False):
-            self.b.branch(self.done)
+        b = self.b
+        with nullcontext() if self.lately is None else b.if_(self.lately.is_new(self.state)):
+            holds = self.emit(self.property.condition)
+            with b.if_(holds if self.property.kind == "reachable" else b.not_(holds), likely=False):
+                b.branch(self.done)
 
 
 def stands_for(b: Builder, job: Value) -> Value:

@@ -12,9 +12,10 @@ a *sieve* in the same way: it may be asked of all its values at once, before one
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 
 from quorate.compiler import ir
-from quorate.compiler.ir_parts import locals_of, nodes, read, with_locals
+from quorate.compiler.ir_parts import locals_of, nodes, read, with_locals, written
 from quorate.data.frozen import frozen
 from quorate.language.types import SetType, Type
 from quorate.machine_code.silent import silent
@@ -125,6 +126,14 @@ def _skipping(condition: ir.Expr, site: int, passed: list[_EarlyPart]) -> list[F
     if not silent(condition) or not all(one.is_silent for one in passed):
         return []
     return [Filter(condition, site, tuple(one.site for one in passed if one.site is not None))]
+
+
+def after_step(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.PropertyIR:
+    """The parts of a constraint that a step may break. The others hold: they did in the state that it began in."""
+    changed = {*written(action.body), action.receives}
+    parts = tuple(part for part in conjuncts(constraint.condition) if read(part) & changed)
+    kind = constraint.condition.type
+    return replace(constraint, condition=ir.Lazy(kind, "and", parts) if parts else ir.Const(kind, True))
 
 
 def conjuncts(condition: ir.Expr) -> tuple[ir.Expr, ...]:

@@ -9,12 +9,21 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import reduce
 
 from quorate.language.types import BagType, MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.machine_code.builder import MutableLocal, begin_function
 from quorate.machine_code.layout import TooWide, cells, narrow, slot, words
 from quorate.machine_code.memory import MemoryEmitter, PackedPlace
 from quorate.machine_code.module import I1, I64, POINTER, BasicBlock, Value, boolean, i64
+
+FEW_SLOTS = 6
+"""So many slots are all looked at, each time: that takes less than one jump that the processor did not expect."""
+
+
+def has_few_slots(kind: Type) -> bool:
+    """True for a bag, or a set with a capacity, whose slots are few and a number each."""
+    return isinstance(kind, SetType | BagType) and not kind.has_bits and kind.slots <= FEW_SLOTS and narrow(slot(kind))
 
 
 class OrderedEmitter(MemoryEmitter):
@@ -98,6 +107,10 @@ class OrderedEmitter(MemoryEmitter):
             self.b.if_leave(self.b.not_(self.is_some(slot(kind), held)), done)
             yield index, held
 
+    def slots(self, place: PackedPlace) -> list[Value]:
+        """The codes in all of few slots; 0 is nothing."""
+        return [self.load(self.cell(place, i64(index))) for index in range(cells(place.type).count)]
+
     def insert(self, place: PackedPlace, item: Value) -> Value:
         """Put an element in, unless it is in a set already; whether there was no room for it."""
         return self._call("insert", OrderedEmitter._insert, place, item)
@@ -117,6 +130,9 @@ class OrderedEmitter(MemoryEmitter):
             held = I64 if narrow(holder) else POINTER
             b, (address, shift, filled) = begin_function(module, label, I1, address=POINTER, shift=I64, filled=held)
             b.function.internal = True
+            if has_few_slots(kind):
+                # else the state would have to lie in memory for it
+                b.function.attributes.append("alwaysinline")
             body(OrderedEmitter(b), PackedPlace(kind, address, shift), filled)
         offset = i64(place.shift) if isinstance(place.shift, int) else place.shift
         return self.b.call(module.functions[label], [place.address, offset, self.some(holder, item)])
@@ -126,6 +142,9 @@ class OrderedEmitter(MemoryEmitter):
         assert isinstance(kind, SetType | BagType)
         if not kind.slots:
             b.ret(boolean(True))
+            return
+        if has_few_slots(kind):
+            self._insert_among_few(place, filled)
             return
         holder, last = slot(kind), i64(kind.slots - 1)
         position = b.variable(I64, last)
@@ -146,9 +165,33 @@ class OrderedEmitter(MemoryEmitter):
         self.store(self.cell(place, position.get()), filled)
         b.ret(boolean(False))
 
+    def _insert_among_few(self, place: PackedPlace, filled: Value) -> None:
+        b, held = self.b, self.slots(place)
+        if isinstance(place.type, SetType):
+            with b.if_(reduce(b.or_, (b.icmp_unsigned("==", one, filled) for one in held))):
+                b.ret(boolean(False))
+        with b.if_(b.icmp_unsigned("!=", held[-1], i64(0)), likely=False):
+            b.ret(boolean(True))
+        for index, one in enumerate(held):
+            # less one, nothing is the greatest; each slot keeps the lesser, and hands the other on
+            stays = b.icmp_unsigned("<", b.sub(one, i64(1)), b.sub(filled, i64(1)))
+            self.store(self.cell(place, i64(index)), b.select(stays, one, filled))
+            filled = b.select(stays, filled, one)
+        b.ret(boolean(False))
+
+    def _remove_among_few(self, place: PackedPlace, filled: Value) -> None:
+        b, held, is_behind = self.b, self.slots(place), boolean(False)
+        for index, (one, following) in enumerate(zip(held, [*held[1:], i64(0)], strict=False)):
+            is_behind = b.or_(is_behind, b.icmp_unsigned("==", one, filled))
+            self.store(self.cell(place, i64(index)), b.select(is_behind, following, one))
+        b.ret(boolean(False))
+
     def _remove(self, place: PackedPlace, filled: Value) -> None:
         kind, b = place.type, self.b
         assert isinstance(kind, SetType | BagType)
+        if has_few_slots(kind):
+            self._remove_among_few(place, filled)
+            return
         holder, last = slot(kind), i64(kind.slots - 1)
         with b.for_range(0, kind.slots) as index, b.if_(self.equal(holder, self.load(self.cell(place, index)), filled)):
             with b.for_range(index, last) as behind:

@@ -20,7 +20,7 @@ from quorate.machine_code.codec import decode
 from quorate.machine_code.fan_out import fan_out
 from quorate.machine_code.job import Finding
 from quorate.machine_code.kernel import MOST_CHOICES, Kernel, build_kernel
-from quorate.search.expander import BLOCK, ExpanderThread
+from quorate.search.batches import ExpanderThread
 
 
 @frozen
@@ -53,7 +53,7 @@ def compiled_start(model: Model, kernel: Kernel) -> CompiledStart | None:
     source = _OneState(start)
     worker = ExpanderThread(build_kernel(system, kernel.cache_dir), source, 1, None)
     found = []
-    for batch in worker.expanded(0, 1, BLOCK, lambda: worker.spare[0]):
+    for batch in worker.expanded(0, 1):
         if batch.finding != Finding.NONE:
             return None
         rows = np.frombuffer(memoryview(batch.buffer).cast("B"), np.uint64, batch.pending * batch.words)
@@ -98,6 +98,8 @@ def _given(body: Sequence[ir.Statement], kinds: Sequence[Type], key: ir.For | No
 
 class _OneState:
     """A single packed state, as a source of states to expand."""
+
+    count = 1
 
     def __init__(self, words: tuple[int, ...]) -> None:
         self._words = (ctypes.c_uint64 * len(words))(*words)

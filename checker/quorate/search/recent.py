@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import ctypes
 
-_RECENT, _RECENT_WORDS = 1 << 14, 3 << 13
+_RECENT, _RECENT_WORDS = 1 << 16, 1 << 16
 """The most states that are noted as recent, and the most words that they have together: they are to stay in the cache
-of a core. Measured with 2**13 to 2**16 states of one to three words."""
+of a core. More leave less for the thread that absorbs, which no other can help."""
 
 
 def recent_states(words: int) -> int:
-    """How many states of so many words are noted as recent: a power of two."""
-    return min(_RECENT, 1 << max(1, _RECENT_WORDS // words).bit_length() - 1)
+    """How many states of so many words are noted as recent: a power of two, and not 1."""
+    return min(_RECENT, 1 << max(2, _RECENT_WORDS // words).bit_length() - 1)
 
 
 class RecentStates:

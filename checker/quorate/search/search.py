@@ -10,7 +10,6 @@ from __future__ import annotations
 import ctypes
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing
 from dataclasses import dataclass, field, replace
 from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING
@@ -21,7 +20,8 @@ from quorate.data.results import Progress, Symmetry
 from quorate.host.patience import Patience
 from quorate.machine_code.job import Finding, Job, TooManyOrders
 from quorate.machine_code.kernel import Kernel
-from quorate.search.expander import Batch, Expander
+from quorate.search.batches import Batch
+from quorate.search.expander import Expander
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.symmetry import symmetry
 from quorate.search.symmetry.symmetry import SymmetryFinder, real_run
@@ -96,8 +96,8 @@ class Search:
         symmetry_finder: SymmetryFinder | None = None,
     ) -> None:
         """`initial` are the packed initial states, `dropped` how many more each constraint rejected. `threads`
-        expand the states of large levels. `on_long` is called before each level of a long search, when no other thread
-        is at work. Seconds spent `compiling` meanwhile do not count as time of the search. With a
+        expand the states of large levels. `on_long` is called once in a long search, before a level, when no other
+        thread is at work. Seconds spent `compiling` meanwhile do not count as time of the search. With a
         `symmetry_finder` a large search may keep one state for all that differ only in which node is which
         (`canonical`); what is counted is the same."""
         self.kernel, self.limits, self.initial, self.dropped = kernel, limits, initial, dropped
@@ -105,7 +105,7 @@ class Search:
         self.symmetry_finder = symmetry_finder
         self.on_progress: Callable[[Progress], None] | None = None
         self.interrupted: Callable[[], bool] = lambda: False
-        self.on_long: Callable[[], None] = lambda: None
+        self.on_long: Callable[[], None] | None = None
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job_address = ctypes.addressof(self.job)
         self.began = time.perf_counter()
@@ -150,6 +150,7 @@ class Search:
             else:
                 return
             finally:
+                self.expander.rest()
                 counts, self.tally.cuts, self.tally.dropped, _ = self.expander.counted()
                 self.tally.enabled, self.tally.generated = counts[::2], counts[1::2]
             self.store.close()
@@ -234,12 +235,13 @@ class Search:
             level, level_end = tally.depth, store.count
             self.level_ends.append(level_end)
             self.level_sizes.append(0)
-            if self._is_long():
-                self.on_long()
+            if self.on_long is not None and self._is_long():
+                self.expander.rest()
+                on_long, self.on_long = self.on_long, None
+                on_long()
             self._check_limits()
-            with closing(self.expander.batches(tally.expanded, level_end)) as batches:
-                if self._take(batches, level, level_end):
-                    return
+            if self._take(self.expander.batches(tally.expanded, level_end), level, level_end):
+                return
 
     def _take(self, batches: Iterator[Batch], level: int, level_end: int) -> bool:
         """Take in the successors of a level. Whether the search ends here."""

@@ -9,6 +9,7 @@ then the next line. A tag that matches proves nothing: the full states are compa
 from __future__ import annotations
 
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
+from quorate.machine_code.lately import cell_of, multiplier
 from quorate.machine_code.module import I32, I64, POINTER, VOID, Module, Value, i64
 from quorate.search.recent import recent_states
 
@@ -19,10 +20,6 @@ STATE_AHEAD = 12
 ENTER_AHEAD = 128
 # Slots in a cache line of the index.
 LINE = 16
-
-# Odd constants without structure (the fractional parts of the golden ratio and of roots of two and three).
-_SEED = 0x9E3779B97F4A7C15
-_MULTIPLIER = 0xD6E8FEB86659FD93
 
 
 def emit_search(module: Module, words: int) -> None:
@@ -53,13 +50,13 @@ def emit_search(module: Module, words: int) -> None:
 
 
 def tag_of(b: Builder, state: list[Value]) -> Value:
-    """The hash of a state, 32 bits in an i64. A bit of any word reaches every bit of it."""
-    hashed = i64(_SEED)
-    for word in state:
-        # Folding the shift in between carries high bits down, so that the next multiplication spreads them again.
-        mixed = b.mul(b.xor(hashed, word), i64(_MULTIPLIER))
-        hashed = b.xor(mixed, b.lshr(mixed, i64(32)))
-    return b.lshr(b.mul(hashed, i64(_SEED)), i64(32))
+    """The hash of a state, 32 bits in an i64. A bit of any word reaches every bit of it. No word waits for another, so
+    that LLVM can make vector instructions of a loop over many states."""
+    total = i64(0)
+    for number, word in enumerate(state):
+        # the shift carries high bits down, so that the multiplication spreads them too
+        total = b.add(total, b.mul(b.xor(word, b.lshr(word, i64(31))), multiplier(number)))
+    return b.lshr(b.mul(b.xor(total, b.lshr(total, i64(32))), multiplier(len(state))), i64(32))
 
 
 def load_state(b: Builder, base: Value, position: Value, words: int) -> list[Value]:
@@ -164,19 +161,20 @@ def _emit_sift(module: Module, words: int) -> None:
     b, (successors, origins, filled, tags, recent) = begin_function(
         module, "sift", I64, successors=POINTER, origins=POINTER, filled=I64, tags=POINTER, recent=POINTER
     )
-    kept = b.variable(I64, i64(0))
+    kept, zeros = b.variable(I64, i64(0)), [i64(0)] * words
+    # The state that is all zeros seems to be in its cell if that was never written. This one belongs into another.
+    with b.if_(equal_states(b, load_state(b, recent, i64(0), words), zeros)):
+        store_state(b, recent, i64(0), [i64(1), *zeros[1:]])
     with b.for_range(0, filled) as place:
-        state, to = load_state(b, successors, place, words), kept.get()
-        tag = tag_of(b, state)
-        cell = b.and_(tag, i64(recent_states(words) - 1))
+        state, origin, to = load_state(b, successors, place, words), b.load_at(origins, place), kept.get()
+        cell = cell_of(b, state, recent_states(words).bit_length() - 1)
         is_there = equal_states(b, state, load_state(b, recent, cell, words))
         store_state(b, recent, cell, state)
         store_state(b, successors, to, state)
-        b.store_at(origins, to, b.load_at(origins, place))
-        b.store_at(tags, to, b.trunc(tag, I32))
-        # The state that is all zeros seems to be in a cell that was never written. It is always left.
-        is_zero = equal_states(b, state, [i64(0)] * words)
-        kept.add(b.zext(b.or_(b.not_(is_there), is_zero), I64))
+        b.store_at(origins, to, origin)
+        kept.add(b.zext(b.not_(is_there), I64))
+    with b.for_range(0, kept.get()) as place:
+        b.store_at(tags, place, b.trunc(tag_of(b, load_state(b, successors, place, words)), I32))
     b.ret(kept.get())
 
 

@@ -422,3 +422,10 @@ def test_what_is_no_invariant_is_refused_with_what_there_is(tmp_path, monkeypatc
     with pytest.raises(error) as caught:
         find_invariant(place, name)
     assert hint in caught.value.hint
+
+
+def test_a_file_that_is_no_model_does_not_hide_a_shipped_one(tmp_path, monkeypatch):
+    """In a folder with a program called paxos, the model of that name was refused as no Python file."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "paxos").write_bytes(b"\x7fELF")
+    assert find_model("paxos").__name__ == "Paxos"

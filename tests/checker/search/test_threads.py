@@ -15,15 +15,15 @@ from quorate.data.results import Seconds
 from quorate.machine_code import kernel
 from quorate.machine_code.kernel import Kernel, build_kernel
 from quorate.machine_code.layout import state_layout
-from quorate.search import expander, search
+from quorate.search import batches, expander, search
 
 
 @pytest.fixture
 def in_small_batches(monkeypatch):
     """Levels of small models in many blocks, and blocks in many batches."""
-    monkeypatch.setattr(expander, "BLOCK", 4)
-    monkeypatch.setattr(expander, "ROOM", 2)
-    monkeypatch.setattr(expander, "LEAST_AHEAD", 1)
+    monkeypatch.setattr(batches, "BLOCK", 4)
+    monkeypatch.setattr(batches, "ROOM", 2)
+    monkeypatch.setattr(expander, "LEAST_AHEAD", 0)
 
 
 def found(model, options, threads):
@@ -63,7 +63,7 @@ def test_what_goes_wrong_ahead_is_raised_where_it_is_asked_for(in_small_batches,
     def fail(self, batch, *, more):
         raise OSError("no more")
 
-    monkeypatch.setattr(expander.ExpanderThread, "hand_over", fail)
+    monkeypatch.setattr(batches.ExpanderThread, "hand_over", fail)
     with pytest.raises(OSError, match="no more"):
         quorate.check(model, threads=2, **options)
 

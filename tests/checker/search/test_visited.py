@@ -12,6 +12,7 @@ import pytest
 
 from quorate.data.errors import QuorateError
 from quorate.machine_code.jit import Compiled, compile_module
+from quorate.machine_code.lately import multiplier
 from quorate.machine_code.module import Module
 from quorate.search import visited as store_module
 from quorate.search.recent import RecentStates, recent_states
@@ -110,12 +111,12 @@ def test_words_of_a_state_count_in_their_order(search_code: dict[int, Compiled])
 
 
 def test_states_of_equal_hash_are_told_apart(search_code: dict[int, Compiled]) -> None:
-    """An adversary who knows the hash picks the second word so that it cancels what the first one did."""
-    seed, multiplier = 0x9E3779B97F4A7C15, 0xD6E8FEB86659FD93
+    """An adversary who knows the hash picks the second word so that it cancels what the first one adds."""
+    one, other = (int(multiplier(word).name) for word in (0, 1))
 
     def collider(first: int) -> State:
-        mixed = (seed ^ first) * multiplier % 2**64
-        return (first, mixed ^ mixed >> 32)
+        folded = -first * one * pow(other, -1, 2**64) % 2**64
+        return (first, folded ^ folded >> 31 ^ folded >> 62)
 
     states = [collider(first) for first in range(500)]
     arrays = RawSearch(search_code[2], 2, shift=22)
@@ -196,10 +197,12 @@ def test_sifting_takes_out_nothing_but_repetitions(search_code: dict[int, Compil
 
 
 def test_states_of_any_width_can_be_noted() -> None:
-    sizes = [recent_states(words) for words in range(1, 30_000, 97)]
+    sizes = [recent_states(words) for words in range(1, 100_000, 97)]
     assert {size & (size - 1) for size in sizes} == {0}
     assert sizes == sorted(sizes, reverse=True)
-    assert min(sizes) == 1
+    assert min(sizes) == 2
+    # what stands in the cell of state zero at first belongs into another, even of two
+    assert int(multiplier(0).name) >> 63
 
 
 def test_absorb_stops_before_the_first_state_that_has_no_room(search_code: dict[int, Compiled]) -> None:

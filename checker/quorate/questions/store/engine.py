@@ -22,7 +22,7 @@ from quorate.machine_code.job import Job
 from quorate.machine_code.kernel import ADDRESS, EMITTERS, Kernel, build_kernel
 from quorate.questions.store.arrays import Arrays, States
 from quorate.questions.store.portable import to_bytes
-from quorate.search.expander import BLOCK, Batches, ExpanderThread
+from quorate.search.batches import Batches, ExpanderThread
 from quorate.search.symmetry.canonical import CanonicalForm
 from quorate.search.visited import SIFT_ARGUMENTS, build_search
 
@@ -125,6 +125,11 @@ class Front:
         self.worker = ExpanderThread(engine.kernel, self, 1, engine.canonical)
 
     @property
+    def count(self) -> int:
+        """The number of states."""
+        return len(self.states)
+
+    @property
     def states_address(self) -> int:
         """The address of the first state."""
         return self.states.ctypes.data
@@ -138,4 +143,4 @@ class Front:
         self.states = states
         self.worker.forget()
         self.worker.job[Job.STORE] = self.states_address
-        return self.worker.expanded(0, len(states), BLOCK, lambda: self.worker.spare[0])
+        return self.worker.expanded(0, len(states))

@@ -23,7 +23,7 @@ from quorate.questions.store.engine import Work, version, write_model
 from quorate.questions.store.folder import Folder
 from quorate.questions.store.identity import identity
 from quorate.questions.store.levels import LevelSearch
-from quorate.search.expander import ROOM
+from quorate.search.batches import ROOM
 from quorate.search.exploration import Exploration, why_stopped
 from quorate.search.limits import Limits
 from quorate.search.search import Search

@@ -18,7 +18,7 @@ from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.questions.store.arrays import State, States, row
 from quorate.questions.store.engine import Front, TaskEngine, Work, engine_of
 from quorate.questions.store.files import StatesFile, write_states
-from quorate.search.expander import Batch
+from quorate.search.batches import Batch
 from quorate.search.search import Violation
 
 
@@ -45,7 +45,7 @@ class Sighting:
 
 @dataclass
 class Expanded:
-    """The expansion of a part of a level: its successors in `runs`, the counters of `quorate.search.expander`, the
+    """The expansion of a part of a level: its successors in `runs`, the counters of `quorate.search.batches`, the
     number of terminal states, the first violation."""
 
     runs: list[StatesPart] = field(default_factory=list)

@@ -14,7 +14,7 @@ from quorate.data.errors import REPORT, InternalError
 from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import LimitReached
 from quorate.machine_code.job import Finding, Job, Live
-from quorate.search.expander import BLOCK
+from quorate.search.batches import BLOCK
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edges_code import NOWHERE, Edges, labelling
 from quorate.search.liveness.graph_code import NO_EDGE, OUTSIDE, GraphCode, Mark, Pending

@@ -1,14 +1,7 @@
-// Paxos with 3 acceptors, 2 values and 4 ballots, searched breadth first by hand-written code: what the benchmark compares with.
-// A state is two words. Successors of a block of states wait in a buffer while the processor fetches their places in the table.
-// Checks agreement on each new state. Prints the distinct states and the generated ones, as the model `paxos` counts them.
-#include <cstdint>
-#include <cstdio>
-#include <cstdlib>
-#include <sys/mman.h>
+// The model `paxos` with 3 acceptors, 2 values and 4 ballots, and its invariant `agreement`. A state is two words.
+#include "search.h"
 
-using Word = uint64_t;
 constexpr int ACCEPTORS = 3, VALUES = 2, BALLOTS = 4, VOTES = VALUES * BALLOTS;
-constexpr Word ONE = 1;
 
 // First word: what each acceptor has promised (0 for nothing, else the ballot + 1) and voted (0, else its number + 1, where the
 // vote for value v in ballot b has the number 2b + v); then a bit for each message Prepare, Accept and Accepted.
@@ -20,30 +13,8 @@ constexpr int accepted(int a) { return ACCEPT + VOTES * (a + 1); }
 constexpr int promise(int a, int b) { return a * BALLOTS * BALLOTS + b * b; }
 constexpr Word USED = ONE << 63;  // no state is all zeros, as an empty place in the table is
 
-struct State {
-    Word acceptors, promises;
-    bool operator==(const State &other) const { return !((acceptors ^ other.acceptors) | (promises ^ other.promises)); }
-};
-
-template <class T> T *reserve(size_t count) {
-    void *memory = mmap(nullptr, count * sizeof(T), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (memory == MAP_FAILED) { std::perror("mmap"); std::exit(1); }
-    madvise(memory, count * sizeof(T), MADV_HUGEPAGE);
-    return static_cast<T *>(memory);
-}
-
-constexpr int TABLE_BITS = 24, BLOCK = 64, MOST_STEPS = 128;
-State *const table = reserve<State>(ONE << TABLE_BITS), *const states = reserve<State>(ONE << TABLE_BITS);
-size_t found = 0, generated = 1;
-struct { State state; Word place; } waiting[BLOCK * MOST_STEPS];
-int pending = 0;
-
-void visit(State state) {
-    Word hash = state.acceptors * 0x9E3779B97F4A7C15 + state.promises * 0xC2B2AE3D27D4EB4F;
-    Word place = (hash ^ hash >> 32) * 0xD6E8FEB86659FD93 >> (64 - TABLE_BITS);
-    __builtin_prefetch(&table[place], 1);
-    waiting[pending++] = {state, place};
-}
+struct State { Word acceptors, promises; };
+Search<State, 24> search;
 
 bool agrees(State state) {
     Word x = state.acceptors >> accepted(0), y = state.acceptors >> accepted(1), z = state.acceptors >> accepted(2);
@@ -51,21 +22,9 @@ bool agrees(State state) {
     return !(chosen & 0x55) || !(chosen & 0xAA);
 }
 
-void settle() {
-    for (int k = 0; k < pending; k++) {
-        State state = waiting[k].state;
-        Word place = waiting[k].place;
-        while (table[place].acceptors && !(table[place] == state)) place = (place + 1) & ((ONE << TABLE_BITS) - 1);
-        if (table[place].acceptors) continue;
-        if (!agrees(state)) { std::puts("two values are chosen"); std::exit(12); }
-        table[place] = states[found++] = state;
-    }
-    pending = 0;
-}
-
 // A quorum of two has promised ballot b, each in one message that reports the vote `one` and `other` (0 for none, else its number + 1).
 void propose(State state, int b, int one, int other) {
-    auto send = [&](int value) { generated++; visit({state.acceptors | ONE << (ACCEPT + VALUES * b + value), state.promises}); };
+    auto send = [&](int value) { search.visit({state.acceptors | ONE << (ACCEPT + VALUES * b + value), state.promises}); };
     if (!one && !other) { send(0); send(1); return; }
     const int first = (one + 1) / 2, second = (other + 1) / 2;  // ballots + 1
     if (one && first >= second) send((one - 1) % 2);
@@ -75,8 +34,7 @@ void propose(State state, int b, int one, int other) {
 void expand(State state) {
     const Word now = state.acceptors;
     for (int b = 0; b < BALLOTS; b++) {
-        generated++;
-        if (!(now >> (PREPARE + b) & 1)) visit({now | ONE << (PREPARE + b), state.promises});
+        search.visit({now | ONE << (PREPARE + b), state.promises});
         if (!(now >> (ACCEPT + VALUES * b) & 3)) {
             int vote[ACCEPTORS];  // -1: has not promised
             for (int a = 0; a < ACCEPTORS; a++) {
@@ -93,26 +51,16 @@ void expand(State state) {
         const Word others = now & ~((Word)7 << promised(a));
         for (Word left = now >> (PREPARE + highest) & ((1 << (BALLOTS - highest)) - 1); left; left &= left - 1) {
             const int b = highest + __builtin_ctzll(left);
-            generated++;
-            visit({others | (Word)(b + 1) << promised(a), state.promises | ONE << (promise(a, b) + vote)});
+            search.visit({others | (Word)(b + 1) << promised(a), state.promises | ONE << (promise(a, b) + vote)});
         }
         const int least = highest ? VALUES * (highest - 1) : 0;
         for (Word left = (now >> ACCEPT & ((1 << VOTES) - 1)) >> least; left; left &= left - 1) {
             const int number = least + __builtin_ctzll(left);
             const Word next = (others & ~((Word)15 << voted(a))) | (Word)(number / 2 + 1) << promised(a) |
                               (Word)(number + 1) << voted(a) | ONE << (accepted(a) + number);
-            generated++;
-            if (next != now) visit({next, state.promises});
+            search.visit({next, state.promises});
         }
     }
 }
 
-int main() {
-    visit({USED, 0});
-    settle();
-    for (size_t at = 0; at < found;) {
-        for (const size_t end = at + BLOCK < found ? at + BLOCK : found; at < end; at++) expand(states[at]);
-        settle();
-    }
-    std::printf("%zu %zu\n", found, generated);
-}
+int main() { search.run({USED, 0}, [](State state) { expand(state); }, [](State state) { return agrees(state); }); }
