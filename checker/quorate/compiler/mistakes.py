@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from quorate.compiler.catalogue import ENTRIES
 from quorate.data.errors import Diagnostic, Span
-
-CODES = frozenset(entry.code for entry in ENTRIES)
 
 
 class Mistake(Exception):  # noqa: N818 - collected, and raised to the user as diagnostics of a LoadError
     """One mistake, on its way to the list of them. Its code is one of the catalogue's."""
 
     def __init__(self, code: str, message: str, span: Span | None, hint: str | None = None) -> None:
-        assert code in CODES, code
+        # a model without mistakes does without the catalogue
+        from quorate.compiler.catalogue import ENTRIES
+
+        assert any(entry.code == code for entry in ENTRIES), code
         super().__init__(message)
         self.diagnostic = Diagnostic(code, message, span, hint)
 

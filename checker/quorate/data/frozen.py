@@ -1,13 +1,15 @@
 """Frozen dataclasses that cost little to make: `@frozen` is `@dataclass(frozen=True)`, and loads ten times as fast.
 
 `dataclass` compiles six functions for each class. That took a third of the time of a first check, since the
-representation of a model alone has dozens of classes. Here none is compiled but one for each number of fields.
+representation of a model alone has dozens of classes. Here none is compiled but one for each number of fields, and
+nothing is done for the two thirds of the classes that a check never uses.
 """
 
 from __future__ import annotations
 
 import dataclasses
 import functools
+import threading
 from collections.abc import Callable
 from operator import attrgetter
 from types import CodeType, FunctionType
@@ -16,16 +18,47 @@ from typing import Any, NoReturn, TypeVar, dataclass_transform
 T = TypeVar("T")
 
 
+_LATER = ("__init__", "__eq__", "__hash__", "__match_args__", "__dataclass_fields__", "__dataclass_params__")
+_FINISHING = threading.RLock()
+
+
 @dataclass_transform(frozen_default=True, field_specifiers=(dataclasses.field,))
 def frozen(cls: type[T]) -> type[T]:
-    """Make a class a frozen dataclass."""
+    """Make a class a frozen dataclass, as soon as it is used as one."""
+    changes = dict.fromkeys(("__setattr__", "__delattr__"), _refuse)
+    for name, attribute in ({name: _Later(cls, name) for name in _LATER} | changes).items():
+        # a class without an own __hash__ that has an __eq__ has None there
+        if vars(cls).get(name) is None:
+            setattr(cls, name, attribute)
+    if cls.__repr__ is object.__repr__:
+        cls.__repr__ = _shown  # type: ignore[method-assign]
+    return cls
+
+
+class _Later:
+    """Stands in a class for an attribute of a dataclass, until one of them is asked for."""
+
+    def __init__(self, cls: type, name: str) -> None:
+        self.cls, self.name = cls, name
+
+    def __get__(self, instance: Any, owner: type | None = None) -> Any:
+        with _FINISHING:
+            if vars(self.cls)[self.name] is self:
+                _finish(self.cls)
+        found = vars(self.cls)[self.name]
+        return found.__get__(instance, owner) if isinstance(found, FunctionType) else found
+
+
+def _finish(cls: Any) -> None:
+    # else `dataclass` would ask for the arguments of `__init__`
+    cls.__doc__ = cls.__doc__ or cls.__name__
     own, written = vars(cls), cls.__annotations__
     if not any("ClassVar" in str(kind) for kind in written.values()):
         # else each is searched for the words that mean something to `dataclass`
         cls.__annotations__ = dict.fromkeys(written, Any)
-    made = dataclasses.dataclass(init=False, repr=False, eq=False)(cls)
+    dataclasses.dataclass(init=False, repr=False, eq=False, match_args=False)(cls)
     cls.__annotations__ = written
-    fields = dataclasses.fields(made)  # type: ignore[arg-type]
+    fields = dataclasses.fields(cls)
     for field in fields:
         field.type = written.get(field.name, field.type)
     compared = [field.name for field in fields if field.compare]
@@ -41,16 +74,11 @@ def frozen(cls: type[T]) -> type[T]:
         "__init__": _initialiser(fields, is_checked=hasattr(cls, "__post_init__")),
         "__eq__": equal,
         "__hash__": hashed,
-        "__setattr__": _refuse,
-        "__delattr__": _refuse,
+        "__match_args__": tuple(field.name for field in fields),
     }
     for name, method in methods.items():
-        # a class without an own __hash__ that has an __eq__ has None there
-        if own.get(name) is None:
-            setattr(made, name, method)
-    if cls.__repr__ is object.__repr__:
-        cls.__repr__ = _shown  # type: ignore[method-assign]
-    return made
+        if isinstance(own[name], _Later):
+            setattr(cls, name, method)
 
 
 def _initialiser(fields: tuple[dataclasses.Field[Any], ...], *, is_checked: bool) -> Callable[..., None]:

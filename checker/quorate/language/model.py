@@ -11,7 +11,6 @@ import inspect
 import itertools
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from random import Random
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, UsageError
@@ -47,6 +46,9 @@ from quorate.language.types import (
 )
 from quorate.language.types.versions import choices, counted
 from quorate.language.versions import Given, Giver, Version, counters, misused, too_many, without_name
+
+if TYPE_CHECKING:
+    from random import Random
 
 SPECIAL_METHODS = {
     "__init__": "declare the variables in the class body, as in n = Int(0, 3, init=0)",

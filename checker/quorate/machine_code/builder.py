@@ -314,6 +314,19 @@ class Builder:
         # for reading, to be kept in all levels of the cache, as data
         self._call("llvm.prefetch.p0", VOID, [address, i32(0), i32(3), i32(1)])
 
+    def have_one_in_common(self, left: Value, right: Value, count: int) -> Value:
+        """Whether any of so many words at one address is among as many at another. LLVM makes vector instructions of it
+        where the processor has some."""
+        kind, bits = f"<{count} x i64>", f"<{count} x i1>"
+        theirs, found = self.result(kind, f"load {kind}, ptr {right.name}, align 8"), Value(bits, "zeroinitializer")
+        for place in range(count):
+            first = self.result(kind, f"insertelement {kind} poison, i64 {self.load_at(left, place).name}, i32 0")
+            spread = f"shufflevector {kind} {first.name}, {kind} poison, <{count} x i32> zeroinitializer"
+            mine = self.result(kind, spread)
+            found = self.or_(found, self.result(bits, f"icmp eq {kind} {mine.name}, {theirs.name}"))
+        lanes = self.result(f"i{count}", f"bitcast {bits} {found.name} to i{count}")
+        return self.icmp_unsigned("!=", lanes, Value(lanes.type, "0"))
+
     def popcount(self, value: Value) -> Value:
         """The number of one bits of a 64-bit `value`."""
         self.module.declare("llvm.ctpop.i64", I64, I64)

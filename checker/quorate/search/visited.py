@@ -28,6 +28,8 @@ _LARGE_SHIFT = 32 - 23
 """Beyond 2**23 slots the index doubles. Before that it grows fourfold, and is made anew half as often."""
 _LEAST_CAPACITY = 1 << 16  # states; below it there is no point in trying
 _HUGE_PAGE = 1 << 21
+_FIRST_PAGES = 1 << 18
+"""The bytes of states that get no huge page: to clear one takes longer than a small search."""
 IN_BROWSER = 1 << 27
 """The bytes of the states that a search in a browser may find."""
 # Python has no name for it before 3.13. Without it the system counts the whole against its limits, and may refuse to
@@ -43,10 +45,10 @@ _ABSORB_ARGUMENTS = [*[_ADDRESS] * 3, _I64, _ADDRESS, _I64, *[_ADDRESS] * 3, _I6
 class Memory:
     """A stretch of zeroed memory that takes real memory only where it has been written.
 
-    `size` in bytes. Raises MemoryError when the system refuses.
+    `size` in bytes, of which the first are in `small` pages. Raises MemoryError when the system refuses.
     """
 
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: int, small: int = 0) -> None:
         self.size = size
         flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | _NO_RESERVE
         try:
@@ -56,7 +58,7 @@ class Memory:
         self._anchor: ctypes.c_char | None = ctypes.c_char.from_buffer(self._map)
         self.address = ctypes.addressof(self._anchor)
         if size >= _HUGE_PAGE and hasattr(mmap, "MADV_HUGEPAGE"):
-            self._advise(mmap.MADV_HUGEPAGE)
+            self._advise(mmap.MADV_HUGEPAGE, small)
         if hasattr(mmap, "MADV_DONTFORK"):
             # a process that is started meanwhile has no use for it, and would have each page copied that changes
             self._advise(mmap.MADV_DONTFORK)
@@ -75,10 +77,10 @@ class Memory:
         if hasattr(mmap, "MADV_DOFORK"):
             self._advise(mmap.MADV_DOFORK)
 
-    def _advise(self, advice: int) -> None:
+    def _advise(self, advice: int, start: int = 0) -> None:
         # a kernel may be built without it
         with suppress(OSError):
-            self._map.madvise(advice)
+            self._map.madvise(advice, start)
 
 
 class Code(Protocol):
@@ -265,9 +267,9 @@ def _reserve(words: int, capacity: int) -> tuple[int, Memory, Memory]:
     capacity = min(capacity, MAX_STATES)
     while True:
         try:
-            states = Memory(8 * words * capacity)
+            states = Memory(8 * words * capacity, _FIRST_PAGES)
             try:
-                return capacity, states, Memory(4 * capacity)
+                return capacity, states, Memory(4 * capacity, _FIRST_PAGES)
             except MemoryError:
                 states.close()
                 raise

@@ -75,3 +75,9 @@ def folded(text: str, width: int) -> list[str]:
         else:
             lines[-1] = f"{lines[-1]} {word}" if lines[-1] else word
     return lines
+
+
+def escape(text: str, *, quote: bool = True) -> str:
+    """`html.escape`, without the table of all entities, which takes longer to load than a drawing takes."""
+    text = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+    return text.replace('"', "&quot;").replace("'", "&#x27;") if quote else text

@@ -125,6 +125,9 @@ def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(tmp_pa
         "llvmlite.binding",
         "rich.console",
         "tempfile",
+        "html",
+        "random",
+        "quorate.compiler.catalogue",
         "quorate.machine_code.entry_points",
     ]
     code = f"""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import heapq
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -17,7 +18,7 @@ import numpy.typing as npt
 from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
-from quorate.questions.store.arrays_code import emit_sorted_states, most_bytes
+from quorate.questions.store.arrays_code import TOGETHER, emit_sorted_states, most_bytes
 
 States: TypeAlias = npt.NDArray[np.uint64]
 State: TypeAlias = tuple[int, ...]
@@ -37,6 +38,7 @@ class Arrays:
         self.subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
         self._encode = code.function("encode", _I64, [_ADDRESS, _I64, _ADDRESS])
         self._decode = code.function("decode", _I64, [_ADDRESS, _ADDRESS, _I64])
+        self._decode_together = code.function("decode_together", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
 
     def empty(self, count: int) -> States:
         """Room for some states."""
@@ -45,8 +47,8 @@ class Arrays:
     def sorted(self, states: States) -> States:
         """The states in order, each once. Their array is used for it."""
         if self.words == 1:
-            # NumPy sorts single numbers with vector instructions
-            states[:, 0].sort()
+            # successors of sorted states come in runs, which this kind merges
+            states[:, 0].sort(kind="stable")
         else:
             spare = self.empty(len(states))
             if self._order(states.ctypes.data, spare.ctypes.data, len(states)):
@@ -77,6 +79,12 @@ class Arrays:
         self._decode(content, states.ctypes.data, count)
         return states
 
+    def decoded_together(self, content: bytes, starts: Sequence[int], count: int) -> States:
+        """The same of `TOGETHER` blocks of so many states each, which begin at some places."""
+        states = self.empty(TOGETHER * count)
+        self._decode_together(content, states.ctypes.data, count, (_I64 * TOGETHER)(*starts))
+        return states
+
 
 class SortedDifference:
     """Takes out of a sorted array what other sorted arrays have, which come in ascending order."""
@@ -86,10 +94,9 @@ class SortedDifference:
         # the next state to compare, how many were kept, how many there are
         self.cursor = np.array([0, 0, len(states)], np.uint64)
 
-    @property
-    def next(self) -> State | None:
-        """The least state that was not compared yet."""
-        at = int(self.cursor[0])
+    def ahead(self, count: int) -> State | None:
+        """The state that comes so many behind the least one that was not compared yet."""
+        at = int(self.cursor[0]) + count
         return row(self.states, at) if at < len(self.states) else None
 
     def take_out(self, old: States) -> None:

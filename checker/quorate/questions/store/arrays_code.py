@@ -13,6 +13,10 @@ from quorate.search.visited_code import equal_states, load_state, store_state
 
 _GROUP = 8
 """Words whose changes share a byte."""
+_LANES, _LEAP = 8, 32
+"""So many states of one word are compared with as many others at once, and so many are passed where there is none."""
+TOGETHER = 4
+"""The blocks that are decoded side by side: in one, each state has to wait for the length of the one before."""
 
 
 def emit_sorted_states(module: Module, words: int) -> None:
@@ -31,13 +35,16 @@ def emit_sorted_states(module: Module, words: int) -> None:
         writes sorted states as what differs from one to the next. At most `most_bytes` a state, and 8 more.
     `decode(encoded, states, count)`
         reads them again. It may read 8 bytes behind their end.
+    `decode_together(encoded, states, count, starts)`
+        reads `TOGETHER` blocks of `count` states each, which begin so many bytes behind `encoded` as `starts` says.
     """
     _emit_merge(module, words, "merge", keep_all=False)
     _emit_order(module, words, _emit_merge(module, words, "merge_all", keep_all=True))
     _emit_distinct(module, words)
     _emit_subtract(module, words)
     _emit_encode(module, words)
-    _emit_decode(module, words)
+    _emit_decode(module, words, "decode", 1)
+    _emit_decode(module, words, "decode_together", TOGETHER)
 
 
 def most_bytes(words: int) -> int:
@@ -120,13 +127,48 @@ def _emit_subtract(module: Module, words: int) -> None:
     )
     read, kept = b.variable(I64, b.load_at(cursor, 0)), b.variable(I64, b.load_at(cursor, 1))
     end, j = b.load_at(cursor, 2), b.variable(I64, i64(0))
-    with b.while_(lambda: b.and_(b.icmp_signed("<", read.get(), end), b.icmp_signed("<", j.get(), count))):
-        state, known = load_state(b, states, read.get(), words), load_state(b, old, j.get(), words)
-        is_new, is_behind = _less(b, state, known), _less(b, known, state)
-        store_state(b, states, kept.get(), state)
-        kept.add(b.zext(is_new, I64))
-        read.add(b.zext(b.not_(is_behind), I64))
-        j.add(b.zext(b.not_(is_new), I64))
+
+    def have_more(left: int) -> Value:
+        mine, theirs = (b.add(place.get(), i64(left)) for place in (read, j))
+        return b.and_(b.icmp_signed("<=", mine, end), b.icmp_signed("<=", theirs, count))
+
+    def pass_what_differs() -> None:
+        """Most states are new. While some differ from as many old ones, those that end lower are done with. They move
+        up afterwards, all at once."""
+        first = read.get()
+        with b.region("alike") as alike, b.while_(lambda: have_more(_LANES)):
+            theirs = b.at(old, j.get())
+
+            def is_below() -> Value:
+                last = b.add(read.get(), i64(_LEAP))
+                is_there = b.icmp_signed("<=", last, b.sub(end, i64(_LANES)))
+                state = b.load_at(states, b.select(is_there, last, read.get()))
+                return b.and_(is_there, b.icmp_unsigned("<", state, b.load(theirs)))
+
+            with b.while_(is_below):
+                read.add(i64(_LEAP))
+            mine = b.at(states, read.get())
+            b.if_leave(b.have_one_in_common(mine, theirs, _LANES), alike)
+            are_done = b.icmp_unsigned("<", b.load_at(mine, _LANES - 1), b.load_at(theirs, _LANES - 1))
+            passed = b.mul(b.zext(are_done, I64), i64(_LANES))
+            read.add(passed)
+            j.add(b.sub(i64(_LANES), passed))
+        behind = b.sub(first, kept.get())
+        with b.if_(b.icmp_unsigned("!=", behind, i64(0))), b.for_range(first, read.get()) as place:
+            b.store_at(states, b.sub(place, behind), b.load_at(states, place))
+        kept.set(b.sub(read.get(), behind))
+
+    with b.while_(lambda: have_more(1)):
+        if words == 1:
+            pass_what_differs()
+        with b.region("some") as some, b.for_range(0, 4 * _LANES):
+            b.if_leave(b.not_(have_more(1)), some)
+            state, known = load_state(b, states, read.get(), words), load_state(b, old, j.get(), words)
+            is_new, is_behind = _less(b, state, known), _less(b, known, state)
+            store_state(b, states, kept.get(), state)
+            kept.add(b.zext(is_new, I64))
+            read.add(b.zext(b.not_(is_behind), I64))
+            j.add(b.zext(b.not_(is_new), I64))
     b.store_at(cursor, 0, read.get())
     b.store_at(cursor, 1, kept.get())
     b.ret(j.get())
@@ -172,27 +214,31 @@ def _emit_encode(module: Module, words: int) -> None:
     b.ret(to.get())
 
 
-def _emit_decode(module: Module, words: int) -> None:
-    b, (encoded, states, count) = begin_function(module, "decode", I64, encoded=POINTER, states=POINTER, count=I64)
-    current = [b.variable(I64, i64(0)) for _ in range(words)]
-    at = b.variable(I64, i64(0))
+def _emit_decode(module: Module, words: int, name: str, blocks: int) -> None:
+    more = {"starts": POINTER} if blocks > 1 else {}
+    b, (encoded, states, count, *starts) = begin_function(
+        module, name, I64, encoded=POINTER, states=POINTER, count=I64, **more
+    )
+    currents = [[b.variable(I64, i64(0)) for _ in range(words)] for _ in range(blocks)]
+    places = [b.variable(I64, b.load_at(starts[0], block) if starts else i64(0)) for block in range(blocks)]
 
-    def take(word: int) -> None:
+    def take(word: MutableLocal, at: MutableLocal) -> None:
         head = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
         length, skipped = b.and_(head, i64(15)), b.lshr(head, i64(4))
         mask = b.lshr(i64(-1), b.sub(i64(64), b.shl(length, i64(3))))
         bits = b.and_(b.load_packed(b.at(encoded, b.add(at.get(), i64(1)), I8)), mask)
-        current[word].set(b.xor(current[word].get(), b.shl(bits, b.shl(skipped, i64(3)))))
+        word.set(b.xor(word.get(), b.shl(bits, b.shl(skipped, i64(3)))))
         at.add(b.add(length, i64(1)))
 
     with b.for_range(0, count) as place:
-        if words == 1:
-            take(0)
-        for group in _groups(words):
-            mask = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
-            at.add(i64(1))
-            for bit, word in enumerate(group):
-                with b.if_(b.icmp_unsigned("!=", b.and_(mask, i64(1 << bit)), i64(0))):
-                    take(word)
-        store_state(b, states, place, [value.get() for value in current])
-    b.ret(at.get())
+        for block, (current, at) in enumerate(zip(currents, places, strict=True)):
+            if words == 1:
+                take(current[0], at)
+            for group in _groups(words):
+                mask = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
+                at.add(i64(1))
+                for bit, word in enumerate(group):
+                    with b.if_(b.icmp_unsigned("!=", b.and_(mask, i64(1 << bit)), i64(0))):
+                        take(current[word], at)
+            store_state(b, states, b.add(place, b.mul(count, i64(block))), [value.get() for value in current])
+    b.ret(places[-1].get())

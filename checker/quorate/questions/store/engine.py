@@ -117,12 +117,11 @@ def engine_of(work: Work) -> TaskEngine:
     return _engine(work.folder, work.model, work.version, work.symmetric, work.quick, cache_dir)
 
 
-class Front:
-    """Expands arrays of states, on one thread. To its worker it is what a store is."""
+class ArrayOfStates:
+    """An array of states, as a source of states to expand."""
 
     def __init__(self, engine: TaskEngine) -> None:
         self.sift, self.states = engine.sift, engine.arrays.empty(0)
-        self.worker = ExpanderThread(engine.kernel, self, 1, engine.canonical)
 
     @property
     def count(self) -> int:
@@ -138,9 +137,20 @@ class Front:
         """The address of a state."""
         return self.states_address + self.states.strides[0] * number
 
-    def batches(self, states: States) -> Batches:
-        """The successors of the states."""
-        self.states = states
-        self.worker.forget()
-        self.worker.job[Job.STORE] = self.states_address
+
+class Front:
+    """Expands arrays of states, on one thread. Nothing in it leads back to it, so its buffers are free as soon as its
+    task ends."""
+
+    def __init__(self, engine: TaskEngine) -> None:
+        self.source = ArrayOfStates(engine)
+        self.worker = ExpanderThread(engine.kernel, self.source, 1, engine.canonical)
+
+    def batches(self, states: States, *, again: bool = True) -> Batches:
+        """The successors of the states. Those that came lately from other states may be left out, unless they are
+        wanted `again`."""
+        self.source.states = states
+        if again:
+            self.worker.forget()
+        self.worker.job[Job.STORE] = self.source.states_address
         return self.worker.expanded(0, len(states))

@@ -21,6 +21,7 @@ import numpy as np
 
 from quorate.data.errors import QuorateError
 from quorate.questions.store.arrays import Arrays, SortedDifference, State, States, row
+from quorate.questions.store.arrays_code import TOGETHER
 
 MAGIC = b"quorate1"
 _END = struct.Struct("<8sQQQQ")
@@ -63,6 +64,15 @@ class StatesFile:
         content = self.file.read(self.offsets[number + 1] - self.offsets[number] + _AHEAD)
         return self.arrays.decoded(content, min(self.size, self.count - number * self.size))
 
+    def blocks(self, begin: int, end: int) -> States:
+        """The states of the first of some blocks, or of several if there are enough."""
+        last = begin + TOGETHER
+        if last > min(end, self.count // self.size):
+            return self.block(begin)
+        *starts, size = (offset - self.offsets[begin] for offset in self.offsets[begin : last + 1])
+        self.file.seek(self.offsets[begin])
+        return self.arrays.decoded_together(self.file.read(size + _AHEAD), starts, self.size)
+
     def between(self, low: State | None, high: State | None) -> States:
         """The states from `low` on and below `high`; None is no limit."""
         begin = 0 if low is None else max(0, bisect_right(self.firsts, low) - 1)
@@ -82,13 +92,18 @@ class StatesFile:
     def taken_out_of(self, states: States) -> States:
         """Sorted states without those of this file; their array is used for it."""
         left, number = SortedDifference(self.arrays, states), 0
-        while (state := left.next) is not None:
+        end = bisect_right(self.firsts, row(states, -1)) if len(states) else 0
+        while (state := left.ahead(0)) is not None:
             # what lies before the next state need not be read
             number = max(number, bisect_right(self.firsts, state) - 1)
-            if number == len(self.firsts):
+            if number >= end:
                 break
-            left.take_out(self.block(number))
-            number += 1
+            # where states are few, most blocks have none of them
+            later = left.ahead(16 * TOGETHER)
+            is_dense = later is not None and bisect_right(self.firsts, later) <= number + TOGETHER
+            old = self.blocks(number, end if is_dense else number)
+            left.take_out(old)
+            number += -(-len(old) // self.size)
         return left.rest()
 
 

@@ -13,10 +13,11 @@ from quorate.machine_code.kernel import Kernel
 from quorate.questions.store.arrays import State, row
 from quorate.questions.store.checkpoint import Checkpoint
 from quorate.questions.store.crew import Crew
-from quorate.questions.store.engine import Front, Work, engine_of
+from quorate.questions.store.engine import ArrayOfStates, Work, engine_of
 from quorate.questions.store.files import StatesFile
 from quorate.questions.store.folder import Folder
 from quorate.questions.store.tasks import StatesPart, find_before
+from quorate.search.batches import Counters
 from quorate.search.expander import Expander
 from quorate.search.initial import Initial
 from quorate.search.limits import Limits
@@ -46,7 +47,7 @@ class FoundLevels:
     ) -> None:
         self.kernel, self.first, self.initial, self.limits = kernel, first, first.states, limits
         self.folder, self.crew, self.work, self.symmetry_finder = folder, crew, work, symmetry_finder
-        self.expander = Expander(kernel, Front(engine_of(work)), [], 1)
+        self.expander = Expander(kernel, ArrayOfStates(engine_of(work)), [], 1)
         self.known = folder.known() or self.nothing_known()
         if not self.known.has_symmetry:
             self.give_up_symmetry()
@@ -68,7 +69,7 @@ class FoundLevels:
     def nothing_known(self) -> Checkpoint:
         """The results before the first level."""
         return Checkpoint(
-            counters=[[0] * len(array) for array in Front(engine_of(self.work)).worker.counters.arrays],
+            counters=[[0] * len(array) for array in Counters(self.kernel).arrays],
             coverage=[0] * sum(plan.words for plan in self.kernel.plans),
             variation=[0] * self.kernel.layout.words,
             watched=[number for number, check in enumerate(self.kernel.check) if check is not None],

@@ -74,7 +74,7 @@ def expand(work: Work, part: str, begin: int, end: int) -> Expanded:
     front, runs = Front(machine), _Runs(work, machine)
     with StatesFile(work.folder / part, machine.arrays) as level:
         for states in map(level.block, range(begin, end)):
-            for batch in front.batches(states):
+            for batch in front.batches(states, again=False):
                 if batch.finding != Finding.NONE:
                     made.seen.append(_first_finding(front, states, batch))
                     return made

@@ -5,10 +5,9 @@ from __future__ import annotations
 import textwrap
 from collections import Counter
 from collections.abc import Sequence
-from html import escape
 from itertools import pairwise
 
-from quorate_reports.diagrams.pieces import Line
+from quorate_reports.diagrams.pieces import Line, escape
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
 from quorate_reports.diagrams.sequence.labels import CHARACTER, SMALL, box_width, chip, chip_width, short_action
 from quorate_reports.diagrams.sequence.positions import (

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from html import escape
-
 from quorate.data.trace import Trace
 from quorate.questions.show.data import StateGraph
 from quorate_reports.diagrams.palette import LIGHT
-from quorate_reports.diagrams.pieces import folded
+from quorate_reports.diagrams.pieces import escape, folded
 from quorate_reports.diagrams.state_graph.labels import (
     LEGEND,
     WIDEST,

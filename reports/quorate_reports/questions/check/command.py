@@ -26,12 +26,7 @@ from quorate_reports.formats.unchecked import Unchecked
 from quorate_reports.questions.check.layout import layout_to_data, write_layout
 from quorate_reports.questions.check.next_step import next_step
 from quorate_reports.questions.check.one_check import Checked, Checker
-from quorate_reports.questions.check.only_read import show_mistakes
 from quorate_reports.questions.check.options import CheckOptions
-from quorate_reports.questions.check.sweep import write_sweep
-from quorate_reports.questions.check.watch import watch
-from quorate_reports.text.coverage import write_source
-from quorate_reports.text.details import write_details
 from quorate_reports.text.result import write_check, write_headline, write_next, write_notes
 from quorate_reports.text.text_page import NEW, QUIET, TextPage
 from quorate_reports.text.values import show, show_parameters
@@ -122,6 +117,8 @@ class CheckCommand:
             return made.result.exit_code
         notes = [*made.notes, *_first_property(made.instance)]
         if self.options.verbose:
+            from quorate_reports.text.details import write_details
+
             write_check(self.page, made.result, files=made.files, notes=notes)
             self.page.blank()
             write_details(self.page, made.result, reproduce=made.reproduce)
@@ -138,6 +135,8 @@ class CheckCommand:
             write_layout(self.page, made.layout)
             self.page.blank()
         if self.options.coverage:
+            from quorate_reports.text.coverage import write_source
+
             write_source(self.page, made.result)
             self.page.blank()
 
@@ -182,6 +181,8 @@ class CheckCommand:
     ) -> None:
         for one in made:
             self._write_asked(one, show_parameters(one.result.parameters))
+        from quorate_reports.questions.check.sweep import write_sweep
+
         write_sweep(self.page, points.swept, rows, verbose=self.options.verbose)
         # what never happened is another thing at each point
         write_notes(self.page, list(dict.fromkeys(one.broken for one in made if one.broken)))
@@ -227,8 +228,12 @@ def _was_interrupted(result: CheckResult) -> bool:
 def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Check what was asked for; the exit code."""
     if options.only_read:
+        from quorate_reports.questions.check.only_read import show_mistakes
+
         return show_mistakes(options.model, options.format, page)
     if options.watch:
+        from quorate_reports.questions.check.watch import watch
+
         return watch(
             options, page, errors, interrupted, lambda each: CheckCommand(each, page, errors, interrupted).run()
         )

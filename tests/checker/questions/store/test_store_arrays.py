@@ -1,5 +1,7 @@
 """Sorted arrays of packed states, against Python's own lists and sets: in memory and in files."""
 
+import random
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -71,3 +73,13 @@ def test_a_damaged_file_is_refused(tmp_path):
         path.write_bytes(damaged)
         with pytest.raises(QuorateError, match="damaged"):
             StatesFile(path, arrays(1))
+
+
+@pytest.mark.parametrize("block", [3, 50, 1000])
+@pytest.mark.parametrize(("news", "olds", "shared"), [(3000, 3000, 0), (3000, 3000, 40), (3000, 20, 5), (20, 3000, 5)])
+def test_long_arrays_are_subtracted_many_states_at_once(tmp_path, block, news, olds, shared):
+    drawn = random.Random(block).sample(range(10**5), news + olds + shared)
+    new, old = ([(n << 47,) for n in sorted(some)] for some in (drawn[: news + shared], drawn[news:]))
+    name = write_states(tmp_path, "old", array(old, 1), block, arrays(1))
+    with StatesFile(tmp_path / name, arrays(1)) as file:
+        assert rows(file.taken_out_of(array(new, 1))) == sorted(set(new) - set(old))
