@@ -124,7 +124,10 @@ gallery: $(DEV)
 	$(BIN)/python docs/gallery/make.py
 
 benchmark: $(RUNTIME)
-	@$(BIN)/python benchmarks/run.py
+	@$(BIN)/python benchmarks/peers.py
+	@$(BIN)/python benchmarks/cores.py
+	@$(BIN)/python benchmarks/waiting.py
+	@$(BIN)/python benchmarks/costs.py
 	@$(BIN)/python benchmarks/proofs.py
 	@$(BIN)/python benchmarks/liveness.py
 

@@ -1,59 +1,96 @@
-"""Measures what more cores bring a search, by processor time: other work on the machine matters little to that. See
-README.md beside this file."""
+"""What a second core brings a search, and what more would. See README.md beside this file."""
 
 from __future__ import annotations
 
 import time
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor
+from functools import cache
 
+from measuring import BY_HAND, LargeSearch
 from rich.console import Console
 from rich.table import Table
 
 from quorate.compiler.build import Build
 from quorate.language.finder import find_model
 from quorate.machine_code.kernel import build_kernel
+from quorate.search.batches import Batch, Batches
 from quorate.search.limits import Limits
 from quorate.search.search import Search
 
-TURNS = 7
-MODELS: tuple[tuple[str, dict[str, int], str], ...] = (
-    ("two-phase-commit", {"resource_managers": 9}, "consistent"),
-    ("two-phase-commit", {"resource_managers": 9}, ""),
-    ("paxos", {"ballots": 4}, "agreement"),
-    ("paxos", {"ballots": 4}, ""),
-    ("raft", {}, ""),
-    ("multi-paxos-smr", {}, ""),
+TURNS = 9
+SEARCHES = (
+    BY_HAND["two_phase_commit"],
+    LargeSearch("two-phase-commit", {"resource_managers": 9}),
+    BY_HAND["paxos"],
+    LargeSearch("paxos", {"ballots": 4}),
+    LargeSearch("raft", {}),
+    BY_HAND["raft_tla"],
+    LargeSearch("multi-paxos-smr", {}),
 )
-"""The models, their parameters, and the property that is asked about; if none is named, all of states and steps."""
 
 
-def measured(name: str, parameters: dict[str, int], only: str) -> tuple[float, float, float]:
-    """Processor seconds of the search of every state: with one thread, with two, and of the latter those of the one
-    that puts the states into the store, which no other can take. The least of some turns each."""
-    model = find_model(name)(**parameters)
-    asked = [prop for prop in model.model_properties() if not prop.is_temporal and only in ("", prop.name)]
+@cache
+def prepared(number: int) -> Callable[[int], Search]:
+    """What makes a search of every state with so many threads, with optimised code."""
+    one = SEARCHES[number]
+    model = find_model(one.model)(**one.parameters)
+    asked = [prop for prop in model.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)]
     build = Build(model)
     kernel = build_kernel(build.system(asked), build.cache_dir, quick=False)
     initial = [kernel.codec.encode(state) for state in model.initial_states()]
-    found: dict[int, list[tuple[float, float]]] = {1: [], 2: []}
-    for turn in range(2 * TURNS):
-        threads = turn % 2 + 1
-        search = Search(kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads)
-        began = time.process_time(), time.thread_time()
-        search.run()
-        found[threads].append((time.process_time() - began[0], time.thread_time() - began[1]))
-        search.close()
-    (one, _), (two, absorbing) = (map(min, zip(*found[threads], strict=True)) for threads in (1, 2))
-    return one, two, absorbing
+    return lambda threads: Search(kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads)
+
+
+def searched(number: int, threads: int) -> tuple[float, float]:
+    """Seconds of a search by the clock, and of these the share that one thread does not spend on expanding: no other
+    can take it."""
+    search, expanding = prepared(number)(threads), [0.0]
+    batches = search.expander.batches
+
+    def timed(first: int, end: int) -> Batches:
+        coming: Iterator[Batch] = batches(first, end)
+        while True:
+            expanding[0] -= time.perf_counter()
+            batch = next(coming, None)
+            expanding[0] += time.perf_counter()
+            if batch is None:
+                return
+            yield batch
+
+    search.expander.batches = timed  # type: ignore[method-assign]
+    began = time.perf_counter()
+    search.run()
+    seconds = time.perf_counter() - began
+    search.close()
+    return seconds, 1 - expanding[0] / seconds
+
+
+def row(number: int, pool: ProcessPoolExecutor) -> list[str]:
+    """One thread, two, and two searches of one thread at once, which is all that this machine has to give: the least of
+    some turns each."""
+    found = defaultdict[str, list[tuple[float, float]]](list)
+    for _ in range(TURNS):
+        found["one"].append(searched(number, 1))
+        found["two"].append(searched(number, 2))
+        found["both"].append(max(pool.map(searched, [number] * 2, [1] * 2)))
+    (one, serial), (two, _), (both, _) = map(min, found.values())
+    gains = f"{one / two:.2f}", f"{2 * one / both:.2f}", f"{serial:.0%}", f"{1 / max(serial, 1 / 16):.1f}"
+    asked = ("all", "one", "two", "three", "four")[len(SEARCHES[number].only)]
+    return [SEARCHES[number].model, asked, f"{one:.2f}", f"{two:.2f}", *gains]
 
 
 def main() -> None:
-    """Print a line for each model."""
-    table = Table("model", "asked", "one thread", "two", "of that, absorbing", "2 cores", "16 cores", box=None)
-    for name, parameters, only in MODELS:
-        one, two, absorbing = measured(name, parameters, only)
-        gains = (f"{one / max(absorbing, two / cores):.1f}" for cores in (2, 16))
-        table.add_row(name, only or "all", f"{one:.2f} s", f"{two:.2f} s", f"{absorbing:.2f} s", *gains)
-    Console(width=120).print(table)
+    """Print a line for each search."""
+    heads = "one thread, s", "two, s", "times as fast", "the machine gives", "not parallel", "16 cores at most"
+    table = Table("model", "properties", *heads, box=None)
+    with ProcessPoolExecutor(2) as pool:
+        # its processes begin before any thread does
+        list(pool.map(time.sleep, [0.1] * 2))
+        for number in range(len(SEARCHES)):
+            table.add_row(*row(number, pool))
+    Console(width=150).print(table)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from run import HERE, command, processor_seconds
+from measuring import HERE, command, processor_seconds
 
 TURNS = 2
 SIZES = (7, 8)

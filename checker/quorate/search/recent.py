@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import ctypes
 
-_RECENT, _RECENT_WORDS = 1 << 16, 1 << 16
-"""The most states that are noted as recent, and the most words that they have together: they are to stay in the cache
-of a core. More leave less for the thread that absorbs, which no other can help."""
+_RECENT_WORDS = 1 << 14
+"""The words of the states that are noted as recent: they are to stay in the cache of a core, beside a batch."""
 
 
 def recent_states(words: int) -> int:
-    """How many states of so many words are noted as recent: a power of two, and not 1."""
-    return min(_RECENT, 1 << max(2, _RECENT_WORDS // words).bit_length() - 1)
+    """How many states of so many words are noted as recent: a power of two, and not 1. Of one word they are more, since
+    to absorb them is most of the work, and no other thread can help with it."""
+    return 2 * _RECENT_WORDS if words == 1 else 1 << max(2, _RECENT_WORDS // words).bit_length() - 1
 
 
 class RecentStates:

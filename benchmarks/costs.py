@@ -1,0 +1,71 @@
+"""What a search pays for beside its time: memory, and noting which conditions were true. See README.md beside this
+file."""
+
+from __future__ import annotations
+
+import tempfile
+import time
+from pathlib import Path
+from unittest.mock import patch
+
+from measuring import BY_HAND, command
+from rich.console import Console
+from rich.table import Table
+
+from quorate.compiler.compile import compile_model
+from quorate.machine_code.coverage import Plan
+from quorate.machine_code.kernel import build_kernel
+from quorate.search.limits import Limits
+from quorate.search.search import Search
+from quorate_models.paxos import Paxos
+from quorate_models.raft_tla import RaftTla
+from quorate_models.two_phase_commit import TwoPhaseCommit
+
+TURNS = 5
+
+
+def memory(table: Table, cache: Path) -> None:
+    """Measure the peak of the process, less that of a command that stops at once."""
+    for search in BY_HAND.values():
+        # the first has to compile
+        *_, run = (command(*search.arguments, "--threads", "1", cache=cache) for _ in range(2))
+        more = run.peak - command(*search.arguments, "--max-states", "10", cache=cache).peak
+        table.add_row(search.model, "bytes a state", f"{more / run.report['states']['distinct']:.1f}")
+
+
+def observing(table: Table) -> None:
+    """Measure the price of noting which conditions were ever true and false: searches with and without, in turn."""
+    cases = {
+        "two-phase-commit, 8": TwoPhaseCommit(resource_managers=8),
+        "paxos, 2 values, ballots 0..2": Paxos(ballots=3),
+        "raft, 2 servers, 2 messages": RaftTla(servers=2, values=2, max_term=3, max_log=2, max_messages=2),
+    }
+    for name, model in cases.items():
+        system = compile_model(model)
+        kernels = [build_kernel(system, None, quick=False)]
+        nothing = (Plan(0, ()),) * (len(system.actions) + len(system.properties))
+        with patch("quorate.machine_code.entry_points.plans", lambda _, plans=nothing: plans):
+            kernels.append(build_kernel(system, None, quick=False))
+        initial = [kernels[0].codec.encode(state) for state in model.initial_states()]
+        seconds: list[list[float]] = [[], []]
+        for turn in range(2 * TURNS):
+            search = Search(kernels[turn % 2], initial, [0] * len(model.constraints()), Limits())
+            began = time.process_time()
+            search.run()
+            seconds[turn % 2].append(time.process_time() - began)
+            search.close()
+        share = min(seconds[0]) / min(seconds[1]) - 1
+        table.add_row(name, "processor time of noting conditions", f"{share:+.1%} of the search")
+
+
+def main() -> None:
+    """Print one table."""
+    table = Table("what", "measure", "value", box=None)
+    with tempfile.TemporaryDirectory() as cache:
+        memory(table, Path(cache))
+    observing(table)
+    Console(width=150).print(table)
+
+
+if __name__ == "__main__":
+    main()

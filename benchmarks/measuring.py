@@ -1,0 +1,92 @@
+"""What the benchmarks share: commands that are measured from outside, and the large searches."""
+
+from __future__ import annotations
+
+import json
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, TypeVar
+
+from quorate.data.errors import Exit
+
+T = TypeVar("T")
+HERE = Path(__file__).parent
+QUORATE = Path(sys.executable).parent / "quorate"
+RAFT_SAFETY = ("election_safety", "log_matching", "leader_completeness", "state_machine_safety")
+
+
+@dataclass(frozen=True)
+class LargeSearch:
+    """A shipped model at some parameters with some properties; with all of states and steps, if none is named."""
+
+    model: str
+    parameters: Mapping[str, int]
+    only: tuple[str, ...] = ()
+
+    @property
+    def arguments(self) -> list[str]:
+        """What `quorate check` is given."""
+        values = (part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}"))
+        return [self.model, *values, *(part for name in self.only for part in ("--only", name)), "--no-z3"]
+
+
+BY_HAND = {
+    "two_phase_commit": LargeSearch("two-phase-commit", {"resource_managers": 9}, ("consistent",)),
+    "paxos": LargeSearch("paxos", {"ballots": 4}, ("agreement",)),
+    "raft": LargeSearch("raft", {}, RAFT_SAFETY),
+    "raft_tla": LargeSearch("raft-tla", {"max_messages": 2}, RAFT_SAFETY),
+}
+"""The searches that the programs in `by_hand/` make, too, by the names of their files."""
+
+
+@dataclass(frozen=True)
+class Run:
+    """One run of the command: wall-clock and processor seconds, peak bytes of the process, its JSON report."""
+
+    wall: float
+    processor: float
+    peak: int
+    report: dict[str, Any]
+
+
+def environment(cache: Path) -> dict[str, str]:
+    """That of a command with a cache of its own, in a Python that keeps what it compiles, as an installed one does."""
+    return {**os.environ, "XDG_CACHE_HOME": str(cache), "PYTHONDONTWRITEBYTECODE": ""}
+
+
+def command(*arguments: str, cache: Path, every_state: bool = True) -> Run:
+    """Run `quorate check` and measure it from outside. It looks at every state, as the others do, or at one of those
+    that differ only in which node is which, as it does by default."""
+    options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
+    with tempfile.TemporaryFile() as output:
+        began = time.perf_counter()
+        process = subprocess.Popen([QUORATE, "check", *arguments, *options], stdout=output, env=environment(cache))
+        _, status, usage = os.wait4(process.pid, 0)
+        wall = time.perf_counter() - began
+        if os.waitstatus_to_exitcode(status) not in (Exit.HOLDS, Exit.INCONCLUSIVE):
+            sys.exit(f"quorate check {' '.join(arguments)} failed")
+        output.seek(0)
+        report = json.load(output)
+    return Run(wall, usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024, report)
+
+
+def processor_seconds(*arguments: str | Path) -> tuple[float, str]:
+    """Processor time of a program, and what it prints."""
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    output = subprocess.run(arguments, check=True, capture_output=True, text=True).stdout
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, output
+
+
+def again(measure: Callable[[], T]) -> T:
+    """Measure twice in a row, and keep the second: then the system has memory at hand. A virtual machine may first have
+    to get it from its host, which takes up to a second."""
+    measure()
+    return measure()

@@ -1,0 +1,81 @@
+"""One thread of Quorate beside hand-written C++ and SPIN, where those are installed. See README.md beside this file."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+import tempfile
+from collections import defaultdict
+from functools import partial
+from pathlib import Path
+
+from measuring import BY_HAND, HERE, again, command, processor_seconds
+from rich.console import Console
+from rich.table import Table
+
+TURNS, TURNS_OF_SPIN = 7, 2
+LEAST_SECONDS = 0.05
+"""A shorter search cannot be told from the start of the command."""
+
+
+def compiled_by_hand(name: str, folder: Path) -> Path | None:
+    """A hand-written search as a program; None without g++."""
+    if shutil.which("g++") is None:
+        return None
+    subprocess.run(["g++", "-O3", "-march=native", "-o", folder / name, HERE / "by_hand" / f"{name}.cpp"], check=True)
+    return folder / name
+
+
+def compiled_by_spin(name: str, folder: Path) -> Path | None:
+    """A Promela model as a program that searches it; None without SPIN, or without such a model."""
+    model = HERE / "by_hand" / f"{name}.pml"
+    if shutil.which("spin") is None or not model.exists():
+        return None
+    subprocess.run(["spin", "-a", model], cwd=folder, check=True, stdout=subprocess.DEVNULL)
+    options = ["-O3", "-march=native", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", "-DMEMLIM=8000"]
+    subprocess.run(["cc", *options, "-o", "pan", "pan.c"], cwd=folder, check=True)
+    return folder / "pan"
+
+
+def row(name: str, folder: Path) -> list[str]:
+    """Processor time of each program, in turn, the least of each. That of a command that stops at once is taken off
+    Quorate's, since the others have no interpreter to start. All must count the same states."""
+    check = partial(command, *BY_HAND[name].arguments, "--threads", "1", cache=folder)
+    by_hand, pan = compiled_by_hand(name, folder), compiled_by_spin(name, folder)
+    seconds = defaultdict[str, list[float]](list)
+    for turn in range(TURNS):
+        run, usual = again(check), again(partial(check, every_state=False))
+        states = run.report["states"]
+        assert usual.report["states"] == states
+        seconds["every state"].append(run.processor)
+        seconds["with symmetry"].append(usual.processor)
+        seconds["start"].append(again(partial(check, "--max-states", "10")).processor)
+        if by_hand:
+            spent, output = again(partial(processor_seconds, by_hand))
+            assert output.split() == [str(states["distinct"]), str(states["generated"])], output
+            seconds["C++"].append(spent)
+        if pan and turn < TURNS_OF_SPIN:
+            spent, output = processor_seconds(pan, "-w24", "-m10000")
+            assert f"{states['distinct']} states, stored" in output, output
+            seconds["SPIN"].append(spent)
+    own = min(seconds["every state"]) - min(seconds["start"])
+    with_symmetry = max(LEAST_SECONDS, min(seconds["with symmetry"]) - min(seconds["start"]))
+    cells = [BY_HAND[name].model, f"{states['distinct']:,}", f"{own:.2f}", f"{with_symmetry:.2f}"]
+    for found in (seconds["C++"], seconds["SPIN"]):
+        spent = min(found, default=0.0)
+        cells += [f"{spent:.2f}", f"{spent / own:.2f}", f"{spent / with_symmetry:.1f}"] if found else ["-"] * 3
+    return cells
+
+
+def main() -> None:
+    """Print a line for each search."""
+    ratios = ("times as fast", "with symmetry")
+    table = Table("model", "states", "every state, s", "symmetry, s", "C++, s", *ratios, "SPIN, s", *ratios, box=None)
+    for name in BY_HAND:
+        with tempfile.TemporaryDirectory() as folder:
+            table.add_row(*row(name, Path(folder)))
+    Console(width=150).print(table)
+
+
+if __name__ == "__main__":
+    main()
