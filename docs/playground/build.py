@@ -7,11 +7,14 @@ and what they need to draw and to write, are taken from the environment that thi
 from __future__ import annotations
 
 import importlib.util
+import inspect
 import shutil
 import sys
 import zipfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
+
+from rich.cells import cell_len
 
 from quorate_reports.cli.new import STARTERS, starter
 from quorate_reports.pages.environment import colours
@@ -19,8 +22,8 @@ from quorate_reports.pages.environment import colours
 HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
-NEEDED = ("jinja2", "markupsafe", "rich")
-"""The other packages that a check imports; they are plain Python."""
+NEEDED = ("jinja2", "markupsafe")
+"""The other packages that a page needs whole; they are plain Python."""
 LEFT_OUT = (
     *(f"quorate/questions/{name}" for name in ("mend", "mutate", "real_code", "receipt", "store", "suite")),
     *(f"quorate_reports/questions/{name}" for name in ("mend", "mutate", "real_code", "receipt", "suite")),
@@ -42,8 +45,9 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
             (site / "pyodide" / name.replace(".mjs", ".js")).write_text(text, encoding="utf-8")
         else:
             shutil.copy(pyodide / name, site / "pyodide")
-    _archive(site / "quorate.zip", [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"])
-    _archive(site / "z3.zip", [compiled / "z3"])
+    packages = [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"]
+    _archive(site / "quorate.zip", {folder: _files(folder) for folder in packages} | {_folder("rich"): _measuring()})
+    _archive(site / "z3.zip", {compiled / "z3": _files(compiled / "z3")})
     for file in HERE.iterdir():
         if file.suffix in (".html", ".js"):
             shutil.copy(file, site)
@@ -53,13 +57,20 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
         (site / "models" / f"{name}.py").write_bytes(starter(name))
 
 
-def _archive(path: Path, packages: Iterable[Path]) -> None:
+def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:
     with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
-        for folder in packages:
-            for file in _files(folder):
+        for folder, files in packages.items():
+            for file in files:
                 name = file.relative_to(folder.parent)
                 if not name.as_posix().startswith(LEFT_OUT):
                     archive.write(file, name)
+
+
+def _measuring() -> list[Path]:
+    """The files of Rich that say how wide a text is. A page needs no other."""
+    cell_len("界\N{ZERO WIDTH JOINER}")
+    loaded = (module for name, module in sys.modules.items() if name.partition(".")[0] == "rich")
+    return sorted(Path(inspect.getfile(module)) for module in loaded)
 
 
 def _folder(package: str) -> Path:

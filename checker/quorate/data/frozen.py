@@ -18,7 +18,7 @@ from typing import Any, NoReturn, TypeVar, dataclass_transform
 T = TypeVar("T")
 
 
-_LATER = ("__init__", "__eq__", "__hash__", "__match_args__", "__dataclass_fields__", "__dataclass_params__")
+_MADE_LATE = ("__init__", "__eq__", "__hash__", "__match_args__", "__dataclass_fields__", "__dataclass_params__")
 _FINISHING = threading.RLock()
 
 
@@ -26,7 +26,7 @@ _FINISHING = threading.RLock()
 def frozen(cls: type[T]) -> type[T]:
     """Make a class a frozen dataclass, as soon as it is used as one."""
     changes = dict.fromkeys(("__setattr__", "__delattr__"), _refuse)
-    for name, attribute in ({name: _Later(cls, name) for name in _LATER} | changes).items():
+    for name, attribute in ({name: _Unfinished(cls, name) for name in _MADE_LATE} | changes).items():
         # a class without an own __hash__ that has an __eq__ has None there
         if vars(cls).get(name) is None:
             setattr(cls, name, attribute)
@@ -35,7 +35,7 @@ def frozen(cls: type[T]) -> type[T]:
     return cls
 
 
-class _Later:
+class _Unfinished:
     """Stands in a class for an attribute of a dataclass, until one of them is asked for."""
 
     def __init__(self, cls: type, name: str) -> None:
@@ -77,7 +77,7 @@ def _finish(cls: Any) -> None:
         "__match_args__": tuple(field.name for field in fields),
     }
     for name, method in methods.items():
-        if isinstance(own[name], _Later):
+        if isinstance(own[name], _Unfinished):
             setattr(cls, name, method)
 
 
