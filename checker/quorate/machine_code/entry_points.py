@@ -271,10 +271,12 @@ class ActionBody(Body):
         for position, invariant in enumerate(self.invariants):
             self.look_at_step(position, invariant)
         # a step that changes nothing leads to a state that is known: many steps of real protocols are such
-        with b.if_(self.changed()):
-            self.renumber(place)
-            b.store_at(self.origins, place, b.or_(self.current.get(), i64(self.number << 32)))
-            self.filled.add(i64(1))
+        changed = self.changed()
+        if self.ranks is not None:
+            with b.if_(changed):
+                self.renumber(place)
+        b.store_at(self.origins, place, b.or_(self.current.get(), i64(self.number << 32)))
+        self.filled.add(b.zext(changed, I64))
 
     def look_at_step(self, position: int, invariant: StepInvariant) -> None:
         """Ask a step invariant, if it might not hold of the step."""
