@@ -8,9 +8,9 @@ from __future__ import annotations
 import ctypes
 import functools
 import heapq
-from collections.abc import Sequence
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -18,10 +18,14 @@ import numpy.typing as npt
 from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
-from quorate.questions.store.arrays_code import TOGETHER, emit_sorted_states, most_bytes
+from quorate.questions.store.arrays_code import emit_sorted_states, most_bytes
 
 States: TypeAlias = npt.NDArray[np.uint64]
 State: TypeAlias = tuple[int, ...]
+Numbers: TypeAlias = npt.NDArray[np.int64]
+
+AHEAD = 8
+"""Bytes behind a page that writing or reading it may touch."""
 
 _I64, _ADDRESS = ctypes.c_int64, ctypes.c_void_p
 
@@ -35,10 +39,10 @@ class Arrays:
         self._merge = code.function("merge", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._order = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
         self._distinct = code.function("distinct", _I64, [_ADDRESS, _I64])
-        self.subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
-        self._encode = code.function("encode", _I64, [_ADDRESS, _I64, _ADDRESS])
-        self._decode = code.function("decode", _I64, [_ADDRESS, _ADDRESS, _I64])
-        self._decode_together = code.function("decode_together", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
+        self._subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
+        self._places = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
+        self._encode = code.function("encode", None, [_ADDRESS, _I64, _I64, _ADDRESS, _ADDRESS])
+        self._decode = code.function("decode", None, [_ADDRESS, _ADDRESS, _I64, _I64, _ADDRESS])
 
     def empty(self, count: int) -> States:
         """Room for some states."""
@@ -68,46 +72,39 @@ class Arrays:
             number += 1
         return queue[0][2] if queue else self.empty(0)
 
-    def encoded(self, states: States, out: Any) -> int:
-        """Write sorted states to a buffer with `most_bytes` for each and 8 more; how many bytes that took."""
-        taken: int = self._encode(states.ctypes.data, len(states), out)
-        return taken
-
-    def decoded(self, content: bytes, count: int) -> States:
-        """The states that `encoded` wrote; 8 bytes of any value must follow them."""
-        states = self.empty(count)
-        self._decode(content, states.ctypes.data, count)
-        return states
-
-    def decoded_together(self, content: bytes, starts: Sequence[int], count: int) -> States:
-        """The same of `TOGETHER` blocks of so many states each, which begin at some places."""
-        states = self.empty(TOGETHER * count)
-        self._decode_together(content, states.ctypes.data, count, (_I64 * TOGETHER)(*starts))
-        return states
-
-
-class SortedDifference:
-    """Takes out of a sorted array what other sorted arrays have, which come in ascending order."""
-
-    def __init__(self, arrays: Arrays, states: States) -> None:
-        self.arrays, self.states = arrays, states
+    def without(self, states: States, olds: Iterable[States]) -> States:
+        """Sorted states without those of other sorted arrays, which come in ascending order. Their array is used for
+        it."""
         # the next state to compare, how many were kept, how many there are
-        self.cursor = np.array([0, 0, len(states)], np.uint64)
+        cursor = (_I64 * 3)(0, 0, len(states))
+        for old in olds:
+            self._subtract(states.ctypes.data, cursor, old.ctypes.data, len(old))
+        at, kept, end = cursor
+        states[kept : kept + end - at] = states[at:end]
+        return states[: kept + end - at]
 
-    def ahead(self, count: int) -> State | None:
-        """The state that comes so many behind the least one that was not compared yet."""
-        at = int(self.cursor[0]) + count
-        return row(self.states, at) if at < len(self.states) else None
+    def places(self, states: States, wanted: States) -> Numbers:
+        """How many of some sorted states are less than each of some others, which are sorted too."""
+        found = np.empty(len(wanted), np.int64)
+        self._places(states.ctypes.data, len(states), wanted.ctypes.data, len(wanted), found.ctypes.data)
+        return found
 
-    def take_out(self, old: States) -> None:
-        """Take out what is in the next array."""
-        self.arrays.subtract(self.states.ctypes.data, self.cursor.ctypes.data, old.ctypes.data, len(old))
+    def place(self, states: States, wanted: State) -> int:
+        """How many of some sorted states are less than another."""
+        return int(self.places(states, np.array([wanted], np.uint64))[0])
 
-    def rest(self) -> States:
-        """What is left, in the same array."""
-        at, kept, end = map(int, self.cursor)
-        self.states[kept : kept + end - at] = self.states[at:end]
-        return self.states[: kept + end - at]
+    def encoded(self, states: States, page: int) -> tuple[memoryview, Numbers]:
+        """Sorted states, not none, compressed in pages of so many; and where each page ends."""
+        content = np.empty(len(states) * self.most_bytes + AHEAD, np.uint8)
+        ends = np.empty(-(-len(states) // page), np.int64)
+        self._encode(states.ctypes.data, len(states), page, content.ctypes.data, ends.ctypes.data)
+        return content[: ends[-1]].data, ends
+
+    def decoded(self, content: bytes, starts: Numbers, page: int, count: int) -> States:
+        """So many states of the pages that begin at some places; `AHEAD` bytes of any value must follow them."""
+        states = self.empty(count)
+        self._decode(content, starts.ctypes.data, page, count, states.ctypes.data)
+        return states
 
 
 def row(states: States, position: int) -> State:

@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
-from quorate.machine_code.module import I8, I64, POINTER, Function, Module, Value, i64
+from quorate.machine_code.module import I8, I64, POINTER, VOID, Function, Module, Value, i64
 from quorate.search.visited_code import equal_states, load_state, store_state
 
 _GROUP = 8
 """Words whose changes share a byte."""
 _LANES, _LEAP = 8, 32
 """So many states of one word are compared with as many others at once, and so many are passed where there is none."""
-TOGETHER = 4
-"""The blocks that are decoded side by side: in one, each state has to wait for the length of the one before."""
+_TOGETHER = 4
+"""The pages that are decoded side by side: in one, each state has to wait for the length of the one before."""
 
 
 def emit_sorted_states(module: Module, words: int) -> None:
@@ -31,20 +31,22 @@ def emit_sorted_states(module: Module, words: int) -> None:
     `subtract(states, cursor, old, count)`
         takes out of a sorted array what is also in `old`, which is sorted too. `old` may come in pieces, in order:
         `cursor` has the next state to compare, how many were kept in front, and the number of all.
-    `encode(states, count, out) -> bytes`
-        writes sorted states as what differs from one to the next. At most `most_bytes` a state, and 8 more.
-    `decode(encoded, states, count)`
-        reads them again. It may read 8 bytes behind their end.
-    `decode_together(encoded, states, count, starts)`
-        reads `TOGETHER` blocks of `count` states each, which begin so many bytes behind `encoded` as `starts` says.
+    `places(states, count, wanted, wanteds, out)`
+        writes for each of the sorted states `wanted` how many of the sorted `states` are less.
+    `encode(states, count, page, out, ends)`
+        writes sorted states in pages of so many, each as what differs from one state to the next, and where each page
+        ends. At most `most_bytes` a state, and 8 more.
+    `decode(encoded, starts, page, count, states)`
+        reads `count` states from pages that begin at `starts`; only the last may have fewer than `page`. It may read 8
+        bytes behind their end.
     """
     _emit_merge(module, words, "merge", keep_all=False)
     _emit_order(module, words, _emit_merge(module, words, "merge_all", keep_all=True))
     _emit_distinct(module, words)
     _emit_subtract(module, words)
+    _emit_places(module, words)
     _emit_encode(module, words)
-    _emit_decode(module, words, "decode", 1)
-    _emit_decode(module, words, "decode_together", TOGETHER)
+    _emit_decode(module, words)
 
 
 def most_bytes(words: int) -> int:
@@ -89,14 +91,11 @@ def _emit_order(module: Module, words: int, merge: Function) -> None:
     def at(base: MutableLocal, place: Value) -> Value:
         return b.at(base.get(), b.mul(place, i64(words)))
 
-    def capped(place: Value) -> Value:
-        return b.select(b.icmp_signed("<", place, count), place, count)
-
     with b.while_(lambda: b.icmp_signed("<", width.get(), count)):
         begin = b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_signed("<", begin.get(), count)):
-            middle = capped(b.add(begin.get(), width.get()))
-            end = capped(b.add(middle, width.get()))
+            middle = _least(b, b.add(begin.get(), width.get()), count)
+            end = _least(b, b.add(middle, width.get()), count)
             lefts, rights = b.sub(middle, begin.get()), b.sub(end, middle)
             b.call(merge, [at(source, begin.get()), lefts, at(source, middle), rights, at(target, begin.get())])
             begin.set(end)
@@ -174,6 +173,26 @@ def _emit_subtract(module: Module, words: int) -> None:
     b.ret(j.get())
 
 
+def _emit_places(module: Module, words: int) -> None:
+    b, (states, count, wanted, wanteds, out) = begin_function(
+        module, "places", VOID, states=POINTER, count=I64, wanted=POINTER, wanteds=I64, out=POINTER
+    )
+    low = b.variable(I64, i64(0))
+    with b.for_range(0, wanteds) as number:
+        state, high = load_state(b, wanted, number, words), b.variable(I64, count)
+        with b.while_(lambda: b.icmp_signed("<", low.get(), high.get())):
+            middle = b.lshr(b.add(low.get(), high.get()), i64(1))
+            is_less = _less(b, load_state(b, states, middle, words), state)
+            low.set(b.select(is_less, b.add(middle, i64(1)), low.get()))
+            high.set(b.select(is_less, high.get(), middle))
+        b.store_at(out, number, low.get())
+    b.ret_void()
+
+
+def _least(b: Builder, one: Value, other: Value) -> Value:
+    return b.select(b.icmp_signed("<", one, other), one, other)
+
+
 def _groups(words: int) -> Iterator[range]:
     """The words that share a byte, which says which of them changed; a single word needs none."""
     for first in range(0, words if words > 1 else 0, _GROUP):
@@ -181,7 +200,9 @@ def _groups(words: int) -> Iterator[range]:
 
 
 def _emit_encode(module: Module, words: int) -> None:
-    b, (states, count, out) = begin_function(module, "encode", I64, states=POINTER, count=I64, out=POINTER)
+    b, (states, count, page, out, ends) = begin_function(
+        module, "encode", VOID, states=POINTER, count=I64, page=I64, out=POINTER, ends=POINTER
+    )
     before = [b.variable(I64, i64(0)) for _ in range(words)]
     to = b.variable(I64, i64(0))
 
@@ -194,8 +215,7 @@ def _emit_encode(module: Module, words: int) -> None:
         b.store_packed(bits, b.at(out, b.add(to.get(), i64(1)), I8))
         to.add(b.add(length, i64(1)))
 
-    with b.for_range(0, count) as place:
-        state = load_state(b, states, place, words)
+    def put_state(state: list[Value]) -> None:
         changes = [b.xor(value, old.get()) for value, old in zip(state, before, strict=True)]
         for value, old in zip(state, before, strict=True):
             old.set(value)
@@ -211,16 +231,27 @@ def _emit_encode(module: Module, words: int) -> None:
             for word, one in zip(group, changed, strict=True):
                 with b.if_(one):
                     put(word, changes[word])
-    b.ret(to.get())
+
+    number = b.variable(I64, i64(0))
+    with b.while_(lambda: b.icmp_signed("<", b.mul(number.get(), page), count)):
+        first = b.mul(number.get(), page)
+        for old in before:
+            old.set(i64(0))
+        with b.for_range(first, _least(b, b.add(first, page), count)) as place:
+            put_state(load_state(b, states, place, words))
+        b.store_at(ends, number.get(), to.get())
+        number.add(i64(1))
+    b.ret_void()
 
 
-def _emit_decode(module: Module, words: int, name: str, blocks: int) -> None:
-    more = {"starts": POINTER} if blocks > 1 else {}
-    b, (encoded, states, count, *starts) = begin_function(
-        module, name, I64, encoded=POINTER, states=POINTER, count=I64, **more
+def _emit_decode(module: Module, words: int) -> None:
+    b, (encoded, starts, page, count, states) = begin_function(
+        module, "decode", VOID, encoded=POINTER, starts=POINTER, page=I64, count=I64, states=POINTER
     )
-    currents = [[b.variable(I64, i64(0)) for _ in range(words)] for _ in range(blocks)]
-    places = [b.variable(I64, b.load_at(starts[0], block) if starts else i64(0)) for block in range(blocks)]
+    number = b.variable(I64, i64(0))
+
+    def left() -> Value:
+        return b.sub(count, b.mul(number.get(), page))
 
     def take(word: MutableLocal, at: MutableLocal) -> None:
         head = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
@@ -230,15 +261,28 @@ def _emit_decode(module: Module, words: int, name: str, blocks: int) -> None:
         word.set(b.xor(word.get(), b.shl(bits, b.shl(skipped, i64(3)))))
         at.add(b.add(length, i64(1)))
 
-    with b.for_range(0, count) as place:
-        for block, (current, at) in enumerate(zip(currents, places, strict=True)):
-            if words == 1:
-                take(current[0], at)
-            for group in _groups(words):
-                mask = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
-                at.add(i64(1))
-                for bit, word in enumerate(group):
-                    with b.if_(b.icmp_unsigned("!=", b.and_(mask, i64(1 << bit)), i64(0))):
-                        take(current[word], at)
-            store_state(b, states, b.add(place, b.mul(count, i64(block))), [value.get() for value in current])
-    b.ret(places[-1].get())
+    def take_state(current: list[MutableLocal], at: MutableLocal) -> list[Value]:
+        if words == 1:
+            take(current[0], at)
+        for group in _groups(words):
+            mask = b.zext(b.load(b.at(encoded, at.get(), I8), I8), I64)
+            at.add(i64(1))
+            for bit, word in enumerate(group):
+                with b.if_(b.icmp_unsigned("!=", b.and_(mask, i64(1 << bit)), i64(0))):
+                    take(current[word], at)
+        return [value.get() for value in current]
+
+    def take_pages(pages: int, size: Value) -> None:
+        numbers = [b.add(number.get(), i64(later)) for later in range(pages)]
+        currents = [[b.variable(I64, i64(0)) for _ in range(words)] for _ in numbers]
+        places = [b.variable(I64, b.load_at(starts, one)) for one in numbers]
+        with b.for_range(0, size) as place:
+            for one, current, at in zip(numbers, currents, places, strict=True):
+                store_state(b, states, b.add(place, b.mul(one, page)), take_state(current, at))
+        number.add(i64(pages))
+
+    with b.while_(lambda: b.icmp_signed(">=", left(), b.mul(page, i64(_TOGETHER)))):
+        take_pages(_TOGETHER, page)
+    with b.while_(lambda: b.icmp_signed(">", left(), i64(0))):
+        take_pages(1, _least(b, left(), page))
+    b.ret_void()

@@ -30,8 +30,8 @@ from quorate.search.visited import SIFT_ARGUMENTS, build_search
 @frozen
 class Work:
     """The part of a task that all have in common: the folder, the file there that has the compiled `model`, the version
-    of Quorate that wrote it, how many states a task may have in memory (`room`), and how many are in a `block` of a
-    file.
+    of Quorate that wrote it, how many states a task may have in memory (`room`), and how many it reads at once (a
+    `block`).
 
     With `deadlock` it looks for states without a step. Nodes of the types `symmetric` are interchangeable: one state is
     kept for all that differ only in which of them is which. `quick` code is not optimised. `cache_dir` is where machine

@@ -171,7 +171,7 @@ class FoundLevels:
         found = []
         for part, number in chosen:
             with self._open(part) as file:
-                states = file.block(number)
+                states = file.block(number, part.blocks)
             found += [row(states, position) for position in range(0, len(states), step)]
         return found[:: max(1, -(-len(found) // most))]
 
@@ -192,7 +192,7 @@ class FoundLevels:
         for parts in self.known.levels:
             for part in parts:
                 with self._open(part) as file:
-                    for states in map(file.block, range(len(file.firsts))):
+                    for states in (file.block(number, part.blocks) for number in range(part.blocks)):
                         yield states.ctypes.data, len(states)
 
     def _open(self, part: StatesPart) -> StatesFile:
@@ -238,7 +238,7 @@ def grain(count: int, most: int) -> int:
     return min(most, max(LEAST_BLOCKS, -(-count // TASKS)))
 
 
-def divided(parts: list[StatesPart]) -> list[tuple[str, int, int]]:
+def divided(parts: list[StatesPart]) -> list[tuple[StatesPart, int, int]]:
     """A level in parts for tasks: each a file, the first block, and the one after the last."""
     step = grain(sum(part.blocks for part in parts), MOST_BLOCKS)
-    return [(part.name, at, min(part.blocks, at + step)) for part in parts for at in range(0, part.blocks, step)]
+    return [(part, at, min(part.blocks, at + step)) for part in parts for at in range(0, part.blocks, step)]

@@ -187,7 +187,7 @@ class LevelSearch(FoundLevels):
         firsts: list[State] = []
         for run in runs:
             with StatesFile(self.folder.path / run.name, engine_of(self.work).arrays) as file:
-                firsts += file.firsts
+                firsts += map(tuple, file.firsts[:: max(1, self.work.block // file.page)].tolist())
         firsts.sort()
         step = grain(len(firsts), max(1, self.work.room // 2 // self.work.block))
         return list(pairwise([None, *sorted(set(firsts[step::step])), None])) if runs else []

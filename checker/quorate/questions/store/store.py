@@ -36,7 +36,7 @@ PROGRAM_BYTES = 200_000_000
 DEFAULT_BYTES = 2_000_000_000
 """The most memory that a search in a folder takes, if nothing else is said."""
 BLOCK = 1 << 15
-"""States in a block of a file."""
+"""States that a task reads at once."""
 ASKING_SECONDS = 20.0
 """How long z3 may be asked whether nodes are interchangeable, before the search begins."""
 MOST_ROOM = 1 << 23

@@ -21,11 +21,14 @@ from quorate.questions.store.files import StatesFile, write_states
 from quorate.search.batches import Batch
 from quorate.search.search import Violation
 
+PAGES = 32
+"""About so many pages of a file make a block. The smaller they are, the more of them a new level need not look at."""
+
 
 @frozen
 class StatesPart:
-    """A file of sorted states: the `count` of them, in so many `blocks`, how many states they stand for (`size`), the
-    first and the last."""
+    """A file of sorted states: the `count` of them, in how many `blocks` tasks read them, how many states they stand
+    for (`size`), the first and the last."""
 
     name: str
     count: int
@@ -68,12 +71,12 @@ class Merged:
 # -- a level becomes successors
 
 
-def expand(work: Work, part: str, begin: int, end: int) -> Expanded:
+def expand(work: Work, part: StatesPart, begin: int, end: int) -> Expanded:
     """Expand some blocks of a part of a level. It ends at a step that violates a property or fails."""
     machine, made = engine_of(work), Expanded()
     front, runs = Front(machine), _Runs(work, machine)
-    with StatesFile(work.folder / part, machine.arrays) as level:
-        for states in map(level.block, range(begin, end)):
+    with StatesFile(work.folder / part.name, machine.arrays) as level:
+        for states in (level.block(number, part.blocks) for number in range(begin, end)):
             for batch in front.batches(states, again=False):
                 if batch.finding != Finding.NONE:
                     made.seen.append(_first_finding(front, states, batch))
@@ -129,7 +132,7 @@ class _Runs:
 
 def written(work: Work, name: str, states: States, machine: TaskEngine, size: int = 0) -> StatesPart:
     """Write a sorted array that is not empty into the folder."""
-    file = write_states(work.folder, name, states, work.block, machine.arrays)
+    file = write_states(work.folder, name, states, work.block // PAGES + 1, machine.arrays)
     return StatesPart(file, len(states), -(-len(states) // work.block), size, row(states, 0), row(states, -1))
 
 
@@ -186,12 +189,12 @@ def _looked_at(machine: TaskEngine, states: States, watched: Sequence[int]) -> t
 # -- from a level back to the one before
 
 
-def find_before(work: Work, part: str, begin: int, end: int, wanted: State) -> State | None:
+def find_before(work: Work, part: StatesPart, begin: int, end: int, wanted: State) -> State | None:
     """The first state in some blocks of a part of a level that has a step to the wanted state."""
     machine = engine_of(work)
     front, target = Front(machine), np.array(wanted, np.uint64)
-    with StatesFile(work.folder / part, machine.arrays) as level:
-        for states in map(level.block, range(begin, end)):
+    with StatesFile(work.folder / part.name, machine.arrays) as level:
+        for states in (level.block(number, part.blocks) for number in range(begin, end)):
             found = []
             for batch in front.batches(states):
                 successors = np.ctypeslib.as_array(batch.buffer)[: batch.pending * batch.words].reshape(-1, batch.words)

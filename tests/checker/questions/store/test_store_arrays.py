@@ -50,15 +50,19 @@ def test_merged(drawn):
     assert rows(made) == sorted(set().union(*parts))
 
 
-@given(drawn=sets(parts=2), block=st.integers(1, 9), data=st.data())
-def test_a_file_has_what_was_written(drawn, block, data, tmp_path_factory):
+@given(drawn=sets(parts=2), page=st.integers(1, 9), data=st.data())
+def test_a_file_has_what_was_written(drawn, page, data, tmp_path_factory):
     words, [mine, old] = drawn
     mine, old = sorted(set(mine)), sorted({*old, *mine[::3], (7,) * words})
     folder = tmp_path_factory.mktemp("states")
-    path = folder / write_states(folder, "file", array(old, words), block, arrays(words))
+    path = folder / write_states(folder, "file", array(old, words), page, arrays(words))
     assert list(folder.iterdir()) == [path]
     with StatesFile(path, arrays(words)) as file:
         assert rows(file.between(None, None)) == old
+        blocks = data.draw(st.integers(1, len(old)))
+        read = [rows(file.block(number, blocks)) for number in range(blocks)]
+        assert [state for block in read for state in block] == old
+        assert all(abs(len(block) - len(old) / blocks) < 1 for block in read)
         low, high = (data.draw(st.sampled_from([None, *mine, *old])) for _ in range(2))
         inside = [s for s in old if (low is None or s >= low) and (high is None or s < high)]
         assert rows(file.between(low, high)) == inside
@@ -75,11 +79,21 @@ def test_a_damaged_file_is_refused(tmp_path):
             StatesFile(path, arrays(1))
 
 
-@pytest.mark.parametrize("block", [3, 50, 1000])
+@pytest.mark.parametrize("page", [3, 50, 1000])
 @pytest.mark.parametrize(("news", "olds", "shared"), [(3000, 3000, 0), (3000, 3000, 40), (3000, 20, 5), (20, 3000, 5)])
-def test_long_arrays_are_subtracted_many_states_at_once(tmp_path, block, news, olds, shared):
-    drawn = random.Random(block).sample(range(10**5), news + olds + shared)
+def test_long_arrays_are_subtracted_many_states_at_once(tmp_path, page, news, olds, shared):
+    drawn = random.Random(page).sample(range(10**5), news + olds + shared)
     new, old = ([(n << 47,) for n in sorted(some)] for some in (drawn[: news + shared], drawn[news:]))
-    name = write_states(tmp_path, "old", array(old, 1), block, arrays(1))
+    name = write_states(tmp_path, "old", array(old, 1), page, arrays(1))
     with StatesFile(tmp_path / name, arrays(1)) as file:
         assert rows(file.taken_out_of(array(new, 1))) == sorted(set(new) - set(old))
+
+
+@pytest.mark.parametrize("words", [1, 3])
+def test_a_file_that_is_written_and_read_in_several_goes(tmp_path, words):
+    old = [(7 * n,) * words for n in range(150_000)]
+    new = [(11 * n,) * words for n in range(100_000)]
+    name = write_states(tmp_path, "old", array(old, words), 1025, arrays(words))
+    with StatesFile(tmp_path / name, arrays(words)) as file:
+        assert rows(file.between(None, None)) == old
+        assert rows(file.taken_out_of(array(new, words))) == sorted(set(new) - set(old))
