@@ -290,6 +290,10 @@ class Builder:
         values = f"{then.type} {then.name}, {then.type} {otherwise.name}"
         return self.result(then.type, f"select i1 {condition.name}, {values}")
 
+    def least(self, one: Value, other: Value) -> Value:
+        """The smaller of two signed numbers."""
+        return self.select(self.icmp_signed("<", one, other), one, other)
+
     def call(self, function: Function, arguments: Sequence[Value]) -> Value:
         """Call a function of the module."""
         return self._call(function.name, function.result, arguments)

@@ -1,4 +1,4 @@
-"""Sorted arrays of packed states in memory: the machine code of `arrays_code`, with NumPy around it.
+"""Sorted arrays of packed states in memory: the machine code of `arrays_code` and `pages_code`, with NumPy around it.
 
 An array has a row of `words` u64 for each state.
 """
@@ -8,7 +8,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import heapq
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import TypeAlias
 
@@ -18,7 +18,9 @@ import numpy.typing as npt
 from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
-from quorate.questions.store.arrays_code import emit_sorted_states, most_bytes
+from quorate.questions.store.arrays_code import DIGIT, emit_sorted_states
+from quorate.questions.store.pages_code import emit_pages, most_bytes
+from quorate.search.visited import build_search
 
 States: TypeAlias = npt.NDArray[np.uint64]
 State: TypeAlias = tuple[int, ...]
@@ -38,6 +40,8 @@ class Arrays:
         code = build_sorted_states(words, cache_dir)
         self._merge = code.function("merge", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._order = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
+        self._order_by = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _I64, _I64])
+        self._variation = build_search(words, cache_dir).function("variation", None, [_ADDRESS, _I64, _ADDRESS])
         self._distinct = code.function("distinct", _I64, [_ADDRESS, _I64])
         self._subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
         self._places = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
@@ -48,15 +52,23 @@ class Arrays:
         """Room for some states."""
         return np.empty((count, self.words), np.uint64)
 
+    def variation(self, states: States) -> list[int]:
+        """The bits that are not the same in all of the states."""
+        bits = (ctypes.c_uint64 * self.words)()
+        if len(states):
+            self._variation(states.ctypes.data, len(states), bits)
+        return list(bits)
+
     def sorted(self, states: States) -> States:
         """The states in order, each once. Their array is used for it."""
-        if self.words == 1:
-            # successors of sorted states come in runs, which this kind merges
-            states[:, 0].sort(kind="stable")
-        else:
-            spare = self.empty(len(states))
-            if self._order(states.ctypes.data, spare.ctypes.data, len(states)):
-                states = spare
+        spare, digits = self.empty(len(states)), list(_digits(self.variation(states)))
+        # to merge takes a pass for each bit of their number
+        if len(digits) < len(states).bit_length():
+            for word, shift in digits:
+                self._order_by(states.ctypes.data, spare.ctypes.data, len(states), word, shift)
+                states, spare = spare, states
+        elif self._order(states.ctypes.data, spare.ctypes.data, len(states)):
+            states = spare
         return states[: self._distinct(states.ctypes.data, len(states))]
 
     def merged(self, parts: list[States]) -> States:
@@ -107,6 +119,16 @@ class Arrays:
         return states
 
 
+def _digits(variation: list[int]) -> Iterator[tuple[int, int]]:
+    """The word and the shift of digits that have all of some bits of a state, the least significant first."""
+    for word in reversed(range(len(variation))):
+        left = variation[word]
+        while left:
+            shift = (left & -left).bit_length() - 1
+            yield word, shift
+            left &= -1 << shift + DIGIT
+
+
 def row(states: States, position: int) -> State:
     """A state of an array, as its words."""
     return tuple(states[position].tolist())
@@ -114,11 +136,12 @@ def row(states: States, position: int) -> State:
 
 @functools.cache
 def build_sorted_states(words: int, cache_dir: Path | None) -> Compiled:
-    """The functions of the module `arrays_code` for states of `words` words, or load them from the cache."""
+    """The functions of those modules for states of `words` words, or load them from the cache."""
 
     def emit() -> Module:
         module = Module()
         emit_sorted_states(module, words)
+        emit_pages(module, words)
         return module
 
     return compile_module(emit, f"{emitter_digest('search', 'questions/store')}\nsorted states {words}", cache_dir)

@@ -19,7 +19,7 @@ from quorate.data.errors import UsageError
 from quorate.data.frozen import frozen
 from quorate.language.types import NodeType
 from quorate.machine_code.job import Job
-from quorate.machine_code.kernel import ADDRESS, EMITTERS, Kernel, build_kernel
+from quorate.machine_code.kernel import EMITTERS, Kernel, build_kernel
 from quorate.questions.store.arrays import Arrays, States
 from quorate.questions.store.portable import to_bytes
 from quorate.search.batches import Batches, ExpanderThread
@@ -60,9 +60,7 @@ class TaskEngine:
         self.kernel, words = kernel, kernel.layout.words
         self.arrays = Arrays(words, cache_dir)
         self.canonical = CanonicalForm(kernel.system.variables, symmetric, cache_dir) if symmetric else None
-        search = build_search(words, cache_dir)
-        self.sift = search.function("sift", ctypes.c_int64, SIFT_ARGUMENTS)
-        self._variation = search.function("variation", None, [ADDRESS, ctypes.c_int64, ADDRESS])
+        self.sift = build_search(words, cache_dir).function("sift", ctypes.c_int64, SIFT_ARGUMENTS)
 
     def first_states(self, states: Sequence[Sequence[int]]) -> States:
         """The initial states as a sorted array."""
@@ -79,13 +77,6 @@ class TaskEngine:
         self.canonical.canonicalise(states.ctypes.data, len(states), sizes.ctypes.data)
         # their sum may need more than 64 bits
         return sum(sizes.tolist())
-
-    def variation(self, states: States) -> list[int]:
-        """The words of a state with each bit set that is not the same in all states."""
-        bits = np.zeros(self.kernel.layout.words, np.uint64)
-        self._variation(states.ctypes.data, len(states), bits.ctypes.data)
-        found: list[int] = bits.tolist()
-        return found
 
 
 def version() -> str:

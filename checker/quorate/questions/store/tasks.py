@@ -165,7 +165,7 @@ def merge(
         return Merged(None, [], [], [])
     coverage, seen = _looked_at(machine, states, watched)
     part = written(work, name, states, machine, machine.size(states))
-    return Merged(part, coverage, seen, machine.variation(states))
+    return Merged(part, coverage, seen, arrays.variation(states))
 
 
 def _looked_at(machine: TaskEngine, states: States, watched: Sequence[int]) -> tuple[list[int], list[Sighting]]:

@@ -43,6 +43,15 @@ def test_sorted(drawn):
     assert rows(arrays(words).sorted(array(states, words))) == sorted(set(states))
 
 
+@pytest.mark.parametrize("words", [1, 2, 9])
+@pytest.mark.parametrize("bits", [1, 0xFFF, 0xFF00_0000_0000_0401, 2**64 - 1])
+def test_many_states_are_sorted_whichever_bits_differ(words, bits):
+    """With few such bits they are sorted digit by digit, with many by merging."""
+    chance = random.Random(bits)
+    states = [tuple(chance.getrandbits(64) & bits | ~bits & 0xF0F0 for _ in range(words)) for _ in range(3000)]
+    assert rows(arrays(words).sorted(array(states, words))) == sorted(set(states))
+
+
 @given(sets(parts=5))
 def test_merged(drawn):
     words, parts = drawn
@@ -87,6 +96,18 @@ def test_long_arrays_are_subtracted_many_states_at_once(tmp_path, page, news, ol
     name = write_states(tmp_path, "old", array(old, 1), page, arrays(1))
     with StatesFile(tmp_path / name, arrays(1)) as file:
         assert rows(file.taken_out_of(array(new, 1))) == sorted(set(new) - set(old))
+
+
+@pytest.mark.parametrize("words", [1, 3])
+@pytest.mark.parametrize("seed", range(4))
+def test_stretches_that_one_side_has_alone_are_passed(words, seed):
+    chance, new, old = random.Random(seed), [], []
+    for stretch in range(300):
+        some = [(*[stretch] * (words - 1), 1000 * stretch + n) for n in range(chance.choice([1, 3, 4, 5, 31, 33, 100]))]
+        for side in chance.choice([[new], [old], [new], [old], [new, old]]):
+            side += some
+    pieces = (array(old[at : at + 500], words) for at in range(0, len(old), 500))
+    assert rows(arrays(words).without(array(new, words), pieces)) == sorted(set(new) - set(old))
 
 
 @pytest.mark.parametrize("words", [1, 3])
