@@ -40,11 +40,13 @@ def told(found: list[float]) -> tuple[str, str]:
 def row(arguments: tuple[str, ...], folder: Path) -> list[str]:
     """An edit leaves of the cache what is not made of the model: the code that all with as wide states share."""
     check, cache = (QUORATE, "check", *arguments), folder / "quorate"
-    seconds(*check, folder=folder)
+    # a search that ends at once has only that code optimised
+    seconds(*check, "--max-states", "10", folder=folder)
+    shared = set(cache.glob("*.object")) - set(cache.glob("*.quick.object"))
     unchanged = [seconds(*check, folder=folder) for _ in range(TURNS)]
     edited = []
     for _ in range(EDITS):
-        for kept in cache.glob("*.quick.object"):
+        for kept in set(cache.glob("*.object")) - shared:
             kept.unlink()
         edited.append(seconds(*check, folder=folder))
     return [" ".join(arguments), *told(unchanged), *told(edited)]
