@@ -1,4 +1,4 @@
-"""What a second core brings a search, and what more would. See README.md beside this file."""
+"""The gain of a second core, and the most that more could bring. See README.md beside this file."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ SEARCHES = (
 
 @cache
 def prepared(number: int) -> Callable[[int], Search]:
-    """What makes a search of every state with so many threads, with optimised code."""
+    """A maker of searches of every state with so many threads, with optimised code."""
     one = SEARCHES[number]
     model = find_model(one.model)(**one.parameters)
     asked = [prop for prop in model.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)]

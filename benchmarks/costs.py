@@ -1,4 +1,4 @@
-"""What a search pays for beside its time: memory, and noting which conditions were true. See README.md beside this
+"""The costs of a search beside its time: memory, and noting which conditions were true. See README.md beside this
 file."""
 
 from __future__ import annotations

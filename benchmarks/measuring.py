@@ -1,4 +1,4 @@
-"""What the benchmarks share: commands that are measured from outside, and the large searches."""
+"""Shared by the benchmarks: commands that are measured from outside, and the large searches."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class LargeSearch:
 
     @property
     def arguments(self) -> list[str]:
-        """What `quorate check` is given."""
+        """Those of `quorate check`."""
         values = (part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}"))
         return [self.model, *values, *(part for name in self.only for part in ("--only", name)), "--no-z3"]
 

@@ -1,4 +1,4 @@
-"""How long a whole command takes: of a model that was checked before, and after an edit. See README.md beside this
+"""The time of a whole command: of a model that was checked before, and after an edit. See README.md beside this
 file."""
 
 from __future__ import annotations

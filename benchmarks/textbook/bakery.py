@@ -6,7 +6,7 @@ from quorate import Bound, Int, Map, Model, Node, Param, Set, action, invariant,
 
 
 class Step(Enum):
-    """Where a customer is."""
+    """The place of a customer."""
 
     IDLE, WAITING, INSIDE = range(3)
 
