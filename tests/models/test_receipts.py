@@ -10,39 +10,26 @@ from quorate.language.properties import Violates
 from quorate.questions.mutate.mutate import Setting
 from quorate.questions.receipt.receipt import receipt
 
-
-@pytest.mark.parametrize(
-    "name",
-    [
-        "consensus",
-        "two-generals",
-        *(
-            pytest.param(name, marks=pytest.mark.full)
-            for name in ("anti-entropy", "double-spend", "dubbo", "gossip-rounds", "idempotency-key", "lock-server")
-        ),
-        *(
-            pytest.param(name, marks=pytest.mark.full)
-            for name in ("gossip", "last-writer-wins", "lease", "loyal-generals", "membership")
-        ),
-    ],
-)
-def test_a_model_has_a_clean_receipt(name):
-    assert receipt(Setting(name, {}, {}), workers=2).doubts == ()
+DOUBTS = {
+    # the leader never falls silent, and so nobody stands against it
+    "heartbeats": "DeadActions",
+    # these show what a store cannot promise
+    "consistency": "BreaksPromise",
+    "nacos": "BreaksPromise",
+    # a theorem about all rules at once: no small mistake in a step makes it false
+    "cap": "NoticesNothing",
+    # a theorem about quorums, which no step has a part in
+    "proof-of-stake": "TrueByDefinition",
+}
+QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
 
 
 @pytest.mark.parametrize(
-    ("name", "doubt"),
-    [
-        # the leader never falls silent, and so nobody stands against it
-        ("heartbeats", "DeadActions"),
-        # shows what a store cannot promise
-        ("consistency", "BreaksPromise"),
-        # a theorem about all rules at once: no small mistake in a step makes it false
-        pytest.param("cap", "NoticesNothing", marks=pytest.mark.full),
-    ],
+    "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in shipped_names()]
 )
-def test_a_model_that_does_not_deserve_one_has_none(name, doubt):
-    assert doubt in [type(one).__name__ for one in receipt(Setting(name, {}, {}), workers=2).doubts]
+def test_a_model_has_a_clean_receipt_if_it_deserves_one(name):
+    doubts = [type(one).__name__ for one in receipt(Setting(name, {}, {}), workers=2).doubts]
+    assert doubts[:1] == ([DOUBTS[name]] if name in DOUBTS else [])
 
 
 LIMITS = [
