@@ -96,17 +96,17 @@ class Arrays:
         return states[: kept + end - at]
 
     def places(self, states: States, wanted: States) -> Numbers:
-        """How many of some sorted states are less than each of some others, which are sorted too."""
+        """The position at which each `wanted` state belongs among `states`. Both are sorted."""
         found = np.empty(len(wanted), np.int64)
         self._places(states.ctypes.data, len(states), wanted.ctypes.data, len(wanted), found.ctypes.data)
         return found
 
     def place(self, states: States, wanted: State) -> int:
-        """How many of some sorted states are less than another."""
+        """The position at which a state belongs among sorted states."""
         return int(self.places(states, np.array([wanted], np.uint64))[0])
 
     def encoded(self, states: States, page: int) -> tuple[memoryview, Numbers]:
-        """Sorted states, not none, compressed in pages of so many; and where each page ends."""
+        """One or more sorted states, compressed in pages of `page` states; and where each page ends."""
         content = np.empty(len(states) * self.most_bytes + AHEAD, np.uint8)
         ends = np.empty(-(-len(states) // page), np.int64)
         self._encode(states.ctypes.data, len(states), page, content.ctypes.data, ends.ctypes.data)
@@ -136,7 +136,7 @@ def row(states: States, position: int) -> State:
 
 @functools.cache
 def build_sorted_states(words: int, cache_dir: Path | None) -> Compiled:
-    """The functions of those modules for states of `words` words, or load them from the cache."""
+    """Compile the functions on arrays for states of `words` words, or load them from the cache."""
 
     def emit() -> Module:
         module = Module()

@@ -56,7 +56,7 @@ class StatesFile:
         self.file.close()
 
     def _pages(self, numbers: Numbers) -> States:
-        """The states of some pages, not none, in ascending order."""
+        """The states of one or more pages, whose numbers ascend."""
         starts, last = self.offsets[numbers], int(numbers[-1])
         begin = int(starts[0])
         self.file.seek(begin)
@@ -65,7 +65,7 @@ class StatesFile:
         return self.arrays.decoded(content, starts - begin, self.page, count)
 
     def block(self, number: int, blocks: int) -> States:
-        """The states of one of so many blocks of equal size, which are not more than the states."""
+        """The states of one block, if the file is divided evenly into `blocks`: at most one for each state."""
         begin, end = (self.count * edge // blocks for edge in (number, number + 1))
         states = self._pages(np.arange(begin // self.page, -(-end // self.page)))
         return states[begin % self.page :][: end - begin]
