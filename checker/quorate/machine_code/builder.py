@@ -5,7 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
-from quorate.machine_code.module import I1, I64, POINTER, VOID, BasicBlock, Function, Module, Value, boolean, i32, i64
+from quorate.machine_code.module import (
+    I1,
+    I64,
+    LINE,
+    POINTER,
+    VOID,
+    BasicBlock,
+    Function,
+    Module,
+    Value,
+    boolean,
+    i32,
+    i64,
+)
 
 _COMPARED = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
 
@@ -330,6 +343,41 @@ class Builder:
             found = self.or_(found, self.result(bits, f"icmp eq {kind} {mine.name}, {theirs.name}"))
         lanes = self.result(f"i{count}", f"bitcast {bits} {found.name} to i{count}")
         return self.icmp_unsigned("!=", lanes, Value(lanes.type, "0"))
+
+    def in_range(self, line: Value, first: Value, count: Value) -> Value:
+        """A bit for each of the `LINE` numbers of 32 bits at an address: whether it is one of `count` from `first` on.
+        LLVM makes vector instructions of it where the processor has some."""
+        kind = f"<{LINE} x i32>"
+        spread = (
+            f"%{name}.0 = insertelement {kind} poison, i32 %{name}, i32 0 "
+            f"%{name}s = shufflevector {kind} %{name}.0, {kind} poison, {kind} zeroinitializer"
+            for name in ("first", "count")
+        )
+        self.module.define(
+            "in_range",
+            I64,
+            "ptr %line, i32 %first, i32 %count",
+            *spread,
+            f"%all = load {kind}, ptr %line, align 4",
+            f"%behind = sub {kind} %all, %firsts",
+            f"%inside = icmp ult {kind} %behind, %counts",
+            f"%bits = bitcast <{LINE} x i1> %inside to i{LINE}",
+            f"%wide = zext i{LINE} %bits to i64",
+            "ret i64 %wide",
+        )
+        return self._call("in_range", I64, [line, first, count])
+
+    def claim(self, address: Value, value: Value) -> Value:
+        """Put 32 bits where there were zeros, unless another thread has been quicker; whether none was."""
+        self.module.define(
+            "claim",
+            I1,
+            "ptr %address, i32 %value",
+            "%both = cmpxchg ptr %address, i32 0, i32 %value monotonic monotonic",
+            "%done = extractvalue {i32, i1} %both, 1",
+            "ret i1 %done",
+        )
+        return self._call("claim", I1, [address, value])
 
     def popcount(self, value: Value) -> Value:
         """The number of one bits of a 64-bit `value`."""

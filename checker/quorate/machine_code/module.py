@@ -10,6 +10,8 @@ from typing import NamedTuple
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
+LINE = 16
+"""The numbers of 32 bits in a line of the processor's cache."""
 
 
 class Value(NamedTuple):
@@ -88,6 +90,11 @@ class Module:
     def declare(self, name: str, result: str, parameters: str) -> None:
         """Name a function that LLVM provides."""
         self._declared[name] = f"declare {result} @{name}({parameters})"
+
+    def define(self, name: str, result: str, parameters: str, *body: str) -> None:
+        """Add a function that stands for one instruction, which LLVM has no name for. It takes one line, so that a
+        translation for another machine can leave it out and have its own."""
+        self._declared[name] = f"define internal {result} @{name}({parameters}) alwaysinline {{ {' '.join(body)} }}"
 
     def __str__(self) -> str:
         arrays = [f"@{name} = internal global [{n} x i64] zeroinitializer" for name, n in self._arrays.items()]

@@ -107,7 +107,7 @@ class VisitedStates:
         self.words = words
         self._sift = code.function("sift", _I64, SIFT_ARGUMENTS)
         self._absorb = code.function("absorb", _I64, _ABSORB_ARGUMENTS)
-        self._enter = code.function("enter", None, [_ADDRESS, _I64, _ADDRESS, _I64])
+        self._enter = code.function("enter", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
         self._lookup = code.function("lookup", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
         self._variation = code.function("variation", None, [_ADDRESS, _I64, _ADDRESS])
         self._count = ctypes.c_int64(0)
@@ -194,7 +194,7 @@ class VisitedStates:
         # the states say all that the new index needs
         self._index.close()
         self._index, self._shift = larger, self._next_shift
-        self._enter(self._states.address, self.count, larger.address, self._shift)
+        self._enter(self._states.address, 0, self.count, larger.address, self._shift)
 
     def find(self, state: Sequence[int]) -> int:
         """The id of a state given as its words, or -1 when it has not been seen."""

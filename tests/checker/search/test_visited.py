@@ -138,7 +138,7 @@ class RawSearch:
         self.count = i64(0)
         self._sift, self.recent = code.function("sift", i64, SIFT_ARGUMENTS), RecentStates(words)
         self._absorb = code.function("absorb", i64, [address] * 3 + [i64, address, i64] + [address] * 3 + [i64])
-        self._enter = code.function("enter", None, [address, i64, address, i64])
+        self._enter = code.function("enter", None, [address, i64, i64, address, i64])
         self._lookup = code.function("lookup", i64, [address, address, i64, address])
 
     def sift(self, states: list[State]) -> tuple[list[State], list[int], ctypes.Array[ctypes.c_uint32]]:
@@ -160,7 +160,7 @@ class RawSearch:
     def double(self) -> None:
         self.shift -= 1
         self.index = (ctypes.c_uint32 * (2 * len(self.index)))()
-        self._enter(self.states, self.count.value, self.index, self.shift)
+        self._enter(self.states, 0, self.count.value, self.index, self.shift)
 
     def lookup(self, state: State) -> int:
         return self._lookup(self.states, self.index, self.shift, flat([state]))

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from quorate.data.errors import InternalError
-from quorate.machine_code.module import I1, I64, POINTER, VOID, Value
+from quorate.machine_code.module import I1, I64, LINE, POINTER, VOID, Value
 from quorate.machine_code.wasm.binary import (
     ARITHMETIC,
     BITS,
@@ -17,6 +17,7 @@ from quorate.machine_code.wasm.binary import (
     IS_ZERO,
     LOAD,
     STORE,
+    Lanes,
     Op,
     is_wide,
     register,
@@ -263,8 +264,8 @@ class FunctionCode:
 
     def _compute(self, one: Instruction) -> None:
         operation, operands = one.operation, one.operands
-        if operation == "load":
-            self._load(one)
+        if own := {"load": self._load, "in_range": self._in_range, "claim": self._claim}.get(operation):
+            own(one)
             return
         for operand in operands:
             self.value(operand)
@@ -301,6 +302,31 @@ class FunctionCode:
         offset = self._address(address)
         opcode, align = LOAD[BITS[one.type]]
         self.put(opcode, unsigned(align), unsigned(offset))
+
+    def _in_range(self, one: Instruction) -> None:
+        line, first, count = (self.local(operand.type) for operand in one.operands)
+        for operand, place in zip(one.operands, (line, first, count), strict=True):
+            self.value(operand)
+            self.put(Op.SET, unsigned(place))
+        self.put(CONST[0], signed(0))
+        for lane in range(0, LINE, 4):
+            self.put(Op.GET, unsigned(line))
+            self.put(Op.LANES, unsigned(Lanes.LOAD), unsigned(2), unsigned(4 * lane))
+            for place, operation in ((first, Lanes.SUB), (count, Lanes.LESS)):
+                self.put(Op.GET, unsigned(place))
+                self.put(Op.LANES, unsigned(Lanes.SPREAD))
+                self.put(Op.LANES, unsigned(operation))
+            self.put(Op.LANES, unsigned(Lanes.BITS))
+            self.put(CONST[0], signed(lane))
+            self.put(ARITHMETIC["shl"][0])
+            self.put(ARITHMETIC["or"][0])
+        self.put(Op.EXTEND)
+
+    def _claim(self, one: Instruction) -> None:
+        """There is no other thread."""
+        address, value = one.operands
+        self._store(value, address)
+        self.value(Value(I1, "true"))
 
     def _call(self, one: Instruction) -> None:
         if one.detail not in self.functions:

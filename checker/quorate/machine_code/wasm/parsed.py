@@ -91,7 +91,7 @@ def read(text: str) -> ParsedModule:
             module.functions.append(function)
         elif match := _ARRAY.fullmatch(line):
             module.arrays[f"@{match[1]}"] = int(match[2])
-        elif not line.startswith(("declare ", "!")) and line:
+        elif not line.startswith(("declare ", "define internal ", "!")) and line:
             raise _unknown(line)
     return module
 
@@ -163,6 +163,8 @@ def _with_result(name: str, words: list[str], line: str) -> Instruction:
             return Instruction(name, "count", I64, (Value(I64, value),), callee)
         case ["extractvalue", "{i64", "i1}", pair, position]:
             return Instruction(name, "part", I1 if position == "1" else I64, (Value("", pair),), position)
+        case ["call", kind, "@in_range" | "@claim" as callee, *arguments]:
+            return Instruction(name, callee[1:], kind, _values(arguments))
         case ["call", kind, callee, *arguments]:
             return Instruction(name, "call", kind, _values(arguments), callee[1:])
     raise _unknown(line)
