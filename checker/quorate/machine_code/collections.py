@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import reduce
 
 from quorate.language.types import BagType, MapType, SeqType, SetType, Type, UnionType
-from quorate.machine_code.layout import WORD, by_word, cells, narrow, slot, width, words
+from quorate.machine_code.layout import WORD, by_word, cells, head, narrow, slot, width, words
 from quorate.machine_code.memory import PackedPlace
 from quorate.machine_code.module import I64, Value, boolean, i64
 from quorate.machine_code.ordered import OrderedEmitter, has_few_slots
@@ -62,6 +62,29 @@ class CollectionEmitter(OrderedEmitter):
         assert isinstance(kind, UnionType)
         with self.b.if_(self.tagged(kind, option, value)):
             yield self.payload(kind, option, value)
+
+    @contextmanager
+    def each_distinct(self, bag: PackedPlace, option: int) -> Iterator[Value]:
+        """A loop over the messages of one kind in a bag, equal ones once."""
+        b, holder = self.b, slot(bag.type)
+        assert isinstance(holder.of, UnionType)
+        if has_few_slots(bag.type):
+            # a bit for each slot with such a message: most often there is none, and then nothing else is computed
+            wanted, codes, before = i64(0), 1 << head(holder.of)[0], b.variable(I64, i64(0))
+            for number, held in enumerate(self.slots(bag)):
+                is_wanted = b.icmp_unsigned("<", b.sub(held, i64(option * codes + 1)), i64(codes))
+                wanted = b.or_(wanted, b.shl(b.zext(is_wanted, I64), i64(number)))
+            with self.each_one(wanted) as index:
+                held = self.load(self.cell(bag, index))
+                with b.if_(b.icmp_unsigned("!=", held, before.get())):
+                    before.set(held)
+                    yield self.payload(holder.of, option, self.inside(holder, held))
+            return
+        with self.each_slot(bag) as (index, held), b.region("same") as skip:
+            with b.if_(b.icmp_unsigned("!=", index, i64(0))):
+                b.if_leave(self.equal(holder, self.load(self.cell(bag, b.sub(index, i64(1)))), held), skip)
+            with self._of_option(holder.of, self.inside(holder, held), option) as message:
+                yield message
 
     def may_have(self, place: PackedPlace, option: int) -> Value:
         """False if a set of bits has no message of one kind, nor of another in the same words."""

@@ -10,21 +10,22 @@ Step invariants are functions of their own: see `quorate.machine_code.step_invar
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, nullcontext
+from collections.abc import Callable
+from contextlib import ExitStack, nullcontext
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
-from quorate.language.types import GivenType, MapType, SetType, UnionType
+from quorate.language.types import GivenType, MapType, SetType
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.cell_pairs import only_key
+from quorate.machine_code.constraints import unless_allowed
 from quorate.machine_code.coverage import Plan, plans
 from quorate.machine_code.expressions import Frame
 from quorate.machine_code.fan_out import fan_out
-from quorate.machine_code.guards import after_step, schedule
+from quorate.machine_code.guards import LEAST_SIFTED, after_step, before_step, schedule
 from quorate.machine_code.job import STRIP, Finding, Job, Live
 from quorate.machine_code.lately import LatelySeen
-from quorate.machine_code.layout import WORD, StateLayout, most, slot, width
+from quorate.machine_code.layout import WORD, StateLayout, most, width
 from quorate.machine_code.masks import asked_of
 from quorate.machine_code.memory import PackedPlace
 from quorate.machine_code.module import I8, I64, POINTER, Function, Module, Value, i64
@@ -38,9 +39,6 @@ MOST_UNROLLED = 12
 MOST_REPEATED = 1500
 """An action with few choices has code for each, if that comes to no more than so many nodes of the IR: the place of a
 node's values in a state is a constant then."""
-
-LEAST_SIFTED = 4
-"""The values that an argument must have for its sieves to save more than they cost."""
 
 
 class Body(StatementEmitter):
@@ -57,10 +55,10 @@ class Body(StatementEmitter):
     def put(self, cell: Job, value: Value) -> None:
         self.b.store_at(self.job, int(cell), value)
 
-    def count_at(self, cell: Job, position: int) -> None:
+    def count_at(self, cell: Job, position: int, times: Value) -> None:
         """Count something in an array of the job."""
-        array = self.b.load_at(self.job, int(cell), POINTER)
-        self.b.store_at(array, position, self.b.add(self.b.load_at(array, position), stands_for(self.b, self.job)))
+        b, array = self.b, self.b.load_at(self.job, int(cell), POINTER)
+        b.store_at(array, position, b.add(b.load_at(array, position), b.mul(times, stands_for(b, self.job))))
 
 
 class ActionBody(Body):
@@ -92,6 +90,8 @@ class ActionBody(Body):
         self.copies = [b.stack_array(I64, layout.words) for _ in range(2)]
         frame.states = (self.new, self.old)
         self.invariants = invariants
+        self.is_dropped = False
+        """True while steps are emitted that the first constraint is known to drop."""
 
     def emit_function(self) -> None:
         b, words = self.b, self.layout.words
@@ -105,6 +105,7 @@ class ActionBody(Body):
         self.filled = b.variable(I64, self.get(Job.FILLED))
         self.enabled = b.variable(I64, self.get(Job.ENABLED))
         self.generated = b.variable(I64, self.get(Job.GENERATED))
+        self.dropped = [b.variable(I64, i64(0)) for _ in self.system.constraints]
         self.stepped = b.variable(I64, i64(0))
         self.alive = b.variable(I64, i64(0))
         # the step invariants for which a table of pairs will do, with the key whose cell changes
@@ -135,7 +136,7 @@ class ActionBody(Body):
             self.alive.set(i64(0))
             with b.region("state") as self.disabled:
                 self.ask_early(0)
-                self.choose_arguments(0)
+                self.steps_of_state()
             self.enabled.add(self.stepped.get())
             at = b.at(live, b.sub(state, block), I8)
             b.store(b.or_(b.load(at, I8), b.trunc(self.alive.get(), I8)), at)
@@ -146,8 +147,24 @@ class ActionBody(Body):
         self.put(Job.FILLED, self.filled.get())
         self.put(Job.ENABLED, self.enabled.get())
         self.put(Job.GENERATED, self.generated.get())
+        for number, dropped in enumerate(self.dropped):
+            with b.if_(b.icmp_unsigned("!=", dropped.get(), i64(0))):
+                self.count_at(Job.DROPPED, number, dropped.get())
         self.observer.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.filled.get())
+
+    def steps_of_state(self) -> None:
+        """All steps from a state. Those that are dropped in any case have code of their own, of which LLVM leaves only
+        what can fail or is counted."""
+        b, done = self.b, self.disabled
+        allowed = before_step(self.system.constraints[0], self.action) if self.system.constraints else None
+        if allowed is not None:
+            with b.if_(b.not_(self.emit(allowed))):
+                self.is_dropped = True
+                self.choose_arguments(0)
+                b.branch(done)
+            self.is_dropped, self.disabled = False, done
+        self.choose_arguments(0)
 
     def ask_early(self, chosen: int) -> None:
         """Evaluate the conditions that need no more than the arguments chosen so far, in the state before the step."""
@@ -198,7 +215,7 @@ class ActionBody(Body):
                     stack.enter_context(self.b.if_(self.may_have(left, option)))
                 message = stack.enter_context(self.each_element(left or whole, option))
             else:
-                message = stack.enter_context(self._distinct(whole, option))
+                message = stack.enter_context(self.each_distinct(whole, option))
             self.assign(choice.slot, message)
             self.disabled = stack.enter_context(self.b.region("choice"))
             self.ask_early(1)
@@ -223,19 +240,6 @@ class ActionBody(Body):
                 for word, bits in zip(lying, passing, strict=True):
                     b.store_at(left.address, word, bits)
         return left
-
-    @contextmanager
-    def _distinct(self, bag: PackedPlace, option: int) -> Iterator[Value]:
-        """The messages of one kind in a bag, equal ones once: they lead to the same step."""
-        b, holder = self.b, slot(bag.type)
-        assert isinstance(holder.of, UnionType)
-        with self.each_slot(bag) as (index, held), b.region("same") as skip:
-            with b.if_(b.icmp_unsigned("!=", index, i64(0))):
-                before = self.load(self.cell(bag, b.sub(index, i64(1))))
-                b.if_leave(self.equal(holder, before, held), skip)
-            message = self.inside(holder, held)
-            with b.if_(self.tagged(holder.of, option, message)):
-                yield self.payload(holder.of, option, message)
 
     def step(self, queue: PackedPlace | None) -> None:
         """One step: copy the state, take the message out, run the body, hand the successor over."""
@@ -263,11 +267,14 @@ class ActionBody(Body):
         """Check the constraints and step invariants; put the successor into the buffer."""
         b = self.b
         place = self.filled.get()
-        self.write_successor(place)
+        if self.is_dropped:
+            self.dropped[0].add(i64(1))
+            return
         for number, constraint in enumerate(self.system.constraints):
-            with b.if_(b.not_(self.condition(after_step(constraint, self.action)))):
-                self.count_at(Job.DROPPED, number)
+            with unless_allowed(self, self.job, after_step(constraint, self.action)):
+                self.dropped[number].add(i64(1))
                 b.branch(self.disabled)
+        self.write_successor(place)
         for position, invariant in enumerate(self.invariants):
             self.look_at_step(position, invariant)
         # a step that changes nothing leads to a state that is known: many steps of real protocols are such
@@ -325,14 +332,6 @@ class ActionBody(Body):
             different = b.or_(different, here)
         return b.icmp_unsigned("!=", different, i64(0))
 
-    def condition(self, prop: ir.PropertyIR) -> Value:
-        """A property of the step, with locals of its own."""
-        frame = self.frame
-        self.frame = Frame(frame.states, prop.locals, frame.fault)
-        value = self.emit(prop.condition)
-        self.frame = frame
-        return value
-
     def on_guard(self, kind: str, site: int) -> None:
         if kind == "within":
             self.cut(site)
@@ -340,7 +339,7 @@ class ActionBody(Body):
 
     def cut(self, site: int) -> None:
         """A `within` does not let the step happen."""
-        self.count_at(Job.CUTS, site)
+        self.count_at(Job.CUTS, site, i64(1))
         self.note(Live.CUT)
 
     def note(self, bit: Live) -> None:

@@ -6,19 +6,25 @@ text, so the same conditions are evaluated of the same choices, only once for al
 A later `require` may need fewer arguments than one before it. Then a part of it is also a *filter*: if it is false, the
 choices of the other arguments are skipped. Nobody can tell: nothing on the way to it can fail, and they are only
 skipped once everything that could be observed on the way has been. A condition on the argument that is chosen next is
-a *sieve* in the same way: it may be asked of all its values at once, before one is chosen.
+a *sieve* in the same way: it may be asked of all its values at once, before one is chosen. If it also needs a later
+argument that has few values, the sieve is that it holds with one of them.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import locals_of, nodes, read, with_locals, written
 from quorate.data.frozen import frozen
-from quorate.language.types import SetType, Type
+from quorate.language.types import BagType, IntType, NodeType, SetType, Type
 from quorate.machine_code.silent import silent
+
+LEAST_SIFTED = 4
+"""The values that an argument must have for its sieves to save more than they cost."""
 
 
 @frozen
@@ -96,10 +102,9 @@ class _Scheduler:
                     own = self.level(part)
                     if own < min(level, self.chosen):
                         filters[own] += _skipping(part, statement.site, [one for one in asked if one.level > own])
-                    whole = with_locals(part, self.named)
-                    if 0 < own <= self.chosen and self.is_of_argument(whole, own - 1):
-                        before = [one for one in asked if one.level >= own]
-                        sieves[own - 1] += _skipping(whole, statement.site, before)
+                    for needs, whole in self.sieves(with_locals(part, self.named), own):
+                        before = [one for one in asked if one.level >= needs]
+                        sieves[needs - 1] += _skipping(whole, statement.site, before)
                     asked.append(_EarlyPart(level, silent(part)))
                 asked.append(_EarlyPart(level, True, statement.site))
             levels[level].append(statement)
@@ -112,6 +117,19 @@ class _Scheduler:
             return self.step
         slots = locals_of(value)
         return max((self.level_of_local.get(slot, 0) for slot in slots), default=0)
+
+    def sieves(self, condition: ir.Expr, level: int) -> Iterator[tuple[int, ir.Expr]]:
+        """The sieves that a condition of some level makes, each with its own level."""
+        if not 0 < level <= self.chosen or not self.is_of_argument(condition, level - 1):
+            return
+        yield level, condition
+        choice = self.action.choices[level - 1]
+        match choice.domain:
+            case ir.AllOf(NodeType() as kind) if 0 < kind.cardinality < LEAST_SIFTED:
+                each = (with_locals(condition, {choice.slot: ir.Const(kind, n)}) for n in range(kind.cardinality))
+                some = ir.Lazy(condition.type, "or", tuple(each))
+                if 0 < (before := self.level(some)) < level and self.is_of_argument(some, before - 1):
+                    yield before, some
 
     def is_of_argument(self, value: ir.Expr, number: int) -> bool:
         """True if a value is known as soon as the argument is chosen: it needs no local that is computed later."""
@@ -134,6 +152,37 @@ def after_step(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.PropertyIR:
     parts = tuple(part for part in conjuncts(constraint.condition) if read(part) & changed)
     kind = constraint.condition.type
     return replace(constraint, condition=ir.Lazy(kind, "and", parts) if parts else ir.Const(kind, True))
+
+
+def before_step(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.Expr | None:
+    """A part of a constraint that is known before a step, in terms of the old state: a limit to the size of a bag that
+    the action surely adds to. Most steps that send a message are dropped for that. None if there is no such part."""
+    for part in takewhile(silent, conjuncts(after_step(constraint, action).condition)):
+        match part:
+            case ir.Operate(
+                _, _, (ir.Operate(kind, "len", (ir.Variable(BagType(), index) as bag,)), ir.Const() as most)
+            ):
+                added = sum(_is_added_to(one, index) for one in _surely_done(action.body))
+                changes = (one.target.variable for one in nodes(action.body) if isinstance(one, ir.Store | ir.Update))
+                if added and added == Counter(changes)[index] and index != action.receives:
+                    before = ir.Operate(kind, "len", (replace(bag, state=1),))
+                    after = ir.Operate(kind, "add", (before, ir.Const(IntType(added, added), added)))
+                    return replace(part, arguments=(after, most))
+    return None
+
+
+def _is_added_to(statement: ir.Statement, variable: int) -> bool:
+    return isinstance(statement, ir.Update) and (statement.target.variable, statement.operator) == (variable, "add")
+
+
+def _surely_done(body: tuple[ir.Statement, ...]) -> Iterator[ir.Statement]:
+    """Statements that each step of a body does, once."""
+    for statement in body:
+        if isinstance(statement, ir.Block):
+            yield from _surely_done(statement.body)
+        if any(isinstance(node, ir.Leave) for node in nodes(statement)):
+            return
+        yield statement
 
 
 def conjuncts(condition: ir.Expr) -> tuple[ir.Expr, ...]:

@@ -6,12 +6,13 @@ Most properties read a few variables, and those have the same values in thousand
 from __future__ import annotations
 
 from quorate.compiler import ir
-from quorate.compiler.ir_parts import nodes, read
+from quorate.compiler.ir_parts import nodes
 from quorate.machine_code.builder import Builder
-from quorate.machine_code.layout import WORD, StateLayout
+from quorate.machine_code.footprint import bits_read
+from quorate.machine_code.layout import WORD, StateLayout, own_bits
 from quorate.machine_code.module import I64, Value, i64
 
-CELL_BITS = 8
+CELL_BITS = 10
 MOST_BITS, LEAST_NODES = 63, 25
 """More bits are seldom the same, and a shorter property is asked as quickly as it is looked up."""
 _ALL = (1 << WORD) - 1
@@ -45,11 +46,9 @@ class LatelySeen:
     @classmethod
     def of(cls, b: Builder, system: ir.System, layout: StateLayout, prop: ir.PropertyIR) -> LatelySeen | None:
         """The table for a property; None if it would not pay."""
-        masks: dict[int, int] = {}
-        for index in sorted(read(prop)):
-            for word, bits in layout.bits(*system.variables[index]).items():
-                masks[word] = masks.get(word, 0) | bits
-        is_part = len(read(prop)) < len(system.variables) and 0 < sum(map(int.bit_count, masks.values())) <= MOST_BITS
+        masks = bits_read(prop, system, layout)
+        bits = sum(map(int.bit_count, masks.values()))
+        is_part = 0 < bits <= MOST_BITS and bits < sum(own_bits(kind) for _, kind in system.variables)
         return cls(b, masks) if is_part and len([*nodes(prop)]) >= LEAST_NODES else None
 
     def is_new(self, state: Value) -> Value:

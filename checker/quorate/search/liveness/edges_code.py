@@ -20,7 +20,9 @@ from quorate.data.errors import LoadError
 from quorate.data.frozen import frozen
 from quorate.language.types import versions_in
 from quorate.machine_code.builder import Builder, begin_function
+from quorate.machine_code.constraints import unless_allowed
 from quorate.machine_code.entry_points import ActionBody, emit_expand
+from quorate.machine_code.guards import after_step
 from quorate.machine_code.jit import compile_module
 from quorate.machine_code.job import Job, Live
 from quorate.machine_code.kernel import ADDRESS, Kernel, emitter_digest
@@ -33,6 +35,7 @@ from quorate.search.visited_code import (
     IndexEmitter,
     emit_probe,
     load_state,
+    prefetch_line,
     prefetch_state,
     tag_of,
 )
@@ -100,6 +103,9 @@ class EdgeBody(ActionBody):
         super().__init__(module, kernel.system, kernel.layout, number, kernel.plans[number], name="edges")
         self.label, self.loops = label, loops
 
+    def steps_of_state(self) -> None:
+        self.choose_arguments(0)
+
     def step(self, queue: PackedPlace | None) -> None:
         # before the body, which may assign to its arguments
         code = i64(0)
@@ -113,7 +119,7 @@ class EdgeBody(ActionBody):
     def hand_over(self) -> None:
         b = self.b
         for constraint in self.system.constraints:
-            with b.if_(b.not_(self.condition(constraint))):
+            with unless_allowed(self, self.job, after_step(constraint, self.action)):
                 self.note(Live.CUT)
                 self.hand_over_cut()
                 b.branch(self.disabled)
@@ -194,7 +200,7 @@ def _emit_resolve(module: Module, words: int) -> None:
             b.store_at(tags, position, tag_of(b, load_state(b, successors, b.add(begin, position), words)))
         with b.for_range(0, b.add(count, i64(INDEX_AHEAD))) as ahead:
             with b.if_(b.icmp_signed("<", ahead, count)):
-                b.prefetch(slots.home(b.load_at(tags, ahead)))
+                prefetch_line(slots, b.load_at(tags, ahead))
             peeked = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
             with b.if_(b.icmp_unsigned("<", peeked, count)):
                 prefetch_state(slots, store, b.load_at(tags, peeked), words)
