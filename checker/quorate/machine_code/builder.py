@@ -367,6 +367,21 @@ class Builder:
         )
         return self._call("in_range", I64, [line, first, count])
 
+    def add_words(self, sums: Value, more: Value, count: int) -> None:
+        """Add each of so many words at an address to those at another, with vector instructions where there are any."""
+        kind = f"<{count} x i64>"
+        self.module.define(
+            f"add_words.{count}",
+            VOID,
+            "ptr %sums, ptr %more",
+            f"%left = load {kind}, ptr %sums, align 8",
+            f"%right = load {kind}, ptr %more, align 8",
+            f"%both = add {kind} %left, %right",
+            f"store {kind} %both, ptr %sums, align 8",
+            "ret void",
+        )
+        self._call(f"add_words.{count}", VOID, [sums, more])
+
     def claim(self, address: Value, value: Value) -> Value:
         """Put 32 bits where there were zeros, unless another thread has been quicker; whether none was."""
         self.module.define(

@@ -97,7 +97,10 @@ class Module:
         self._declared[name] = f"define internal {result} @{name}({parameters}) alwaysinline {{ {' '.join(body)} }}"
 
     def __str__(self) -> str:
-        arrays = [f"@{name} = internal global [{n} x i64] zeroinitializer" for name, n in self._arrays.items()]
+        arrays = [
+            f"@{name} = internal global [{n} x i64] zeroinitializer, align {4 * LINE}"
+            for name, n in self._arrays.items()
+        ]
         weights = ['!0 = !{!"branch_weights", i32 99, i32 1}', '!1 = !{!"branch_weights", i32 1, i32 99}']
         loops = ['!2 = !{!"llvm.loop.unroll.full"}']
         loops += [f"!{number} = distinct !{{!{number}, !2}}" for number in range(3, self._unrolled + 3)]

@@ -264,8 +264,9 @@ class FunctionCode:
 
     def _compute(self, one: Instruction) -> None:
         operation, operands = one.operation, one.operands
-        if own := {"load": self._load, "in_range": self._in_range, "claim": self._claim}.get(operation):
-            own(one)
+        own = {"load": self._load, "in_range": self._in_range, "claim": self._claim, "add_words": self._add_words}
+        if operation in own:
+            own[operation](one)
             return
         for operand in operands:
             self.value(operand)
@@ -303,11 +304,26 @@ class FunctionCode:
         opcode, align = LOAD[BITS[one.type]]
         self.put(opcode, unsigned(align), unsigned(offset))
 
-    def _in_range(self, one: Instruction) -> None:
-        line, first, count = (self.local(operand.type) for operand in one.operands)
-        for operand, place in zip(one.operands, (line, first, count), strict=True):
+    def _in_locals(self, one: Instruction) -> list[int]:
+        """New locals that hold the operands."""
+        places = [self.local(operand.type) for operand in one.operands]
+        for operand, place in zip(one.operands, places, strict=True):
             self.value(operand)
             self.put(Op.SET, unsigned(place))
+        return places
+
+    def _add_words(self, one: Instruction) -> None:
+        sums, more = self._in_locals(one)
+        for word in range(int(one.detail)):
+            self.put(Op.GET, unsigned(sums))
+            for array in (sums, more):
+                self.put(Op.GET, unsigned(array))
+                self.put(LOAD[64][0], unsigned(LOAD[64][1]), unsigned(8 * word))
+            self.put(ARITHMETIC["add"][1])
+            self.put(STORE[64][0], unsigned(STORE[64][1]), unsigned(8 * word))
+
+    def _in_range(self, one: Instruction) -> None:
+        line, first, count = self._in_locals(one)
         self.put(CONST[0], signed(0))
         for lane in range(0, LINE, 4):
             self.put(Op.GET, unsigned(line))

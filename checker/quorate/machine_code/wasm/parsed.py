@@ -18,7 +18,7 @@ COUNTING = {"@llvm.ctpop.i64", "@llvm.cttz.i64", "@llvm.ctlz.i64"}
 
 # `call i64 @f(i64 %a, i64 %b), !prof !0` becomes words with spaces between them
 _PUNCTUATION = str.maketrans({",": None, "(": " ", ")": " "})
-_ARRAY = re.compile(r"@(\S+) = internal global \[(\d+) x i64\] zeroinitializer")
+_ARRAY = re.compile(r"@(\S+) = internal global \[(\d+) x i64\] zeroinitializer, align \d+")
 _FUNCTION = re.compile(r"define (internal )?(\S+) @([^\s(]+)\((.*?)\) .*\{")
 _STACK = re.compile(r"(%\S+) = alloca (?:\[(\d+) x (\w+)\]|(\w+)), align 8")
 
@@ -176,6 +176,8 @@ def _without_result(words: list[str], line: str) -> Instruction:
             return Instruction("", "store", kind, (Value(kind, value), Value(POINTER, address)))
         case ["call", "void", "@llvm.prefetch.p0", *_]:
             return Instruction("", "nothing", VOID, ())
+        case ["call", "void", callee, *arguments] if callee.startswith("@add_words."):
+            return Instruction("", "add_words", VOID, _values(arguments), callee.partition(".")[2])
         case ["call", "void", callee, *arguments]:
             return Instruction("", "call", VOID, _values(arguments), callee[1:])
     raise _unknown(line)

@@ -7,12 +7,13 @@ then exchanging them changes nothing. Otherwise all their orders are tried, and 
 from __future__ import annotations
 
 import math
+from itertools import pairwise
 
 from quorate.language.types import NodeType, Type
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
 from quorate.machine_code.layout import StateLayout, state_layout
 from quorate.machine_code.memory import place_of
-from quorate.machine_code.module import I64, POINTER, VOID, Module, Value, i64
+from quorate.machine_code.module import I64, POINTER, VOID, Module, Value, boolean, i64
 from quorate.machine_code.tables import emit_prepare
 from quorate.search.symmetry.colour_tables_code import Coloured
 from quorate.search.symmetry.exchange_code import Exchange
@@ -144,26 +145,42 @@ class _Emitter:
         with b.for_range(0, count) as position:
             state = b.at(states, b.mul(position, i64(self.layout.words)))
             colouring.refine(state)
-            self._sort(b, state, colours, ends)
-            same, orders = self._same(b, state, ends)
-            with b.if_(b.icmp_unsigned(">", orders.get(), i64(1)), likely=False):
-                with b.if_(b.icmp_unsigned(">", orders.get(), i64(MOST_ORDERS)), likely=False):
-                    b.ret(position)
-                found = b.variable(I64, i64(0))
-                best = self.copy(b, state)
-                b.call(self.module.functions["least"], [state, best, found.address, ends, i64(0)])
-                self.put(b, best, state)
-                same.set(b.mul(same.get(), found.get()))
+            self._sort(b, state, colours)
+            size = b.variable(I64, i64(renamings(self.nodes)))
+            with b.if_(self._has_ties(b, colours)):
+                self._set_ends(b, colours, ends)
+                same, orders = self._same(b, state, ends)
+                with b.if_(b.icmp_unsigned(">", orders.get(), i64(1)), likely=False):
+                    with b.if_(b.icmp_unsigned(">", orders.get(), i64(MOST_ORDERS)), likely=False):
+                        b.ret(position)
+                    found = b.variable(I64, i64(0))
+                    best = self.copy(b, state)
+                    b.call(self.module.functions["least"], [state, best, found.address, ends, i64(0)])
+                    self.put(b, best, state)
+                    same.set(b.mul(same.get(), found.get()))
+                size.set(b.udiv(size.get(), same.get()))
             with b.if_(b.icmp_unsigned("!=", b.ptrtoint(sizes, I64), i64(0))):
-                b.store_at(sizes, position, b.udiv(i64(renamings(self.nodes)), same.get()))
+                b.store_at(sizes, position, size.get())
         b.ret(count)
 
-    def _sort(self, b: Builder, state: Value, colours: Value, ends: Value) -> None:
-        """Sort the nodes of each type by colour, and set `ends`: behind the last node of the same colour."""
-        b.store_at(ends, self.count, i64(-1))
+    def _sort(self, b: Builder, state: Value, colours: Value) -> None:
+        """Sort the nodes of each type by colour."""
         for node, start in zip(self.nodes, self.starts, strict=True):
             with b.for_range(start + 1, start + node.n) as chosen:
                 self._sink(b, state, colours, i64(start), chosen)
+
+    def _has_ties(self, b: Builder, colours: Value) -> Value:
+        """Whether two nodes of a type, which are sorted, have the same colour."""
+        found = boolean(False)
+        for node, start in zip(self.nodes, self.starts, strict=True):
+            for one, other in pairwise(b.load_at(colours, start + number) for number in range(node.n)):
+                found = b.or_(found, b.icmp_unsigned("==", one, other))
+        return found
+
+    def _set_ends(self, b: Builder, colours: Value, ends: Value) -> None:
+        """Set `ends`: behind the last node of the same colour."""
+        b.store_at(ends, self.count, i64(-1))
+        for node, start in zip(self.nodes, self.starts, strict=True):
             end = b.variable(I64, i64(start + node.n))
             b.store_at(ends, start + node.n - 1, end.get())
             with b.for_range(1, node.n) as behind:
@@ -204,7 +221,8 @@ class _Emitter:
                 with alike:
                     same.set(b.mul(same.get(), number.get()))
                     with b.for_range(begin, end) as place:
-                        b.store_at(ends, place, i64(0))
+                        # not 0, of which LLVM would make a call that takes longer than all the rest
+                        b.store_at(ends, place, place)
                 with open_:
                     # beyond the limit the number itself does not matter, but it must not wrap around
                     known = b.select(b.icmp_unsigned(">", orders.get(), i64(MOST_ORDERS)), i64(1 << 20), orders.get())
