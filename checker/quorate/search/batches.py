@@ -1,4 +1,4 @@
-"""The successors of a block of states, in batches that stay in the cache, with what was counted on the way."""
+"""The successors of a block of states, in batches, with what was counted on the way."""
 
 from __future__ import annotations
 
@@ -14,8 +14,9 @@ from quorate.search.recent import RecentStates
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import CanonicalForm
 
-BLOCK = 8192
+BLOCK = 1 << 14
 ROOM = 1 << 15
+"""The successors in a batch, unless it is made for more."""
 
 
 class Counters:
@@ -64,10 +65,10 @@ class Batch:
     `action` to `successor`; `detail` as in `Job.DETAIL`.
     """
 
-    def __init__(self, kernel: Kernel, recent: Sequence[RecentStates]) -> None:
+    def __init__(self, kernel: Kernel, recent: Sequence[RecentStates], room: int) -> None:
         """`recent` are the states that the thread has left last, as they were found; then those in canonical form."""
         self.words, self.recent = kernel.layout.words, recent
-        self.room = ROOM + kernel.fan_out
+        self.room = max(ROOM, room) + kernel.fan_out
         self.buffer = (ctypes.c_uint64 * ((self.room + 1) * self.words))()
         self.origins = (ctypes.c_uint64 * (self.room + 1))()
         self.tags = (ctypes.c_uint32 * (self.room + 1))()
@@ -117,12 +118,14 @@ class ExpanderThread:
     """The job, the counters and the batches of one thread. `taken` is a copy of the counters, made with the last batch
     that the search has taken."""
 
-    def __init__(self, kernel: Kernel, store: StateSource, batches: int, canonical: CanonicalForm | None) -> None:
+    def __init__(
+        self, kernel: Kernel, store: StateSource, batches: int, canonical: CanonicalForm | None, room: int = 0
+    ) -> None:
         self.kernel, self.store, self.canonical = kernel, store, canonical
         self.counters = Counters(kernel)
         self.taken = self.counters.now()
         self.recent = [RecentStates(kernel.layout.words) for _ in range(1 if canonical is None else 2)]
-        self.spare = [Batch(kernel, self.recent) for _ in range(batches)]
+        self.spare = [Batch(kernel, self.recent, room) for _ in range(batches)]
         self.live = (ctypes.c_uint8 * BLOCK)()
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job[Job.STORE], self.job[Job.LIVE] = store.states_address, ctypes.addressof(self.live)
@@ -146,7 +149,8 @@ class ExpanderThread:
         job, address = self.job, ctypes.addressof(self.job)
         for begin in range(first, end, BLOCK):
             stop = min(end, begin + BLOCK)
-            ctypes.memset(self.live, 0, stop - begin)
+            # not `ctypes.memset`, behind which a thread would have to wait for the interpreter again
+            memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
             job[Job.BLOCK], job[Job.FINDING] = begin, Finding.NONE
             job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = begin, begin, stop, 0
             expand = self.kernel.expand_all

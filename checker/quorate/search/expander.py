@@ -22,10 +22,13 @@ if TYPE_CHECKING:
     from quorate.search.ahead import Ahead
     from quorate.search.symmetry.canonical import CanonicalForm
 
-BATCHES = 8
+BATCHES = 4
 """How many batches each of several threads has: so far it may be ahead of the search."""
-LEAST_AHEAD = 2
-"""The blocks of a level for which threads are worth their start."""
+LEAST_AHEAD = 1
+"""The blocks of a level for which threads are worth their start, and batches of `BATCH_WORDS` their memory."""
+BATCH_WORDS = 3 << 17
+"""Those of the successors and their origins. A batch is to hold all of a block: a thread that comes back to Python may
+find another there, and a processor that goes to sleep for it is slow to wake, above all a virtual one."""
 
 
 class Expander:
@@ -95,12 +98,13 @@ class Expander:
     def batches(self, first: int, end: int) -> Batches:
         """The successors of the states `first` .. `end` - 1, block by block: of a level, after that of the one before.
         A batch is good until the next is asked for. With several threads, they have to `rest` in the end."""
-        if self.ahead is None and self.threads > 1 and end - first >= LEAST_AHEAD * batches.BLOCK:
+        if self.ahead is None and end - first >= LEAST_AHEAD * batches.BLOCK:
             # it is of no use to a small check, which ought not to wait for its import
             from quorate.search.ahead import Ahead
 
+            count, room = BATCHES if self.threads > 1 else 1, BATCH_WORDS // (self.kernel.layout.words + 1)
             for _ in range(self.threads):
-                self.others.append(ExpanderThread(self.kernel, self.store, BATCHES, self.canonical))
+                self.others.append(ExpanderThread(self.kernel, self.store, count, self.canonical, room))
             self.ahead = Ahead(self.others, first, batches.BLOCK)
         if self.ahead is not None:
             yield from self.ahead.batches(end, lambda: self.store.count)

@@ -1,6 +1,6 @@
 """Breadth-first search over the packed states of a model.
 
-Levels are contiguous slices of the store. A level is expanded block by block into batches that stay in the cache, and
+Levels are contiguous slices of the store. A level is expanded block by block into batches, and
 each batch is absorbed into the store; with several threads the others expand meanwhile. The order of the
 states, and with it the counterexample and the counts, depends on nothing but the model.
 """
@@ -316,7 +316,7 @@ class Search:
             limit = self.limits.max_memory
             if limit is not None and self.store.bytes_if_index_grows() > limit:
                 raise StopAtLimit(LimitReached("memory", limit))
-            self.store.grow()
+            self.store.grow(self.threads)
 
     # -- properties of states
 

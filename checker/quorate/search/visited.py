@@ -27,6 +27,8 @@ _INITIAL_SHIFT = 18  # 2**14 slots, 64 KiB
 _LARGE_SHIFT = 32 - 23
 """Beyond 2**23 slots the index doubles. Before that it grows fourfold, and is made anew half as often."""
 _LEAST_CAPACITY = 1 << 16  # states; below it there is no point in trying
+ENTERED = 1 << 18
+"""How many states a thread enters into a new index at a time."""
 _HUGE_PAGE = 1 << 21
 _FIRST_PAGES = 1 << 18
 """The bytes of states that get no huge page: to clear one takes longer than a small search."""
@@ -184,8 +186,9 @@ class VisitedStates:
         )
         return consumed
 
-    def grow(self) -> None:
-        """Enlarge the index. Raises MemoryError when memory or address space is out, QuorateError at `MAX_STATES`."""
+    def grow(self, threads: int = 1) -> None:
+        """Enlarge the index, with some `threads` if it is large. Raises MemoryError when memory or address space is
+        out, QuorateError at `MAX_STATES`."""
         if self.count >= MAX_STATES:
             raise QuorateError(f"one search keeps at most {MAX_STATES:,} states", hint="lower a parameter or a bound")
         if self.count >= self.capacity:
@@ -194,7 +197,20 @@ class VisitedStates:
         # the states say all that the new index needs
         self._index.close()
         self._index, self._shift = larger, self._next_shift
-        self._enter(self._states.address, 0, self.count, larger.address, self._shift)
+
+        def enter(first: int) -> None:
+            self._enter(self._states.address, first, min(first + ENTERED, self.count), larger.address, self._shift)
+
+        firsts = range(0, self.count, ENTERED)
+        if threads == 1 or len(firsts) == 1:
+            for first in firsts:
+                enter(first)
+            return
+        # a small check ought not to wait for its import
+        from concurrent.futures import ThreadPoolExecutor
+
+        with ThreadPoolExecutor(threads, "quorate-index") as pool:
+            list(pool.map(enter, firsts))
 
     def find(self, state: Sequence[int]) -> int:
         """The id of a state given as its words, or -1 when it has not been seen."""

@@ -23,6 +23,7 @@ def in_small_batches(monkeypatch):
     """Levels of small models in many blocks, and blocks in many batches."""
     monkeypatch.setattr(batches, "BLOCK", 4)
     monkeypatch.setattr(batches, "ROOM", 2)
+    monkeypatch.setattr(expander, "BATCH_WORDS", 0)
     monkeypatch.setattr(expander, "LEAST_AHEAD", 0)
 
 

@@ -110,6 +110,15 @@ def test_words_of_a_state_count_in_their_order(search_code: dict[int, Compiled])
         assert store.find((100, 0)) == store.find((0, 100)) == -1
 
 
+def test_threads_that_make_an_index_together_lose_no_state(search_code: dict[int, Compiled], monkeypatch) -> None:
+    monkeypatch.setattr(store_module, "ENTERED", 1000)
+    states = [(k * k,) for k in range(40_000)]
+    with VisitedStates(search_code[1], 1) as store:
+        absorb_all(store, states, [(0, 0)] * len(states))
+        store.grow(threads=3)
+        assert [store.find(state) for state in states] == list(range(len(states)))
+
+
 def test_states_of_equal_hash_are_told_apart(search_code: dict[int, Compiled]) -> None:
     """An adversary who knows the hash picks the second word so that it cancels what the first one adds."""
     one, other = (int(multiplier(word).name) for word in (0, 1))

@@ -25,7 +25,7 @@ MOST_NUMBERS = 4096
 
 
 class Coloured(Colours):
-    """Emits the colours of `Colours`, with tables. A row of a table has a number for each node, and is added as a whole.
+    """Emits the colours of `Colours`, with tables. A row has a number for each node, and is added as a whole.
 
     It is made where a function begins: what is kept, is kept for one call.
     """
@@ -89,9 +89,9 @@ class Coloured(Colours):
                     with self._unless_kept(code, place):
                         self.colour_entry(kind, self.unrank(kind.key_type, rank), item, place)
             case SetType() | BagType() | SeqType() if self._can_be_kept(width(kind.element)):
-                with self.each_element(self.spilled(kind, value)) as element:
-                    with self._unless_kept(self.code(kind.element, element), place):
-                        self.colour(kind.element, element, part(place, 0), lambda: i64(0))
+                elements = self.each_element(self.spilled(kind, value))
+                with elements as element, self._unless_kept(self.code(kind.element, element), place):
+                    self.colour(kind.element, element, part(place, 0), lambda: i64(0))
             case _:
                 super().colour_variable(kind, value, place)
 
