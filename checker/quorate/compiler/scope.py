@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from quorate.compiler import ir
@@ -12,7 +12,7 @@ from quorate.compiler.mistakes import Consequence, Mistake
 from quorate.compiler.natives import made_like, makes
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import Diagnostic, Span
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 from quorate.language.model import Model
 from quorate.language.types import WIDE, IntType, OptionType, SeqType, Type, VersionType
 
@@ -45,7 +45,7 @@ class Method:
 Binding = int | ir.Expr | Static | Self | Method
 
 
-@dataclass
+@changeable
 class Scope:
     """The names of one function while it is lowered."""
 
@@ -59,7 +59,7 @@ class Scope:
     continues: list[int] = field(default_factory=list)
 
 
-@dataclass
+@changeable
 class SharedScope:
     """What all actions and properties of one model share while it is compiled."""
 

@@ -1,4 +1,4 @@
-"""Frozen dataclasses that cost little to make: `@frozen` is `@dataclass(frozen=True)`, and loads ten times as fast.
+"""Dataclasses that load ten times as fast: `@frozen` is `@dataclass(frozen=True)`, and `@changeable` is `@dataclass`.
 
 `dataclass` compiles six functions for each class. That took a third of the time of a first check, since the
 representation of a model alone has dozens of classes. Here none is compiled but one for each number of fields, and
@@ -25,8 +25,17 @@ _FINISHING = threading.RLock()
 @dataclass_transform(frozen_default=True, field_specifiers=(dataclasses.field,))
 def frozen(cls: type[T]) -> type[T]:
     """Make a class a frozen dataclass, as soon as it is used as one."""
-    changes = dict.fromkeys(("__setattr__", "__delattr__"), _refuse)
-    for name, attribute in ({name: _Unfinished(cls, name) for name in _MADE_LATE} | changes).items():
+    return _prepared(cls, dict.fromkeys(("__setattr__", "__delattr__"), _refuse))
+
+
+@dataclass_transform(field_specifiers=(dataclasses.field,))
+def changeable(cls: type[T]) -> type[T]:
+    """Make a class a dataclass, as soon as it is used as one."""
+    return _prepared(cls, {"__hash__": None})
+
+
+def _prepared(cls: type[T], own: dict[str, Any]) -> type[T]:
+    for name, attribute in ({name: _Unfinished(cls, name) for name in _MADE_LATE} | own).items():
         # a class without an own __hash__ that has an __eq__ has None there
         if vars(cls).get(name) is None:
             setattr(cls, name, attribute)

@@ -43,7 +43,7 @@ def _python_files(folder: str) -> Iterator[tuple[str, int, int]]:
             if entry.name.endswith(".py"):
                 found = entry.stat()
                 yield entry.path, found.st_size, found.st_mtime_ns
-            elif entry.is_dir():
+            elif entry.name != "__pycache__" and entry.is_dir():
                 yield from _python_files(entry.path)
 
 

@@ -17,7 +17,7 @@ import os
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import decode_source, spec_from_file_location
 from pathlib import Path
@@ -25,7 +25,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.data.errors import QuorateError
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 from quorate.host.input import content_of, is_piped
 from quorate.language.source_text import compiled, parse
 
@@ -63,7 +63,7 @@ def _stamp(shown: str) -> tuple[int, ...] | None:
     return None if lately else (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)
 
 
-@dataclass
+@changeable
 class LoadedTexts:
     """The files that were loaded together, by the names that messages have for them."""
 

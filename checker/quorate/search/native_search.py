@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 from quorate.data.trace import Fault
 from quorate.language.model import Model, each_initial_state
 from quorate.language.properties import Property
@@ -27,7 +27,7 @@ class Taken:
     violates: tuple[str, ...] = ()
 
 
-@dataclass
+@changeable
 class Space:
     """States in the order in which they were met, and what is known of each by its number.
 

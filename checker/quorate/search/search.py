@@ -10,11 +10,11 @@ from __future__ import annotations
 import ctypes
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING
 
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 from quorate.data.reasons.unknown import LimitReached
 from quorate.data.results import Progress, Symmetry
 from quorate.host.patience import Patience
@@ -64,7 +64,7 @@ class _Anew(Exception):  # noqa: N818 - an outcome, not an error
         self.canonical = canonical
 
 
-@dataclass
+@changeable
 class Tally:
     """Counts of a search; the lists, by action, by site, by constraint, are filled in when it ends."""
 

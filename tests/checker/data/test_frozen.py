@@ -6,7 +6,7 @@ import pickle
 
 import pytest
 
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 
 
 class Shown:
@@ -79,3 +79,18 @@ def test_a_value_of_a_module_can_be_pickled():
 
     cut = Cut("x < 3", 2, Span("a.py", 1, 2, 3, 4))
     assert pickle.loads(pickle.dumps(cut)) == cut
+
+
+def test_a_changeable_class_is_like_a_plain_dataclass():
+    @changeable
+    class Tally:
+        count: int
+        seen: list[int] = dataclasses.field(default_factory=list)
+
+    one, other = Tally(1), Tally(2)
+    one.seen.append(5)
+    one.count += 1
+    assert (one, other) == (Tally(2, [5]), dataclasses.replace(one, seen=[]))
+    assert one != other
+    with pytest.raises(TypeError, match="unhashable"):
+        hash(one)

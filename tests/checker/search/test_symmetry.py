@@ -5,7 +5,9 @@ import pytest
 from quorate import (
     Int,
     Map,
+    Message,
     Model,
+    Network,
     Node,
     Option,
     Set,
@@ -223,3 +225,27 @@ def test_a_formula_that_nobody_waits_for_is_not_made(tmp_path):
     build = Build(find_model("paxos")(), tmp_path)
     with pytest.raises(OutOfPatience), Patience(0.0).over():
         Encoding(build, build.model.model_properties())
+
+
+class Notes(Model):
+    """Graphs as messages that take too many values for a table, and as many bits of each node."""
+
+    N = Node(3)
+    Note = Message(src=N, dst=N, text=Int(0, 5000))
+    network = Network(Note, duplicates=False, capacity=6)
+    marks = Map(N, Int(0, 5000), init=0)
+
+    @action(i=N, j=N)
+    def write(self, i, j):
+        require(i != j and self.Note(src=i, dst=j, text=4711) not in self.network)
+        self.network.send(self.Note(src=i, dst=j, text=4711))
+
+    @action(i=N)
+    def mark(self, i):
+        self.marks[i] = 4711
+
+
+def test_graphs_with_loops_whose_colours_are_kept():
+    """2**9 relations on 3 nodes; 104 but for the names of the nodes (OEIS A000595)."""
+    found = check(Notes, deadlock=True)
+    assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)

@@ -5,9 +5,10 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from quorate.data.errors import UsageError
+from quorate.data.frozen import changeable
 from quorate.data.trace import Data, Fault
 from quorate.language.state import State
 from quorate.questions.show.data import FLAGS, StateEdge, StateNode
@@ -50,7 +51,7 @@ def single(marks: Marks) -> Parts:
     return (*nodes, *failing.values()), tuple(edges)
 
 
-@dataclass
+@changeable
 class _Group:
     """States with the same values of all expressions."""
 
@@ -72,7 +73,7 @@ class _Group:
         )
 
 
-@dataclass
+@changeable
 class _Bundle:
     """Steps by one action between two groups."""
 

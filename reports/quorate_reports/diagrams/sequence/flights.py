@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Literal
 
-from quorate.data.frozen import frozen
+from quorate.data.frozen import changeable, frozen
 from quorate.data.trace import Data, StepData, Trace
 
 Fate = Literal["received", "again", "kept", "lost", "in flight"]
@@ -34,7 +34,7 @@ class Flight:
     fate: Fate
 
 
-@dataclass
+@changeable
 class _PendingSend:
     """A message that was sent, and those who took it."""
 
