@@ -48,9 +48,9 @@ class Diary(Model):
         self.locked.add(w)
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def table():
-    build, effort = Build(Diary()), Effort(600, Patience(None, lambda: False))
+    build, effort = Build(Diary(days=1)), Effort(600, Patience(None, lambda: False))
     typed = TypedAtoms(BoundNames(build.model, 2), rich=False)
     atoms = [*atoms_of(typed, phrases_of(build.model)), typed.atom("m.diary[i][0] == t"), Atom("m.locked == 1", ())]
     with Spaces((), lambda: False) as spaces:
@@ -58,12 +58,12 @@ def table():
         return sample, Truths(sample, vocabulary_of(build, typed.bound, atoms, {}), effort), effort
 
 
-def native_rows(sample, truths, numbers):
-    """The rows of all states, by Python."""
+def native_rows(sample, truths, numbers, most=None):
+    """The rows of all states, or of the first ones, by Python."""
     names, conditions = truths.instances.bound, truths.vocabulary.conditions
     tell = eval(f"lambda m, {', '.join(names)}: ({', '.join(conditions[n].text for n in numbers)},)")
     values = [list(sample.build.model.Writer) if name in "ij" else range(kind.hi + 1) for name, kind in names.items()]
-    return [tell(view, *form) for view in sample.views(10_000) for form in itertools.product(*values)]
+    return [tell(view, *form) for view in list(sample.views(10_000))[:most] for form in itertools.product(*values)]
 
 
 def test_a_day_is_no_page_though_both_end_at_two():
@@ -85,7 +85,7 @@ def test_rows_are_what_python_says(table):
     sample, truths, _ = table
     usable = AllTruths([truths], ()).usable
     rows = np.concatenate([truths.rows_of(tuple(state), truths.all_forms) for state in sample.states[:40].tolist()])
-    assert rows[:, usable].tolist() == [list(row) for row in native_rows(sample, truths, usable)[: len(rows)]]
+    assert rows[:, usable].tolist() == [list(row) for row in native_rows(sample, truths, usable, 40)]
 
 
 def test_short_clauses_are_those_of_brute_force(table):
