@@ -5,20 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
-from quorate.machine_code.module import (
-    I1,
-    I64,
-    LINE,
-    POINTER,
-    VOID,
-    BasicBlock,
-    Function,
-    Module,
-    Value,
-    boolean,
-    i32,
-    i64,
-)
+from quorate.machine_code.module import I1, I64, POINTER, VOID, BasicBlock, Function, Module, Value, boolean, i32, i64
 
 _COMPARED = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
 
@@ -331,68 +318,22 @@ class Builder:
         # for reading, to be kept in all levels of the cache, as data
         self._call("llvm.prefetch.p0", VOID, [address, i32(0), i32(3), i32(1)])
 
-    def have_one_in_common(self, left: Value, right: Value, count: int) -> Value:
-        """Whether any of so many words at one address is among as many at another. LLVM makes vector instructions of it
-        where the processor has some."""
-        kind, bits = f"<{count} x i64>", f"<{count} x i1>"
-        theirs, found = self.result(kind, f"load {kind}, ptr {right.name}, align 8"), Value(bits, "zeroinitializer")
-        for place in range(count):
-            first = self.result(kind, f"insertelement {kind} poison, i64 {self.load_at(left, place).name}, i32 0")
-            spread = f"shufflevector {kind} {first.name}, {kind} poison, <{count} x i32> zeroinitializer"
-            mine = self.result(kind, spread)
-            found = self.or_(found, self.result(bits, f"icmp eq {kind} {mine.name}, {theirs.name}"))
-        lanes = self.result(f"i{count}", f"bitcast {bits} {found.name} to i{count}")
-        return self.icmp_unsigned("!=", lanes, Value(lanes.type, "0"))
-
-    def in_range(self, line: Value, first: Value, count: Value) -> Value:
-        """A bit for each of the `LINE` numbers of 32 bits at an address: whether it is one of `count` from `first` on.
-        LLVM makes vector instructions of it where the processor has some."""
-        kind = f"<{LINE} x i32>"
-        spread = (
-            f"%{name}.0 = insertelement {kind} poison, i32 %{name}, i32 0 "
-            f"%{name}s = shufflevector {kind} %{name}.0, {kind} poison, {kind} zeroinitializer"
-            for name in ("first", "count")
-        )
-        self.module.define(
-            "in_range",
-            I64,
-            "ptr %line, i32 %first, i32 %count",
-            *spread,
-            f"%all = load {kind}, ptr %line, align 4",
-            f"%behind = sub {kind} %all, %firsts",
-            f"%inside = icmp ult {kind} %behind, %counts",
-            f"%bits = bitcast <{LINE} x i1> %inside to i{LINE}",
-            f"%wide = zext i{LINE} %bits to i64",
-            "ret i64 %wide",
-        )
-        return self._call("in_range", I64, [line, first, count])
-
-    def add_words(self, sums: Value, more: Value, count: int) -> None:
-        """Add each of so many words at an address to those at another, with vector instructions where there are any."""
-        kind = f"<{count} x i64>"
-        self.module.define(
-            f"add_words.{count}",
-            VOID,
-            "ptr %sums, ptr %more",
-            f"%left = load {kind}, ptr %sums, align 8",
-            f"%right = load {kind}, ptr %more, align 8",
-            f"%both = add {kind} %left, %right",
-            f"store {kind} %both, ptr %sums, align 8",
-            "ret void",
-        )
-        self._call(f"add_words.{count}", VOID, [sums, more])
+    def call_defined(self, name: str, result: str, arguments: dict[str, Value], *body: str) -> Value:
+        """Call a function that is given as LLVM's text (`Module.define`), with arguments by their names there."""
+        parameters = ", ".join(f"{value.type} %{parameter}" for parameter, value in arguments.items())
+        self.module.define(name, result, parameters, *body)
+        return self._call(name, result, list(arguments.values()))
 
     def claim(self, address: Value, value: Value) -> Value:
         """Put 32 bits where there were zeros, unless another thread has been quicker; whether none was."""
-        self.module.define(
+        return self.call_defined(
             "claim",
             I1,
-            "ptr %address, i32 %value",
+            {"address": address, "value": value},
             "%both = cmpxchg ptr %address, i32 0, i32 %value monotonic monotonic",
             "%done = extractvalue {i32, i1} %both, 1",
             "ret i1 %done",
         )
-        return self._call("claim", I1, [address, value])
 
     def popcount(self, value: Value) -> Value:
         """The number of one bits of a 64-bit `value`."""

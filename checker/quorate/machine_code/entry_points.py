@@ -100,13 +100,13 @@ class ActionBody(Body):
         self.origins = b.load_at(self.job, int(Job.ORIGINS), POINTER)
         live = b.load_at(self.job, int(Job.LIVE), POINTER)
         still = b.load_at(self.job, int(Job.STILL), POINTER)
-        block, strip = self.get(Job.BLOCK), self.get(Job.STRIP)
+        # where that of state 0 would lie
+        live, strip = b.at(live, b.sub(i64(0), self.get(Job.BLOCK)), I8, inside=False), self.get(Job.STRIP)
         room = b.sub(self.get(Job.ROOM), i64(fan_out(self.action)))
         self.filled = b.variable(I64, self.get(Job.FILLED))
         self.enabled = b.variable(I64, self.get(Job.ENABLED))
         self.generated = b.variable(I64, self.get(Job.GENERATED))
         self.dropped = [b.variable(I64, i64(0)) for _ in self.system.constraints]
-        self.stepped = b.variable(I64, i64(0))
         self.alive = b.variable(I64, i64(0))
         # the step invariants for which a table of pairs will do, with the key whose cell changes
         found = [(at, one.pairs) for at, one in enumerate(self.invariants) if one.pairs is not None]
@@ -132,13 +132,12 @@ class ActionBody(Body):
             self.still = b.at(still, b.mul(b.sub(state, strip), i64(len(self.invariants))), I8)
             for position, (pairs, _, row) in self.rows.items():
                 row.set(pairs.row(b, b.load_at(self.still, position, I8)))
-            self.stepped.set(i64(0))
             self.alive.set(i64(0))
             with b.region("state") as self.disabled:
                 self.ask_early(0)
                 self.steps_of_state()
-            self.enabled.add(self.stepped.get())
-            at = b.at(live, b.sub(state, block), I8)
+            self.enabled.add(b.and_(self.alive.get(), i64(int(Live.STEP))))
+            at = b.at(live, state, I8, inside=False)
             b.store(b.or_(b.load(at, I8), b.trunc(self.alive.get(), I8)), at)
             self.current.add(i64(1))
         b.branch(self.finish)
@@ -258,7 +257,6 @@ class ActionBody(Body):
                 message = self.emit(ir.Local(choice.domain.type, choice.slot))
                 self.consume(self.variable_place(self.action.receives, 0), message, choice.domain.option)
             self.statements(self.schedule.rest)
-            self.stepped.set(i64(1))
             self.note(Live.STEP)
             self.generated.add(i64(1))
             self.hand_over()

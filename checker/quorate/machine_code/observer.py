@@ -1,6 +1,6 @@
 """Emission of the bits of `quorate.machine_code.coverage`.
 
-While a function runs its bits are in registers; at its end they are added to the job's.
+While a function runs, those that are still missing are in registers; at its end the others are added to the job's.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ class Observer:
     def __init__(self, builder: Builder, plan: Plan) -> None:
         self.b, self.plan = builder, plan
         self.places = {site: divmod(2 * k, 2 * SITES_PER_WORD) for k, site in enumerate(plan.sites)}
-        self.words = [builder.variable(I64, i64(0)) for _ in range(plan.words)]
+        self.words = [builder.variable(I64, i64(-1)) for _ in range(plan.words)]
 
     def mark(self, site: int | None, which: int) -> None:
         """Set the first (0: true) or second (1: false) bit of a site, where the code comes by."""
         if site in self.places:
             word, bit = self.places[site]
-            self.words[word].set(self.b.or_(self.words[word].get(), i64(1 << bit + which)))
+            self.words[word].set(self.b.and_(self.words[word].get(), i64(~(1 << bit + which))))
 
     def complete(self, passed: tuple[int, ...], last: int) -> Value:
         """Whether the sites `passed` have been seen true and false, and `last` false."""
@@ -33,16 +33,16 @@ class Observer:
                 wanted[word] |= bits << bit
         missing = i64(0)
         for variable, bits in zip(self.words, wanted, strict=True):
-            missing = self.b.or_(missing, self.b.and_(self.b.not_(variable.get()), i64(bits)))
+            missing = self.b.or_(missing, self.b.and_(variable.get(), i64(bits)))
         return self.b.icmp_unsigned("==", missing, i64(0))
 
     def resume(self, array: Value) -> None:
         """Begin with the bits of the job."""
         for offset, word in enumerate(self.words):
-            word.set(self.b.load_at(array, self.plan.first + offset))
+            word.set(self.b.not_(self.b.load_at(array, self.plan.first + offset)))
 
     def flush(self, array: Value) -> None:
         """Add the bits to those of the job."""
         for offset, word in enumerate(self.words):
             at = self.plan.first + offset
-            self.b.store_at(array, at, self.b.or_(self.b.load_at(array, at), word.get()))
+            self.b.store_at(array, at, self.b.or_(self.b.load_at(array, at), self.b.not_(word.get())))

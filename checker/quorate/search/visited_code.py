@@ -12,6 +12,7 @@ from __future__ import annotations
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
 from quorate.machine_code.lately import cell_of, multiplier
 from quorate.machine_code.module import I16, I32, I64, LINE, POINTER, VOID, Module, Value, boolean, i32, i64
+from quorate.machine_code.vectors import copy_twice, in_range
 from quorate.search.recent import recent_states
 
 # How many successors ahead a line of the index is asked for, and how many ahead the state it points to.
@@ -111,7 +112,7 @@ class IndexEmitter:
 
     def _from(self, start: Value, least: Value, count: Value) -> Value:
         b = self.b
-        slots = b.trunc(b.in_range(self.at(b.and_(start, i64(-LINE))), least, count), I16)
+        slots = b.trunc(in_range(b, self.at(b.and_(start, i64(-LINE))), least, count), I16)
         turn = b.trunc(start, I16)
         down, up = (b.and_(by, Value(I16, str(LINE - 1))) for by in (turn, b.sub(Value(I16, "0"), turn)))
         return b.zext(b.or_(b.lshr(slots, down), b.shl(slots, up)), I64)
@@ -178,11 +179,10 @@ def _emit_sift(module: Module, words: int) -> None:
     with b.for_range(0, filled) as place:
         state, origin, to = load_state(b, successors, place, words), b.load_at(origins, place), kept.get()
         cell = cell_of(b, state, recent_states(words).bit_length() - 1)
-        is_there = equal_states(b, state, load_state(b, recent, cell, words))
-        store_state(b, recent, cell, state)
-        store_state(b, successors, to, state)
+        arrays = (successors, place), (recent, cell), (successors, to)
+        source, noted, target = (b.at(array, b.mul(position, i64(words))) for array, position in arrays)
+        kept.add(b.zext(copy_twice(b, source, noted, target, words), I64))
         b.store_at(origins, to, origin)
-        kept.add(b.zext(b.not_(is_there), I64))
     with b.for_range(0, kept.get()) as place:
         b.store_at(tags, place, b.trunc(tag_of(b, load_state(b, successors, place, words)), I32))
     b.ret(kept.get())

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from quorate.data.errors import InternalError
-from quorate.machine_code.module import I1, I64, LINE, POINTER, VOID, Value
+from quorate.machine_code.module import I1, I64, POINTER, VOID, Value
 from quorate.machine_code.wasm.binary import (
     ARITHMETIC,
     BITS,
@@ -17,7 +17,6 @@ from quorate.machine_code.wasm.binary import (
     IS_ZERO,
     LOAD,
     STORE,
-    Lanes,
     Op,
     is_wide,
     register,
@@ -26,6 +25,7 @@ from quorate.machine_code.wasm.binary import (
     unsigned,
     vector,
 )
+from quorate.machine_code.wasm.defined import DEFINED
 from quorate.machine_code.wasm.flow import Flow
 from quorate.machine_code.wasm.parsed import Instruction, ParsedBlock, ParsedFunction
 
@@ -264,9 +264,8 @@ class FunctionCode:
 
     def _compute(self, one: Instruction) -> None:
         operation, operands = one.operation, one.operands
-        own = {"load": self._load, "in_range": self._in_range, "claim": self._claim, "add_words": self._add_words}
-        if operation in own:
-            own[operation](one)
+        if operation == "load":
+            self._load(one)
             return
         for operand in operands:
             self.value(operand)
@@ -304,50 +303,17 @@ class FunctionCode:
         opcode, align = LOAD[BITS[one.type]]
         self.put(opcode, unsigned(align), unsigned(offset))
 
-    def _in_locals(self, one: Instruction) -> list[int]:
-        """New locals that hold the operands."""
-        places = [self.local(operand.type) for operand in one.operands]
-        for operand, place in zip(one.operands, places, strict=True):
-            self.value(operand)
-            self.put(Op.SET, unsigned(place))
-        return places
-
-    def _add_words(self, one: Instruction) -> None:
-        sums, more = self._in_locals(one)
-        for word in range(int(one.detail)):
-            self.put(Op.GET, unsigned(sums))
-            for array in (sums, more):
-                self.put(Op.GET, unsigned(array))
-                self.put(LOAD[64][0], unsigned(LOAD[64][1]), unsigned(8 * word))
-            self.put(ARITHMETIC["add"][1])
-            self.put(STORE[64][0], unsigned(STORE[64][1]), unsigned(8 * word))
-
-    def _in_range(self, one: Instruction) -> None:
-        line, first, count = self._in_locals(one)
-        self.put(CONST[0], signed(0))
-        for lane in range(0, LINE, 4):
-            self.put(Op.GET, unsigned(line))
-            self.put(Op.LANES, unsigned(Lanes.LOAD), unsigned(2), unsigned(4 * lane))
-            for place, operation in ((first, Lanes.SUB), (count, Lanes.LESS)):
-                self.put(Op.GET, unsigned(place))
-                self.put(Op.LANES, unsigned(Lanes.SPREAD))
-                self.put(Op.LANES, unsigned(operation))
-            self.put(Op.LANES, unsigned(Lanes.BITS))
-            self.put(CONST[0], signed(lane))
-            self.put(ARITHMETIC["shl"][0])
-            self.put(ARITHMETIC["or"][0])
-        self.put(Op.EXTEND)
-
-    def _claim(self, one: Instruction) -> None:
-        """There is no other thread."""
-        address, value = one.operands
-        self._store(value, address)
-        self.value(Value(I1, "true"))
-
     def _call(self, one: Instruction) -> None:
-        if one.detail not in self.functions:
+        name, *numbers = one.detail.split(".")
+        if one.detail in self.functions:
+            self.put(Op.CALL, unsigned(self.functions[one.detail]))
+        elif name in DEFINED:
+            places = [self.local(operand.type) for operand in one.operands]
+            for place in reversed(places):
+                self.put(Op.SET, unsigned(place))
+            self.code += b"".join(DEFINED[name](*places, *map(int, numbers)))
+        else:
             raise InternalError(f"there is no WebAssembly for a call of {one.detail}")
-        self.put(Op.CALL, unsigned(self.functions[one.detail]))
 
     def _cut(self, kind: str) -> None:
         """Leave only the bits of a type that is narrower than a register."""

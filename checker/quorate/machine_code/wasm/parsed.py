@@ -163,8 +163,6 @@ def _with_result(name: str, words: list[str], line: str) -> Instruction:
             return Instruction(name, "count", I64, (Value(I64, value),), callee)
         case ["extractvalue", "{i64", "i1}", pair, position]:
             return Instruction(name, "part", I1 if position == "1" else I64, (Value("", pair),), position)
-        case ["call", kind, "@in_range" | "@claim" as callee, *arguments]:
-            return Instruction(name, callee[1:], kind, _values(arguments))
         case ["call", kind, callee, *arguments]:
             return Instruction(name, "call", kind, _values(arguments), callee[1:])
     raise _unknown(line)
@@ -176,8 +174,6 @@ def _without_result(words: list[str], line: str) -> Instruction:
             return Instruction("", "store", kind, (Value(kind, value), Value(POINTER, address)))
         case ["call", "void", "@llvm.prefetch.p0", *_]:
             return Instruction("", "nothing", VOID, ())
-        case ["call", "void", callee, *arguments] if callee.startswith("@add_words."):
-            return Instruction("", "add_words", VOID, _values(arguments), callee.partition(".")[2])
         case ["call", "void", callee, *arguments]:
             return Instruction("", "call", VOID, _values(arguments), callee[1:])
     raise _unknown(line)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
 from quorate.machine_code.module import I32, I64, POINTER, VOID, BasicBlock, Function, Module, Value, i64
+from quorate.machine_code.vectors import have_one_in_common
 from quorate.search.visited_code import equal_states, load_state, store_state
 
 _LANES = 8
@@ -164,7 +165,7 @@ def _emit_subtract(module: Module, words: int) -> None:
         with b.for_range(0, _ROUNDS):
             b.if_leave(b.not_(have_more(_LANES)), alike)
             mine, theirs = b.at(states, read.get()), b.at(old, j.get())
-            b.if_leave(b.have_one_in_common(mine, theirs, _LANES), alike)
+            b.if_leave(have_one_in_common(b, mine, theirs, _LANES), alike)
             are_done = b.icmp_unsigned("<", b.load_at(mine, _LANES - 1), b.load_at(theirs, _LANES - 1))
             passed = b.mul(b.zext(are_done, I64), i64(_LANES))
             read.add(passed)

@@ -17,6 +17,7 @@ from quorate.machine_code.layout import WORD, StateLayout, width
 from quorate.machine_code.masks import is_countable
 from quorate.machine_code.module import I64, Value, i64
 from quorate.machine_code.tables import filling
+from quorate.machine_code.vectors import add_words
 from quorate.search.symmetry.colours_code import Colours, part
 from quorate.search.symmetry.renamings import nodes_in, starts
 
@@ -109,7 +110,7 @@ class Coloured(Colours):
 
     def _add(self, table: Value, row: Value) -> None:
         """Add a row of a table to the colours."""
-        self.b.add_words(self.sums, self.b.at(table, self.b.mul(row, i64(self.row))), self.row)
+        add_words(self.b, self.sums, self.b.at(table, self.b.mul(row, i64(self.row))), self.row)
 
     @contextmanager
     def _unless_kept(self, code: Value, place: int) -> Iterator[None]:
