@@ -10,8 +10,6 @@ from typing import NamedTuple
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
-LINE = 16
-"""The numbers of 32 bits in a line of the processor's cache."""
 
 
 class Value(NamedTuple):
@@ -97,9 +95,9 @@ class Module:
         self._declared[name] = f"define internal {result} @{name}({parameters}) alwaysinline {{ {' '.join(body)} }}"
 
     def __str__(self) -> str:
+        # each begins a line of the processor's cache
         arrays = [
-            f"@{name} = internal global [{n} x i64] zeroinitializer, align {4 * LINE}"
-            for name, n in self._arrays.items()
+            f"@{name} = internal global [{n} x i64] zeroinitializer, align 64" for name, n in self._arrays.items()
         ]
         weights = ['!0 = !{!"branch_weights", i32 99, i32 1}', '!1 = !{!"branch_weights", i32 1, i32 99}']
         loops = ['!2 = !{!"llvm.loop.unroll.full"}']

@@ -7,29 +7,7 @@ What a search in memory needs is a function of one line, which `quorate.machine_
 from __future__ import annotations
 
 from quorate.machine_code.builder import Builder
-from quorate.machine_code.module import I1, I64, LINE, VOID, Value
-
-
-def in_range(b: Builder, line: Value, first: Value, count: Value) -> Value:
-    """A bit for each of the `LINE` numbers of 32 bits at an address: whether it is one of `count` from `first` on."""
-    kind = f"<{LINE} x i32>"
-    spread = (
-        f"%{name}.0 = insertelement {kind} poison, i32 %{name}, i32 0 "
-        f"%{name}s = shufflevector {kind} %{name}.0, {kind} poison, {kind} zeroinitializer"
-        for name in ("first", "count")
-    )
-    return b.call_defined(
-        "in_range",
-        I64,
-        {"line": line, "first": first, "count": count},
-        *spread,
-        f"%all = load {kind}, ptr %line, align 4",
-        f"%behind = sub {kind} %all, %firsts",
-        f"%inside = icmp ult {kind} %behind, %counts",
-        f"%bits = bitcast <{LINE} x i1> %inside to i{LINE}",
-        f"%wide = zext i{LINE} %bits to i64",
-        "ret i64 %wide",
-    )
+from quorate.machine_code.module import I1, VOID, Value
 
 
 def add_words(b: Builder, sums: Value, more: Value, count: int) -> None:

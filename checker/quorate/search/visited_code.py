@@ -2,17 +2,16 @@
 
 The visited set is an open-addressing index over the state store. The upper k bits of a state's hash (its *tag*) say
 which of the 2**k slots is its home. A slot is one u32: the lower k bits hold the state's id plus one, the others the
-rest of its tag; zero is a free slot. A state takes the first free slot from its home on, round the line of the cache,
-and then round the next line; all slots of a line are looked at in one go. A tag that matches proves nothing: the full
-states are compared, always.
+rest of its tag; zero is an empty slot. Where the home is taken, the other slots of the same cache line come next, and
+then the next line. A tag that matches proves nothing: the full states are compared, always.
 """
 
 from __future__ import annotations
 
 from quorate.machine_code.builder import Builder, MutableLocal, begin_function
 from quorate.machine_code.lately import cell_of, multiplier
-from quorate.machine_code.module import I16, I32, I64, LINE, POINTER, VOID, Module, Value, boolean, i32, i64
-from quorate.machine_code.vectors import copy_twice, in_range
+from quorate.machine_code.module import I32, I64, POINTER, VOID, Module, Value, boolean, i64
+from quorate.machine_code.vectors import copy_twice
 from quorate.search.recent import recent_states
 
 # How many successors ahead a line of the index is asked for, and how many ahead the state it points to.
@@ -20,6 +19,8 @@ INDEX_AHEAD = 32
 STATE_AHEAD = 12
 # The same for states that all go into a new index; a power of two.
 ENTER_AHEAD = 128
+# Slots in a cache line of the index.
+LINE = 16
 
 
 def emit_search(module: Module, words: int) -> None:
@@ -89,82 +90,71 @@ class IndexEmitter:
         self.mask = b.sub(b.shl(i64(1), self.bits), i64(1))
 
     def home(self, tag: Value) -> Value:
-        """The position of the slot in which a tag is at home."""
-        return self.b.lshr(tag, self.shift)
+        """The address of the slot in which a tag is at home."""
+        return self.b.at(self.address, self.b.lshr(tag, self.shift), I32)
 
-    def behind(self, start: Value) -> Value:
-        """The same position in the next line."""
-        return self.b.and_(self.b.add(start, i64(LINE)), self.mask)
-
-    def at(self, position: Value) -> Value:
-        """The address of a slot."""
-        return self.b.at(self.address, position, I32)
-
-    def free(self, start: Value) -> Value:
-        """A bit for each slot of a line that is free, the lowest for the one at `start`."""
-        return self._from(start, i32(0), i32(1))
-
-    def alike(self, start: Value, tag: Value, free: Value) -> Value:
-        """The same for those before the first `free` one whose state may have a tag."""
-        b = self.b
-        # less one, no other free slot has a bit that a taken one has
-        return b.and_(self._from(start, self.content(tag, i64(1)), b.trunc(self.mask, I32)), b.sub(free, i64(1)))
-
-    def _from(self, start: Value, least: Value, count: Value) -> Value:
-        b = self.b
-        slots = b.trunc(in_range(b, self.at(b.and_(start, i64(-LINE))), least, count), I16)
-        turn = b.trunc(start, I16)
-        down, up = (b.and_(by, Value(I16, str(LINE - 1))) for by in (turn, b.sub(Value(I16, "0"), turn)))
-        return b.zext(b.or_(b.lshr(slots, down), b.shl(slots, up)), I64)
-
-    def first(self, start: Value, slots: Value) -> Value:
-        """The position of the first of such slots."""
-        b = self.b
-        return b.or_(b.and_(start, i64(-LINE)), b.and_(b.add(start, b.trailing_zeros(slots)), i64(LINE - 1)))
-
-    def number(self, position: Value) -> Value:
-        """The id plus one of the state in a slot."""
-        return self.b.and_(self.b.load_wide(self.address, position, I32), self.mask)
+    def slot(self, position: Value) -> Value:
+        """The content of a slot."""
+        return self.b.zext(self.b.load_at(self.address, position, I32), I64)
 
     def content(self, tag: Value, number: Value) -> Value:
         """The content of the slot of a state with this tag; `number` is its id plus one."""
-        return self.b.trunc(self.b.or_(self.b.shl(tag, self.bits), number), I32)
+        return self.b.trunc(self.b.or_(self._rest(tag), number), I32)
+
+    def number(self, slot: Value, tag: Value) -> tuple[Value, Value]:
+        """The id plus one in the content of a slot, and whether that has this tag."""
+        number = self.b.xor(slot, self._rest(tag))
+        return number, self.b.icmp_unsigned("<=", number, self.mask)
+
+    def _rest(self, tag: Value) -> Value:
+        """The bits of a tag that a slot holds, in their place."""
+        return self.b.and_(self.b.shl(tag, self.bits), i64(0xFFFF_FFFF))
 
 
-def prefetch_line(index: IndexEmitter, tag: Value) -> None:
-    """Emit the request for the home of a tag."""
-    index.b.prefetch(index.at(index.home(tag)))
+class _Probe:
+    """Emits the way through the index from the home of a tag: `position` is the slot that it has come to."""
+
+    def __init__(self, index: IndexEmitter, tag: Value) -> None:
+        b = index.b
+        self.b, self.mask, self.home = b, index.mask, b.lshr(tag, index.shift)
+        self.position, self.passed = b.variable(I64, self.home), b.variable(I64, i64(0))
+
+    def go_on(self) -> None:
+        """Go to the next slot: all of a line in turn, so that a search mostly waits for memory once."""
+        b = self.b
+        self.passed.add(i64(1))
+        inside = b.and_(self.passed.get(), i64(LINE - 1))
+        line = b.add(self.home, b.sub(self.passed.get(), inside))
+        self.position.set(b.and_(b.xor(line, inside), self.mask))
 
 
 def prefetch_state(index: IndexEmitter, store: Value, tag: Value, words: int) -> None:
-    """Emit the request for the state that a tag most likely belongs to, if there is one in the line of its home."""
-    b, home = index.b, index.home(tag)
-    alike = index.alike(home, tag, index.free(home))
-    number = index.number(index.first(home, b.or_(alike, i64(1 << LINE))))
-    # all ones if there is any: LLVM would make a jump of a choice, and nobody can foresee it
-    number = b.and_(number, b.ashr(b.sub(i64(0), alike), i64(32)))
-    b.prefetch(b.at(store, b.mul(b.sub(number, i64(1)), i64(words)), inside=False))
+    """Emit the request for the state that a tag most likely belongs to: the one in its home, if that has this tag."""
+    b = index.b
+    number, is_same = index.number(index.slot(b.lshr(tag, index.shift)), tag)
+    state = b.at(store, b.mul(b.sub(number, i64(1)), i64(words)), inside=False)
+    b.prefetch(b.select(is_same, state, index.home(tag)))
 
 
 def emit_probe(index: IndexEmitter, store: Value, tag: Value, state: list[Value]) -> tuple[MutableLocal, MutableLocal]:
-    """Emit the search for a state. Returns its id plus one, second; if that is 0, the first is a free slot for it."""
-    b = index.b
-    start, position, number = b.variable(I64, index.home(tag)), b.variable(I64, i64(0)), b.variable(I64)
-    with b.region("found") as found, b.while_(lambda: boolean(True)):
-        free = index.free(start.get())
-        left = b.variable(I64, index.alike(start.get(), tag, free))
-        with b.while_(lambda: b.icmp_unsigned("!=", left.get(), i64(0))):
-            number.set(index.number(index.first(start.get(), left.get())))
-            known = load_state(b, store, b.sub(number.get(), i64(1)), len(state))
-            with b.if_(equal_states(b, state, known), likely=True):
-                b.branch(found)
-            left.set(b.and_(left.get(), b.sub(left.get(), i64(1))))
-        number.set(i64(0))
-        with b.if_(b.icmp_unsigned("!=", free, i64(0)), likely=True):
-            position.set(index.first(start.get(), free))
-            b.branch(found)
-        start.set(index.behind(start.get()))
-    return position, number
+    """Emit the search for a state. Returns where it ended, and the state's id plus one, which is 0 if it is new."""
+    b, probe = index.b, _Probe(index, tag)
+    found_number = b.variable(I64)
+    with b.region("found") as found:
+        again = b.append_basic_block("probe")
+        b.branch(again)
+        b.position_at_end(again)
+        slot = index.slot(probe.position.get())
+        found_number.set(i64(0))
+        b.if_leave(b.icmp_unsigned("==", slot, i64(0)), found)
+        number, is_same = index.number(slot, tag)
+        found_number.set(number)
+        with b.if_(is_same):
+            known = load_state(b, store, b.sub(number, i64(1)), len(state))
+            b.if_leave(equal_states(b, state, known), found)
+        probe.go_on()
+        b.branch(again)
+    return probe.position, found_number
 
 
 def _emit_sift(module: Module, words: int) -> None:
@@ -213,7 +203,7 @@ def _emit_absorb(module: Module, words: int) -> None:
     # others.
     with b.for_range(0, b.add(pending, i64(INDEX_AHEAD))) as ahead:
         with b.if_(b.icmp_signed("<", ahead, pending)):
-            prefetch_line(slots, tag_at(ahead))
+            b.prefetch(slots.home(tag_at(ahead)))
         peeked = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
         with b.if_(b.icmp_unsigned("<", peeked, pending)):
             prefetch_state(slots, store, tag_at(peeked), words)
@@ -244,18 +234,15 @@ def _emit_enter(module: Module, words: int) -> None:
         tag_at = b.at(tags, b.and_(ahead, i64(ENTER_AHEAD - 1)))
         with b.if_(b.icmp_signed(">=", b.sub(ahead, first), i64(ENTER_AHEAD))):
             tag = b.load(tag_at)
-            line, content = b.variable(I64, slots.home(tag)), slots.content(tag, b.sub(ahead, i64(ENTER_AHEAD - 1)))
+            probe, content = _Probe(slots, tag), slots.content(tag, b.sub(ahead, i64(ENTER_AHEAD - 1)))
             with b.region("entered") as entered, b.while_(lambda: boolean(True)):
-                free = slots.free(line.get())
-                with b.if_else(b.icmp_unsigned("!=", free, i64(0)), likely=True) as (has_room, is_full):
-                    with has_room:
-                        b.if_leave(b.claim(slots.at(slots.first(line.get(), free)), content), entered)
-                    with is_full:
-                        line.set(slots.behind(line.get()))
+                with b.if_(b.icmp_unsigned("==", slots.slot(probe.position.get()), i64(0))):
+                    b.if_leave(b.claim(b.at(index, probe.position.get(), I32), content), entered)
+                probe.go_on()
         with b.if_(b.icmp_signed("<", ahead, end)):
             tag = tag_of(b, load_state(b, store, ahead, words))
             b.store(tag, tag_at)
-            prefetch_line(slots, tag)
+            b.prefetch(slots.home(tag))
     b.ret_void()
 
 

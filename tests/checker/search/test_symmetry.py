@@ -1,6 +1,7 @@
 """A search that keeps one state for all that differ only in which node is which: models small enough to count."""
 
 import pytest
+from llvmlite import binding
 
 from quorate import (
     Int,
@@ -248,4 +249,11 @@ class Notes(Model):
 def test_graphs_with_loops_whose_colours_are_kept():
     """2**9 relations on 3 nodes; 104 but for the names of the nodes (OEIS A000595)."""
     found = check(Notes, deadlock=True)
+    assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)
+
+
+def test_a_processor_without_wide_vectors_finds_the_same(monkeypatch, tmp_path):
+    monkeypatch.setattr(binding, "get_host_cpu_name", lambda: "generic")
+    monkeypatch.setattr(binding, "get_host_cpu_features", binding.FeatureMap)
+    found = check(Notes, deadlock=True, cache_dir=tmp_path)
     assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)

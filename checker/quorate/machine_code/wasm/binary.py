@@ -29,20 +29,9 @@ class Op(IntEnum):
     GLOBAL = 0x23
     WRAP = 0xA7  # i64 to i32
     EXTEND = 0xAD  # i32 to i64, without a sign
-    LANES = 0xFD
     EMPTY = 0x40  # the type of a block that leaves nothing
     I64 = 0x7E
     I32 = 0x7F
-
-
-class Lanes(IntEnum):
-    """Instructions for four numbers of 32 bits at once; each stands behind `Op.LANES`."""
-
-    LOAD = 0x00
-    SPREAD = 0x11
-    LESS = 0x3A  # without a sign
-    BITS = 0xA4  # the highest of each
-    SUB = 0xB1
 
 
 CONST = (0x41, 0x42)

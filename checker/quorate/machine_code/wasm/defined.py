@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from quorate.machine_code.module import LINE
-from quorate.machine_code.wasm.binary import ARITHMETIC, COMPARISONS, CONST, LOAD, STORE, Lanes, Op, signed, unsigned
+from quorate.machine_code.wasm.binary import ARITHMETIC, COMPARISONS, CONST, LOAD, STORE, Op, signed, unsigned
 
 
 def _put(opcode: int, *numbers: int) -> bytes:
@@ -21,16 +20,6 @@ def _constant(value: int) -> bytes:
 
 def _word(array: int, word: int) -> bytes:
     return _put(Op.GET, array) + _put(*LOAD[64], 8 * word)
-
-
-def _in_range(line: int, first: int, count: int) -> Iterator[bytes]:
-    yield _constant(0)
-    for lane in range(0, LINE, 4):
-        yield _put(Op.GET, line) + _put(Op.LANES, Lanes.LOAD, 2, 4 * lane)
-        for local, operation in ((first, Lanes.SUB), (count, Lanes.LESS)):
-            yield _put(Op.GET, local) + _put(Op.LANES, Lanes.SPREAD) + _put(Op.LANES, operation)
-        yield _put(Op.LANES, Lanes.BITS) + _constant(lane) + _put(ARITHMETIC["shl"][0]) + _put(ARITHMETIC["or"][0])
-    yield _put(Op.EXTEND)
 
 
 def _add_words(sums: int, more: int, count: int) -> Iterator[bytes]:
@@ -53,7 +42,6 @@ def _claim(address: int, value: int) -> Iterator[bytes]:
 
 
 DEFINED: dict[str, Callable[..., Iterator[bytes]]] = {
-    "in_range": _in_range,
     "add_words": _add_words,
     "copy_twice": _copy_twice,
     "claim": _claim,

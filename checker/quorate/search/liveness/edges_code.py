@@ -35,7 +35,6 @@ from quorate.search.visited_code import (
     IndexEmitter,
     emit_probe,
     load_state,
-    prefetch_line,
     prefetch_state,
     tag_of,
 )
@@ -200,7 +199,7 @@ def _emit_resolve(module: Module, words: int) -> None:
             b.store_at(tags, position, tag_of(b, load_state(b, successors, b.add(begin, position), words)))
         with b.for_range(0, b.add(count, i64(INDEX_AHEAD))) as ahead:
             with b.if_(b.icmp_signed("<", ahead, count)):
-                prefetch_line(slots, b.load_at(tags, ahead))
+                b.prefetch(slots.home(b.load_at(tags, ahead)))
             peeked = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
             with b.if_(b.icmp_unsigned("<", peeked, count)):
                 prefetch_state(slots, store, b.load_at(tags, peeked), words)
