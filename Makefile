@@ -80,7 +80,7 @@ test-full: $(DEV)
 test-browser: $(DEV) playground
 	@node tests/conformance/browser.mjs $(PYODIDE) \
 		$(FOR_IT):$$($(BIN)/python -c 'import sysconfig; print(sysconfig.get_path("purelib"))') --quiet \
-		$(addprefix tests/conformance/test_,operators.py programs.py wide_elements.py) \
+		$(addprefix tests/conformance/test_,operators.py orbits.py programs.py wide_elements.py) \
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
 	@$(PYTEST) -m full tests/reports/test_playground.py
 

@@ -41,6 +41,8 @@ def test_a_function_becomes_a_library():
         "%.1 = getelementptr i64, ptr %a, i32 1",
         "%.1 = load volatile i64, ptr %a",
         "fence seq_cst",
+        # all its calls would share the array
+        "%.2 = alloca [2 x i64], align 8\n%.1 = call i64 @f(i64 %a)",
         "store atomic i64 %a, ptr %a",
         "switch i64 %a, label %entry.0 []",
         # the upper bits of a small number are zero in its register, so that it has no sign

@@ -305,6 +305,8 @@ class FunctionCode:
 
     def _call(self, one: Instruction) -> None:
         name, *numbers = one.detail.split(".")
+        if one.detail == self.function.name and self.function.stack.keys() - self.variables.keys():
+            raise InternalError(f"there is no WebAssembly for {one.detail}, which calls itself and has arrays")
         if one.detail in self.functions:
             self.put(Op.CALL, unsigned(self.functions[one.detail]))
         elif name in DEFINED:

@@ -95,10 +95,12 @@ class _Emitter:
     # -- all orders of nodes that look alike
 
     def _emit_least(self) -> None:
-        """`least(state, best, same, ends, first)` tries all orders of the nodes from `first` on, where node i may take
-        any place before `ends[i]`. The least state goes to `best`, and `same` counts the orders that lead to it."""
-        b, (state, best, same, ends, first) = begin_function(
-            self.module, "least", VOID, state=POINTER, best=POINTER, same=POINTER, ends=POINTER, first=I64
+        """`least(state, best, same, ends, first, own)` tries all orders of the nodes from `first` on, where node i may
+        take any place before `ends[i]`. The least state goes to `best`, and `same` counts the orders that lead to it.
+        At `own` is room for a state for each of these nodes: in a browser a call has no stack of its own."""
+        pointers = dict.fromkeys(("state", "best", "same", "ends"), POINTER)
+        b, (state, best, same, ends, first, own) = begin_function(
+            self.module, "least", VOID, **pointers, first=I64, own=POINTER
         )
         b.function.internal = True
         here = b.variable(I64, first)
@@ -113,13 +115,13 @@ class _Emitter:
         with b.if_(b.icmp_unsigned(">=", place, i64(self.count))):
             self._compare(b, state, best, same)
             b.ret_void()
-        own = self.copy(b, state)
+        self.put(b, state, own)
         with b.for_range(place, b.load_at(ends, place)) as chosen:
             moved = b.variable(I64, chosen)
             with b.while_(lambda: b.icmp_unsigned(">", moved.get(), place)):
                 moved.add(i64(-1))
                 self.exchange(b, own, moved.get())
-            b.call(b.function, [own, best, same, ends, b.add(place, i64(1))])
+            b.call(b.function, [own, best, same, ends, b.add(place, i64(1)), b.at(own, self.layout.words)])
         b.ret_void()
 
     def _compare(self, b: Builder, state: Value, best: Value, same: Value) -> None:
@@ -154,8 +156,8 @@ class _Emitter:
                     with b.if_(b.icmp_unsigned(">", orders.get(), i64(MOST_ORDERS)), likely=False):
                         b.ret(position)
                     found = b.variable(I64, i64(0))
-                    best = self.copy(b, state)
-                    b.call(self.module.functions["least"], [state, best, found.address, ends, i64(0)])
+                    best, room = self.copy(b, state), b.stack_array(I64, self.count * self.layout.words)
+                    b.call(self.module.functions["least"], [state, best, found.address, ends, i64(0), room])
                     self.put(b, best, state)
                     same.set(b.mul(same.get(), found.get()))
                 size.set(b.udiv(size.get(), same.get()))
