@@ -41,7 +41,7 @@ def row(arguments: tuple[str, ...], folder: Path) -> list[str]:
     """An edit leaves of the cache what is not made of the model: the code that all with as wide states share."""
     check, cache = (QUORATE, "check", *arguments), folder / "quorate"
     # a search that ends at once has only that code optimised
-    seconds(*check, "--max-states", "10", folder=folder)
+    seconds(*check[:3], "--max-states", "10", folder=folder)
     shared = set(cache.glob("*.object")) - set(cache.glob("*.quick.object"))
     unchanged = [seconds(*check, folder=folder) for _ in range(TURNS)]
     edited = []
