@@ -18,12 +18,11 @@ from quorate.compiler.never_enabled import impossible
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
 from quorate.language.finder import find_models
-from quorate.language.mentioned import names_in
 from quorate.language.model import Model, own_classes
 from quorate.language.params import Constant
 from quorate.language.places import declaration, tested_names
 from quorate.language.reserved import is_special
-from quorate.language.source_text import text_of
+from quorate.language.source_text import names_in, text_of
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import losses
 

@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from types import CodeType, FunctionType
+from types import FunctionType
 
 from quorate.language.actions import ActionDeclaration
 from quorate.language.database.declared import Transaction
 from quorate.language.model import Model
-
-
-def names_in(code: CodeType) -> set[str]:
-    """The names of attributes and globals in a function's code, also in that of its comprehensions."""
-    inner = (constant for constant in code.co_consts if isinstance(constant, CodeType))
-    return set(code.co_names).union(*map(names_in, inner))
+from quorate.language.source_text import names_in
 
 
 def names_of_steps(model: type[Model]) -> set[str]:

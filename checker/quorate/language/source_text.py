@@ -27,6 +27,12 @@ def compiled(text: ast.Module | str | bytes, path: str, optimize: int = 0) -> ty
     return made
 
 
+def names_in(code: types.CodeType) -> set[str]:
+    """The names of attributes and globals in a function's code, also in that of its comprehensions."""
+    inner = (constant for constant in code.co_consts if isinstance(constant, types.CodeType))
+    return set(code.co_names).union(*map(names_in, inner))
+
+
 def run_text(text: str, place: str, scope: dict[str, Any]) -> dict[str, Any]:
     """Run a text that stands in no file, and return its names. `linecache` knows it by its place, which is where the
     compiler and messages look for the source of a function."""

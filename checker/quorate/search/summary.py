@@ -45,7 +45,6 @@ from quorate.language.properties import Property
 from quorate.language.titles import hidden_variables
 from quorate.machine_code.coverage import condition_sites, observed
 from quorate.machine_code.kernel import Kernel
-from quorate.runs.attempt import blocked_at_the_start
 from quorate.search.growth import growth, unchanged
 from quorate.search.limits import StopAtLimit
 from quorate.search.replay import Replay
@@ -107,7 +106,7 @@ class Summary:
             growth=growth(search) if self.ended_early else (),
             coverage=self._conditions,
             unchanged=self._unchanged,
-            blocked=() if any(tally.generated) or self.ended_early else blocked_at_the_start(self.model),
+            blocked=() if any(tally.generated) or self.ended_early else self._blocked(),
             levels=levels,
             symmetry=search.symmetry,
             failing=self.model._failing,
@@ -157,6 +156,13 @@ class Summary:
         """The variables with one value in all states, but for those that nobody is shown."""
         hidden = hidden_variables(self.model)
         return tuple(name for name in unchanged(self.search) if name not in hidden)
+
+    def _blocked(self) -> tuple[tuple[str, str], ...]:
+        """Why no step happens."""
+        # a check in which some do ought not to wait for its import
+        from quorate.runs.attempt import blocked_at_the_start
+
+        return blocked_at_the_start(self.model)
 
     def _suspicions(self) -> Iterator[Suspicion]:
         """What makes a success suspicious: things that never happened in the whole space, and were not switched off."""

@@ -128,6 +128,7 @@ def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(tmp_pa
         "html",
         "random",
         "quorate.compiler.catalogue",
+        "quorate.language.database",
         "quorate.machine_code.entry_points",
     ]
     code = f"""

@@ -15,10 +15,11 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration
 from quorate.language.fault_mixins import with_faults
 from quorate.language.made_functions import tree_of
-from quorate.language.mentioned import names_in, names_of_steps
+from quorate.language.mentioned import names_of_steps
 from quorate.language.model import Model, version_of
 from quorate.language.places import declaration
 from quorate.language.processes.declared import Process
+from quorate.language.source_text import names_in
 from quorate.questions.mend.declarations import KEPT, redeclared
 from quorate.questions.mend.edits import Choices, Edit, MethodText, VariableText, edited
 from quorate.questions.mend.process_steps import step_texts
