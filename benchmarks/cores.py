@@ -44,27 +44,32 @@ def prepared(number: int) -> Callable[[int], Search]:
 
 
 def searched(number: int, threads: int) -> tuple[float, float]:
-    """Seconds of a search by the clock, and of these the share that one thread does not spend on expanding: no other
-    can take it."""
-    search, expanding = prepared(number)(threads), [0.0]
-    batches = search.expander.batches
+    """Seconds of a search by the clock, and of these the share that one thread spends neither on expanding nor on a
+    larger index: no other can take it."""
+    search, shared = prepared(number)(threads), [0.0]
+    batches, grow = search.expander.batches, search.store.grow
 
     def timed(first: int, end: int) -> Batches:
         coming: Iterator[Batch] = batches(first, end)
         while True:
-            expanding[0] -= time.perf_counter()
+            shared[0] -= time.perf_counter()
             batch = next(coming, None)
-            expanding[0] += time.perf_counter()
+            shared[0] += time.perf_counter()
             if batch is None:
                 return
             yield batch
 
-    search.expander.batches = timed  # type: ignore[method-assign]
+    def grown(threads: int = 1) -> None:
+        shared[0] -= time.perf_counter()
+        grow(threads)
+        shared[0] += time.perf_counter()
+
+    search.expander.batches, search.store.grow = timed, grown  # type: ignore[method-assign]
     began = time.perf_counter()
     search.run()
     seconds = time.perf_counter() - began
     search.close()
-    return seconds, 1 - expanding[0] / seconds
+    return seconds, 1 - shared[0] / seconds
 
 
 def row(number: int, pool: ProcessPoolExecutor) -> list[str]:
