@@ -402,7 +402,7 @@ class PropertyBody(StateBody):
 
     def look(self) -> None:
         b = self.b
-        with nullcontext() if self.lately is None else b.if_(self.lately.is_new(self.state)):
+        with nullcontext() if self.lately is None else self.lately.if_new(self.state):
             holds = self.emit(self.property.condition)
             with b.if_(holds if self.property.kind == "reachable" else b.not_(holds), likely=False):
                 b.branch(self.done)

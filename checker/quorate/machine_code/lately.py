@@ -5,6 +5,9 @@ Most properties read a few variables, and those have the same values in thousand
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
 from quorate.machine_code.builder import Builder
@@ -51,12 +54,15 @@ class LatelySeen:
         is_part = 0 < bits <= MOST_BITS and bits < sum(own_bits(kind) for _, kind in system.variables)
         return cls(b, masks) if is_part and len([*nodes(prop)]) >= LEAST_NODES else None
 
-    def is_new(self, state: Value) -> Value:
-        """Emit whether the state at an address has other bits than those lately; from now on it has not."""
+    @contextmanager
+    def if_new(self, state: Value) -> Iterator[None]:
+        """Code that runs if the state at an address has other bits than those lately; from now on it has not."""
         b = self.b
         own = [b.and_(b.load_at(state, word), i64(bits)) for word, bits in self.masks.items()]
         cell, different = b.at(self.table, b.mul(cell_of(b, own, CELL_BITS), i64(len(own)))), i64(0)
         for place, word in enumerate(own):
             different = b.or_(different, b.xor(word, b.load_at(cell, place)))
-            b.store_at(cell, place, word)
-        return b.icmp_unsigned("!=", different, i64(0))
+        with b.if_(b.icmp_unsigned("!=", different, i64(0)), likely=False):
+            for place, word in enumerate(own):
+                b.store_at(cell, place, word)
+            yield
