@@ -29,6 +29,8 @@ LEAST_AHEAD = 1
 BATCH_WORDS = 3 << 17
 """Those of the successors and their origins. A batch is to hold all of a block: a thread that comes back to Python may
 find another there, and a processor that goes to sleep for it is slow to wake, above all a virtual one."""
+SCARCE = 2 * 10**9
+"""With a limit of fewer bytes, batches stay small: the states need them more."""
 
 
 class Expander:
@@ -41,15 +43,17 @@ class Expander:
         dropped: list[int],
         threads: int,
         canonical: CanonicalForm | None = None,
+        max_memory: int | None = None,
     ) -> None:
         """`dropped` are the states that each constraint has dropped before. With `canonical` the states of the store
-        are canonical ones, and so are the successors.
+        are canonical ones, and so are the successors. `max_memory` is the limit of the search, in bytes.
 
         Raises UsageError for no thread at all.
         """
         if threads < 1:
             raise UsageError(f"threads must be positive, not {threads}")
         self.kernel, self.store, self.threads, self.canonical = kernel, store, threads, canonical
+        self.room = 0 if (max_memory or SCARCE) < SCARCE else BATCH_WORDS // (kernel.layout.words + 1)
         self.here = ExpanderThread(kernel, store, 1, canonical)
         self.here.counters.arrays[2][: len(dropped)] = dropped
         self.here.taken = self.here.counters.now()
@@ -102,9 +106,9 @@ class Expander:
             # it is of no use to a small check, which ought not to wait for its import
             from quorate.search.ahead import Ahead
 
-            count, room = BATCHES if self.threads > 1 else 1, BATCH_WORDS // (self.kernel.layout.words + 1)
+            count = BATCHES if self.threads > 1 else 1
             for _ in range(self.threads):
-                self.others.append(ExpanderThread(self.kernel, self.store, count, self.canonical, room))
+                self.others.append(ExpanderThread(self.kernel, self.store, count, self.canonical, self.room))
             self.ahead = Ahead(self.others, first, batches.BLOCK)
         if self.ahead is not None:
             yield from self.ahead.batches(end, lambda: self.store.count)

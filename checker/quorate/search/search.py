@@ -127,7 +127,7 @@ class Search:
         self.level_sizes: list[int] = []
         self.asks_for_deadlock = self.deadlock
         self.watched = [k for k, check in enumerate(kernel.check) if check is not None]
-        self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonical)
+        self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonical, self.limits.max_memory)
         # the words of the actions stand first, and are those of the expander
         self.observed = (ctypes.c_uint64 * sum(plan.words for plan in kernel.plans))()
 

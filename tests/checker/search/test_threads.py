@@ -16,6 +16,7 @@ from quorate.machine_code import kernel
 from quorate.machine_code.kernel import Kernel, build_kernel
 from quorate.machine_code.layout import state_layout
 from quorate.search import batches, expander, search
+from quorate_models.two_phase_commit import TwoPhaseCommit
 
 
 @pytest.fixture
@@ -39,6 +40,12 @@ def test_more_threads_find_what_one_finds(in_small_batches, searched_in_memory):
     assert alone.states.generated > 100
     # the others have ended with the check
     assert [one.name for one in threading.enumerate() if one.name.startswith("quorate-expander")] == []
+
+
+def test_threads_leave_scarce_memory_to_the_states():
+    """Batches of whole blocks once took most of such a limit. The count is TLC's."""
+    result = quorate.check(TwoPhaseCommit(resource_managers=7), threads=2, symmetry=False, max_memory=25_000_000)
+    assert result.assert_holds().states.distinct == 296_448
 
 
 NOTHING = pytest.mark.parametrize("searched", ["nothing"], indirect=True)
