@@ -325,7 +325,7 @@ class Builder:
         return self._call(name, result, list(arguments.values()))
 
     def claim(self, address: Value, value: Value) -> Value:
-        """Put 32 bits where there were zeros, unless another thread has been quicker; whether none was."""
+        """Store 32 bits atomically if the address holds zero. Returns True if it did."""
         return self.call_defined(
             "claim",
             I1,

@@ -1,7 +1,7 @@
-"""Emission of what a step is asked of a constraint.
+"""Emission of the check of a constraint after a step.
 
-Long conditions on one variable, such as those on the messages of a network, are a function of their own. It is not
-called for a value that they were lately found to hold of: a thread notes those in the cells from `Job.ALLOWED` on.
+Long conditions on one variable, such as those on the messages of a network, become a function of their own. Each thread
+caches the values that passed it, in the cells from `Job.ALLOWED` on.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from quorate.machine_code.silent import silent
 from quorate.machine_code.statements import StatementEmitter
 
 _NUMBER_BITS = 12
-"""Those of the number of a function, which stands beside a value."""
+"""The upper bits of a cache key hold the number of the function, the others the value."""
 
 
 @contextmanager

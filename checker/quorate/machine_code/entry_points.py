@@ -100,7 +100,7 @@ class ActionBody(Body):
         self.origins = b.load_at(self.job, int(Job.ORIGINS), POINTER)
         live = b.load_at(self.job, int(Job.LIVE), POINTER)
         still = b.load_at(self.job, int(Job.STILL), POINTER)
-        # where that of state 0 would lie
+        # offset, so that the id of a state indexes it
         live, strip = b.at(live, b.sub(i64(0), self.get(Job.BLOCK)), I8, inside=False), self.get(Job.STRIP)
         room = b.sub(self.get(Job.ROOM), i64(fan_out(self.action)))
         self.filled = b.variable(I64, self.get(Job.FILLED))

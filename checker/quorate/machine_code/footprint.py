@@ -1,4 +1,4 @@
-"""The bits of a state that a part of a model depends on. Of a set of messages these are the kinds that it asks for."""
+"""The bits of a state that a part of a model depends on. A set of messages counts only with the kinds it reads."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def bits_read(part: Any, system: ir.System, layout: StateLayout) -> dict[int, in
 
 
 def _kind_asked_for(node: Any) -> tuple[int, UnionType, RecordType] | None:
-    """The variable, a set of bits, of which a node asks for one kind of messages only; all its kinds, and that one."""
+    """The variable, its union of messages and the kind, if a node reads only one kind from a set of bits."""
     match node:
         case ir.Elements(_, ir.Variable(SetType(element=UnionType() as union) as kind, index), int(option)):
             return (index, union, union.options[option]) if kind.has_bits else None

@@ -7,7 +7,7 @@ import enum
 STRIP = 128
 """How many states all actions go through before the next are taken."""
 ALLOWED_BITS = 11
-"""Those of the number of a value that a constraint has lately allowed."""
+"""Index bits of the cache of values that satisfy a constraint."""
 
 
 class Job(enum.IntEnum):
@@ -40,7 +40,7 @@ class Job(enum.IntEnum):
     SIZES = 24  # of `expand_canonical`: address of a u64 for each state of the block: how many it stands for
     KNOWN_ARGUMENTS = 25  # of `real_code.matching_steps_code`: address of what is known of the arguments
     KNOWN_STATE = 26  # and of the new state
-    ALLOWED = 27  # and all behind it: of `quorate.machine_code.constraints`
+    ALLOWED = 27  # from here on: the cache of `quorate.machine_code.constraints`
     CELLS = ALLOWED + (1 << ALLOWED_BITS)
 
 

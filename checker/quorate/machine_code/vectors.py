@@ -1,7 +1,7 @@
 """Emission of work on several numbers at once. LLVM makes vector instructions of it where the processor has some, and
 others with the same result where it has none.
 
-What a search in memory needs is a function of one line, which `quorate.machine_code.wasm.defined` knows by its name.
+`quorate.machine_code.wasm.defined` has the WebAssembly of those operations that a browser needs.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def add_words(b: Builder, sums: Value, more: Value, count: int) -> None:
 
 
 def copy_twice(b: Builder, source: Value, compared: Value, target: Value, count: int) -> Value:
-    """Copy so many words to two places; whether they differ from those that were at the first."""
+    """Copy `count` words to `compared` and to `target`. Returns True if that changed `compared`."""
     kind = f"<{count} x i64>"
     return b.call_defined(
         f"copy_twice.{count}",

@@ -149,7 +149,7 @@ class ExpanderThread:
         job, address = self.job, ctypes.addressof(self.job)
         for begin in range(first, end, BLOCK):
             stop = min(end, begin + BLOCK)
-            # not `ctypes.memset`, behind which a thread would have to wait for the interpreter again
+            # `ctypes.memset` would release the interpreter's lock
             memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
             job[Job.BLOCK], job[Job.FINDING] = begin, Finding.NONE
             job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = begin, begin, stop, 0

@@ -25,12 +25,12 @@ if TYPE_CHECKING:
 BATCHES = 4
 """How many batches each of several threads has: so far it may be ahead of the search."""
 LEAST_AHEAD = 1
-"""The blocks of a level for which threads are worth their start, and batches of `BATCH_WORDS` their memory."""
+"""From so many blocks on, a level gets threads and large batches."""
 BATCH_WORDS = 3 << 17
-"""Those of the successors and their origins. A batch is to hold all of a block: a thread that comes back to Python may
-find another there, and a processor that goes to sleep for it is slow to wake, above all a virtual one."""
+"""The words of a large batch, successors and origins together. It should hold a whole block: after each batch a thread
+may have to sleep for the interpreter's lock, and a virtual processor is slow to wake."""
 SCARCE = 2 * 10**9
-"""With a limit of fewer bytes, batches stay small: the states need them more."""
+"""Below this memory limit, in bytes, batches stay small to leave room for the states."""
 
 
 class Expander:

@@ -158,8 +158,8 @@ class Summary:
         return tuple(name for name in unchanged(self.search) if name not in hidden)
 
     def _blocked(self) -> tuple[tuple[str, str], ...]:
-        """Why no step happens."""
-        # a check in which some do ought not to wait for its import
+        """The reason, for each action, why it cannot happen at the start."""
+        # imported late: most checks never get here
         from quorate.runs.attempt import blocked_at_the_start
 
         return blocked_at_the_start(self.model)

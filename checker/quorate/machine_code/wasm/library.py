@@ -68,7 +68,7 @@ def load(library: bytes) -> Callable[[str], int]:
 def _places(module: ParsedModule) -> tuple[dict[str, dict[str, int]], int]:
     """Where the arrays that each function knows lie, and the bytes that all take.
 
-    Those on the stack have places of their own: no function with any calls itself, and there is one thread.
+    Those on the stack have places of their own: recursive functions have none, and there is one thread.
     """
     shared, size = {}, 0
     for name, length in module.arrays.items():

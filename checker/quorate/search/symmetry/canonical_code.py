@@ -223,7 +223,7 @@ class _Emitter:
                 with alike:
                     same.set(b.mul(same.get(), number.get()))
                     with b.for_range(begin, end) as place:
-                        # not 0, of which LLVM would make a call that takes longer than all the rest
+                        # settled; with 0 here LLVM calls memset, which is slower than all the rest
                         b.store_at(ends, place, place)
                 with open_:
                     # beyond the limit the number itself does not matter, but it must not wrap around

@@ -28,7 +28,7 @@ MOST_NUMBERS = 4096
 class Coloured(Colours):
     """Emits the colours of `Colours`, with tables. A row has a number for each node, and is added as a whole.
 
-    It is made where a function begins: what is kept, is kept for one call.
+    Create it at the start of a function: its cache of rows lasts for one call.
     """
 
     def __init__(
@@ -114,7 +114,7 @@ class Coloured(Colours):
 
     @contextmanager
     def _unless_kept(self, code: Value, place: int) -> Iterator[None]:
-        """Add the row that is kept for a code in the variable at a place. If none is, the colours inside make it."""
+        """Add the cached row for a code of the variable at `place`. On a miss, the body computes that row first."""
         b = self.b
         key = b.or_(b.shl(code, i64(len(self.variables).bit_length())), i64(place))
         number = cell_of(b, [key], self.kept_bits)
