@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import os
 from pathlib import Path
 
 from quorate.host.cache import source_digest
@@ -15,7 +16,8 @@ def z3_version() -> str:
 
     spec = find_spec("z3")
     places = [] if spec is None else [Path(place).parent for place in spec.submodule_search_locations or ()]
-    found = [entry.name for place in places for entry in place.glob("z3_solver-*.dist-info")]
+    names = (name for place in places for name in os.listdir(place))  # noqa: PTH208 - a path object for each package
+    found = [name for name in names if name.startswith("z3_solver-") and name.endswith(".dist-info")]
     if len(found) == 1:
         return found[0]
     import z3

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import hashlib
 import os
 import sys
 import threading
@@ -11,13 +10,15 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from quorate.host.digest import digest
+
 NOWHERE = Path(os.devnull) / "quorate"
 """A folder that can neither be made nor read."""
 
 
 def source_digest(*folders: str) -> str:
     """A digest of the code in some folders of the checker: what another version of it made is never used."""
-    return hashlib.sha256("".join(map(_folder_digest, folders)).encode()).hexdigest()
+    return digest("".join(map(_folder_digest, folders)))
 
 
 @functools.cache
@@ -27,13 +28,13 @@ def _folder_digest(folder: str) -> str:
     root = str(Path(__file__).parents[1] / folder)
     files = sorted(_python_files(root))
     assert files, folder
-    kept = default_cache_dir() / f"{hashlib.sha256(repr(files).encode()).hexdigest()}.source"
+    kept = default_cache_dir() / f"{digest(repr(files))}.source"
     try:
         return kept.read_text()
     except OSError:
-        digest = hashlib.sha256(b"".join(Path(path).read_bytes() for path, _, _ in files)).hexdigest()
-        keep(kept, digest.encode())
-        return digest
+        mark = digest(b"".join(Path(path).read_bytes() for path, _, _ in files))
+        keep(kept, mark.encode())
+        return mark
 
 
 def _python_files(folder: str) -> Iterator[tuple[str, int, int]]:

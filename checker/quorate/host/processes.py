@@ -7,7 +7,6 @@ import math
 import os
 import signal
 import threading
-import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -90,6 +89,8 @@ def _run(task: Callable[..., None], arguments: tuple[Any, ...], pipe: Connection
         task(*arguments, pipe)
     except Exception as error:  # noqa: BLE001 - whatever goes wrong here is told by the process that asked
         if not isinstance(error, QuorateError):
+            import traceback
+
             place = traceback.extract_tb(error.__traceback__)[-1]
             said = f"{type(error).__name__}: {error} ({place.name}, line {place.lineno})"
             error = InternalError(said, hint=REPORT)

@@ -8,8 +8,7 @@ import types
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
-from fractions import Fraction
-from typing import Any, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate.data.errors import DeclarationError
 from quorate.data.frozen import frozen
@@ -17,6 +16,9 @@ from quorate.language.contents import Constants, Contents, contents_meant
 from quorate.language.declarations import Declaration, Message, Resolver, Union, declared
 from quorate.language.random_arguments import ChanceError, Random, number
 from quorate.language.types import MessageType, Type, UnionType
+
+if TYPE_CHECKING:
+    from fractions import Fraction
 
 Body = TypeVar("Body", bound=Callable[..., Any])
 Fairness = Literal["weak", "strong"] | None
@@ -102,7 +104,7 @@ class Action(_StepMethod):
     arguments: Mapping[str, Type] = dataclasses.field(default_factory=dict)
     message: MessageType | UnionType | None = None
     drawn: Mapping[str, tuple[Fraction, ...] | None] = dataclasses.field(default_factory=dict)
-    rate: Fraction = Fraction(1)
+    rate: Fraction | int = 1
     contents: Mapping[str, Contents | Constants] = dataclasses.field(default_factory=dict)
     """The arguments that range over what is listed in the state or the module; others have all values of their type."""
     fair_as: str = ""
@@ -152,7 +154,8 @@ class ActionDeclaration(_StepMethod):
         arguments = {name: resolver.type(kind) for name, kind in self.arguments.items()}
         message = None if self.message is None else self.message.resolve(resolver)
         drawn = {name: random.resolve(arguments[name], resolver) for name, random in self.drawn.items()}
-        rate = number(self.rate, resolver, f"the rate of {self.name}")
+        is_usual = type(self.rate) is int and self.rate == 1
+        rate = 1 if is_usual else number(self.rate, resolver, f"the rate of {self.name}")
         if not rate:
             raise ChanceError(f"the rate of {self.name} is 0", hint="an action that never happens needs a require")
         more = drawn, rate, self.contents, self.fair_as

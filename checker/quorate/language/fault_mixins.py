@@ -8,11 +8,11 @@ parted, is a `require` in front of the model's own action.
 from __future__ import annotations
 
 import enum
-import hashlib
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from quorate.data.errors import ParameterError, UsageError, listed, nearest
+from quorate.host.digest import digest
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.processes.declared import Process
@@ -105,8 +105,8 @@ class _FaultyModelText:
         body = "\n".join(f"    {line}" if line else "" for line in [title, "", faults, failing, *self.lines])
         text = f"{imports}class {self.base.__name__}(Base):\n{body}\n"
         # the same faults of the same text are the same place
-        digest = hashlib.sha256(f"{self.base.__module__}.{self.base.__qualname__}\n{text}".encode()).hexdigest()[:8]
-        place = f"<{self.base.__name__} with faults {digest}>"
+        mark = digest(f"{self.base.__module__}.{self.base.__qualname__}\n{text}")[:8]
+        place = f"<{self.base.__name__} with faults {mark}>"
         scope = {**self.scope, "__name__": self.base.__module__}
         made: type[Model] = run_text(text, place, scope)[self.base.__name__]
         return made

@@ -7,7 +7,6 @@ import importlib
 import importlib.util
 import os
 import sys
-import traceback
 from collections.abc import Callable
 from pathlib import Path
 from types import FunctionType, ModuleType
@@ -339,6 +338,8 @@ def _is_unreadable(error: BaseException) -> bool:
 
 def _place_of(error: BaseException) -> Span | None:
     """The innermost stretch of text outside Quorate and the import system that the exception passed through."""
+    import traceback
+
     own = str(Path(__file__).parents[1])
     for frame in reversed(traceback.extract_tb(error.__traceback__)):
         if not frame.filename.startswith((own, "<")) and frame.lineno is not None:

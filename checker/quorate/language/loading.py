@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import hashlib
 import importlib
 import linecache
 import os
@@ -26,6 +25,7 @@ from typing import Any
 
 from quorate.data.errors import QuorateError
 from quorate.data.frozen import changeable, frozen
+from quorate.host.digest import digest
 from quorate.host.input import content_of, is_piped
 from quorate.language.source_text import compiled, parse
 
@@ -325,7 +325,7 @@ def found_after(finder: Any, name: str, path: Sequence[str] | None, target: Modu
 
 def _name_of(place: Path) -> str:
     """The name of a module that is known by its place."""
-    return f"{PREFIX}{place.stem}_{hashlib.sha256(os.fsencode(place)).hexdigest()[:12]}"
+    return f"{PREFIX}{place.stem}_{digest(os.fsencode(place))[:12]}"
 
 
 def _loaded(place: Path) -> ModuleType | None:

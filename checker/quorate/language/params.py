@@ -5,12 +5,14 @@ from __future__ import annotations
 import enum
 import operator
 from collections.abc import Callable, Mapping
-from fractions import Fraction
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, nearest
 from quorate.data.spelling import member_meant, number_meant, truth_meant
 from quorate.language.misdeclared import Explained
+
+if TYPE_CHECKING:
+    from fractions import Fraction
 
 Constant = int | bool | enum.Enum
 
@@ -56,14 +58,21 @@ class Expression(metaclass=Explained):
         return Computed(operator.mod, self, other)
 
     def __truediv__(self, other: Any) -> Expression:
-        return Computed(Fraction, self, other)
+        return Computed(fraction, self, other)
 
     def __rtruediv__(self, other: Any) -> Expression:
-        return Computed(Fraction, other, self)
+        return Computed(fraction, other, self)
+
+
+def fraction(*parts: Any) -> Fraction:
+    """A `Fraction`. Few models have one, and its module is slow to load."""
+    from fractions import Fraction
+
+    return Fraction(*parts)
 
 
 _SYMBOLS = {
-    operator.add: "+", operator.sub: "-", operator.mul: "*", operator.floordiv: "//", operator.mod: "%", Fraction: "/",
+    operator.add: "+", operator.sub: "-", operator.mul: "*", operator.floordiv: "//", operator.mod: "%", fraction: "/",
 }  # fmt: skip
 
 

@@ -7,7 +7,6 @@ as if it had been written in the class.
 from __future__ import annotations
 
 import functools
-import hashlib
 import inspect
 import typing
 from collections.abc import Callable
@@ -16,6 +15,7 @@ from typing import Any, ParamSpec
 
 from quorate.data.errors import DeclarationError, Span
 from quorate.data.frozen import frozen
+from quorate.host.digest import digest
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Var
 from quorate.language.places import declaration
@@ -71,8 +71,8 @@ class Promise(Property):
         values = [_read(state, takes, given) + place for state in states for takes, given in self.applied]
         call = f"{self.rule.__name__}({', '.join(values)})"
         text = f"def {self.name}({', '.join(states)}):\n    return {f'all({call}{loops})' if loops else call}\n"
-        digest = hashlib.sha256(text.encode()).hexdigest()[:8]
-        scope = run_text(text, f"<{self.name} {digest}>", {})
+        mark = digest(text)[:8]
+        scope = run_text(text, f"<{self.name} {mark}>", {})
         made: FunctionType = scope[self.name]
         # the property may have the name of its rule, which is what its text means
         scope[self.rule.__name__] = self.rule

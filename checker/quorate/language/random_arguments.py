@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from fractions import Fraction
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import ParameterError
 from quorate.language.declarations import Declaration, Resolver, declared
-from quorate.language.params import resolve
+from quorate.language.params import fraction, resolve
 from quorate.language.types import ModelFault, Type
+
+if TYPE_CHECKING:
+    from fractions import Fraction
 
 MOST_WEIGHTED = 4096
 """The most values of a type that can have weights."""
@@ -55,18 +57,20 @@ class Random:
                 f"the chances of {self!r} sum to {sum(given.values())}, not to 1",
                 hint="leave one value out, which then has the rest; or write Fraction(1, 3) for a third",
             )
-        return tuple(given.get(rank, Fraction(left, others or 1)) for rank in range(kind.cardinality))
+        return tuple(given.get(rank, fraction(left, others or 1)) for rank in range(kind.cardinality))
 
 
 def number(value: Any, resolver: Resolver, what: str) -> Fraction:
     """A number that may be computed from parameters, as a fraction. Raises ChanceError for a negative one too."""
+    from fractions import Fraction
+
     found = resolve(value, resolver.values)
     if isinstance(found, bool) or not isinstance(found, int | float | Fraction):
         raise ChanceError(f"{what} is {found!r}, which is no number", hint="write Fraction(1, 3), or 0.25")
     try:
-        fraction = Fraction(str(found))
+        exact = Fraction(str(found))
     except ValueError:
         raise ChanceError(f"{what} is {found}, which is no number") from None
-    if fraction < 0:
+    if exact < 0:
         raise ChanceError(f"{what} is {found}, and cannot be less than 0")
-    return fraction
+    return exact

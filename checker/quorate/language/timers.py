@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Iterator, Mapping
 from types import FunctionType
 from typing import Any
 
+from quorate.host.digest import digest
 from quorate.language.actions import Action, ActionDeclaration, require
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
@@ -51,7 +51,7 @@ def tick_for(model: type, declared: Mapping[str, Declaration]) -> ActionDeclarat
             place, indent = f"{place}[k{level}]", f"{indent}    "
         lines += [f"{indent}if {place} is not None:", f"{indent}    {place} -= 1"]
     text = "\n".join(lines) + "\n"
-    place = f"{_PLACE}{model.__name__} {hashlib.sha256(text.encode()).hexdigest()[:8]}>"
+    place = f"{_PLACE}{model.__name__} {digest(text)[:8]}>"
     body: FunctionType = run_text(text, place, {"require": require})[TICK]
     return ActionDeclaration("action", body)
 

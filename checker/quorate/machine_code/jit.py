@@ -7,7 +7,6 @@ where it cannot be read or written, the module is compiled and nothing is said.
 from __future__ import annotations
 
 import ctypes
-import hashlib
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -15,6 +14,7 @@ from typing import Any
 
 from quorate.data.errors import InternalError
 from quorate.host.cache import keep
+from quorate.host.digest import digest
 from quorate.machine_code.module import Module
 
 if sys.platform == "emscripten":
@@ -24,9 +24,9 @@ else:
     from quorate.machine_code import native as machine
 
 # The first bytes of a cache entry; a change of its format changes them.
-MAGIC = b"quorate-object-1\n"
+MAGIC = b"quorate-object-2\n"
 PREPARE = "quorate_prepare"
-_DIGEST_BYTES = hashlib.sha256().digest_size
+_DIGITS = len(digest(b""))
 
 
 class Compiled:
@@ -76,7 +76,7 @@ def compile_module(
         return cached
     object_code = machine.object_code(str(emit()), quick=quick, unroll=unroll)
     if cache_dir is not None:
-        keep(_entry_path(key, cache_dir, quick), MAGIC + hashlib.sha256(object_code).digest() + object_code)
+        keep(_entry_path(key, cache_dir, quick), MAGIC + digest(object_code).encode() + object_code)
     return Compiled(object_code, quick=quick)
 
 
@@ -93,7 +93,7 @@ def load_cached(key: str, cache_dir: Path | None, *, quick: bool = False) -> Com
 
 
 def _entry_path(key: str, cache_dir: Path, quick: bool) -> Path:
-    name = hashlib.sha256(f"{key}\n{machine.machine_key()}".encode()).hexdigest()
+    name = digest(f"{key}\n{machine.machine_key()}")
     return cache_dir / f"{name}{'.quick' if quick else ''}.object"
 
 
@@ -102,8 +102,8 @@ def _read_entry(path: Path) -> bytes | None:
         content = path.read_bytes()
     except OSError:
         return None
-    start = len(MAGIC) + _DIGEST_BYTES
+    start = len(MAGIC) + _DIGITS
     object_code = content[start:]
-    if content[:start] != MAGIC + hashlib.sha256(object_code).digest():
+    if content[:start] != MAGIC + digest(object_code).encode():
         return None
     return object_code

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ctypes
 import functools
-import hashlib
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -14,6 +13,7 @@ from quorate.compiler import ir
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError
 from quorate.host.cache import source_digest
+from quorate.host.digest import digest
 from quorate.language.properties import Property
 from quorate.machine_code.codec import StateCodec
 from quorate.machine_code.coverage import plans
@@ -90,7 +90,7 @@ def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = Tru
             )
     # temporal properties are no part of this code
     searched = replace(system, temporal=())
-    key = hashlib.sha256(f"{emitter_digest()}\n{searched!r}".encode()).hexdigest()
+    key = digest(f"{emitter_digest()}\n{searched!r}")
 
     @functools.cache
     def text() -> str:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import enum
-import hashlib
 import linecache
 import sys
 import types
@@ -21,6 +20,7 @@ from quorate.compiler.scope import Self, SharedScope
 from quorate.compiler.source import Sources
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
+from quorate.host.digest import digest
 from quorate.language.exceptions import fault_of
 from quorate.language.model import Model
 from quorate.language.state import State, data_of
@@ -60,7 +60,7 @@ class StateExpression:
         tree = self._parsed()
         parameters = [*MODEL_NAMES, *self._named]
         source = f"def expression({', '.join(parameters)}):\n    return {self._written(tree)}\n"
-        place = f"<expression {hashlib.sha256(source.encode()).hexdigest()[:8]}>"
+        place = f"<expression {digest(source)[:8]}>"
         linecache.cache[place] = (len(source), None, source.splitlines(keepends=True), place)
         self.function = self._function(source, place)
         self._refuse_what_is_outside()

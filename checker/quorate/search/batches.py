@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.machine_code.kernel import Kernel
 from quorate.search.recent import RecentStates
+from quorate.search.zeros import zeros
 
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import CanonicalForm
@@ -69,9 +70,9 @@ class Batch:
         """`recent` are the states that the thread has left last, as they were found; then those in canonical form."""
         self.words, self.recent = kernel.layout.words, recent
         self.room = max(ROOM, room) + kernel.fan_out
-        self.buffer = (ctypes.c_uint64 * ((self.room + 1) * self.words))()
-        self.origins = (ctypes.c_uint64 * (self.room + 1))()
-        self.tags = (ctypes.c_uint32 * (self.room + 1))()
+        self.buffer = zeros(ctypes.c_uint64, (self.room + 1) * self.words)
+        self.origins = zeros(ctypes.c_uint64, self.room + 1)
+        self.tags = zeros(ctypes.c_uint32, self.room + 1)
         # where these three lie
         self.addresses = (
             ctypes.addressof(self.buffer),

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import ctypes
 
+from quorate.search.zeros import zeros
+
 _RECENT_WORDS = 1 << 14
 """The words of the states that are noted as recent: they are to stay in the cache of a core, beside a batch."""
 
@@ -19,7 +21,7 @@ class RecentStates:
     have to be absorbed later, too."""
 
     def __init__(self, words: int) -> None:
-        self._states = (ctypes.c_uint64 * (words * recent_states(words)))()
+        self._states = zeros(ctypes.c_uint64, words * recent_states(words))
         self.address = ctypes.addressof(self._states)
 
     def forget(self) -> None:

@@ -22,6 +22,9 @@ def main() -> None:
     gc.set_threshold(OBJECTS)
     try:
         # imported here, so that an interrupt while it loads ends as cleanly as any other
+        from quorate_reports.cli.own_modules import take_the_short_way
+
+        take_the_short_way()
         from quorate.host.interrupt import Interrupt
 
         # from here on the first Ctrl-C is noted for the search, which ends with what it has; a second one ends all

@@ -180,7 +180,9 @@ def _parameter_meant(found: argparse.Namespace, unknown: Sequence[str]) -> str |
 def _parser(declared: Iterable[dataclasses.Field[Any]]) -> argparse.ArgumentParser:
     # it shows no help, and need not look how wide the terminal is
     form = partial(argparse.HelpFormatter, width=80)
-    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False, exit_on_error=False, formatter_class=form)
+    parser = argparse.ArgumentParser(
+        usage="", add_help=False, allow_abbrev=False, exit_on_error=False, formatter_class=form
+    )
     for field in declared:
         about: dict[str, Any] = {name: field.metadata[name] for name in ("metavar", "type")}
         flags, default = field.metadata.get("flags"), field.default

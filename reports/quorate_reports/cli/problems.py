@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-import traceback
 from collections.abc import Callable
 from pathlib import Path
 
@@ -88,8 +87,9 @@ def _internal(error: Exception, page: TextPage, folder: Path | None) -> Internal
 
 
 def _save_traceback(error: Exception, folder: Path | None) -> Path | None:
-    # a command that does not fail has no use for it
+    # a command that does not fail has no use for them
     import tempfile
+    import traceback
 
     lines = [f"{sys.argv}\n", f"Python {sys.version} on {sys.platform}\n\n"]
     text = "".join([*lines, *traceback.format_exception(error)])

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from itertools import groupby, pairwise
 from typing import NamedTuple, TypeAlias
 
-from rich.cells import cell_len, chop_cells
+from quorate_reports.text.columns import columns_of
 
 Part: TypeAlias = str | tuple[str, str]
 """A piece of text, or one with a style of `quorate_reports.text.text_page`."""
@@ -33,7 +33,7 @@ class StyledText(NamedTuple):
     @property
     def width(self) -> int:
         """The columns that it takes on a terminal."""
-        return cell_len(self.plain)
+        return columns_of(self.plain)
 
     def pieces(self) -> Iterator[tuple[str, str]]:
         """Stretches of one style, each with that style."""
@@ -62,7 +62,7 @@ class StyledText(NamedTuple):
         column, text, styles = 0, "", list[str]()
         for character, style in zip(self.plain, self.styles, strict=True):
             shown = " " * (TAB - column % TAB) if character == "\t" else character
-            column = 0 if character == "\n" else column + cell_len(shown)
+            column = 0 if character == "\n" else column + columns_of(shown)
             text += shown
             styles += [style] * len(shown)
         return StyledText(text, tuple(styles))
@@ -82,16 +82,18 @@ def _breaks(line: str, width: int) -> Iterator[int]:
     column = 0
     for word in WORD.finditer(line):
         start, room = word.start(), width - column
-        needed = cell_len(word[0].rstrip())
+        needed = columns_of(word[0].rstrip())
         if needed <= room:
-            column += cell_len(word[0])
+            column += columns_of(word[0])
         elif needed <= width:
             if start:
                 yield start
-            column = cell_len(word[0])
+            column = columns_of(word[0])
         else:
+            from rich.cells import chop_cells
+
             for piece in chop_cells(word[0], width):
                 if start:
                     yield start
                 start += len(piece)
-                column = cell_len(piece)
+                column = columns_of(piece)

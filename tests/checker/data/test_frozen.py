@@ -2,11 +2,13 @@
 
 import copy
 import dataclasses
+import inspect
 import pickle
+from typing import ClassVar
 
 import pytest
 
-from quorate.data.frozen import changeable, frozen
+from quorate.data.frozen import FEW, changeable, frozen
 
 
 class Shown:
@@ -94,3 +96,40 @@ def test_a_changeable_class_is_like_a_plain_dataclass():
     assert one != other
     with pytest.raises(TypeError, match="unhashable"):
         hash(one)
+
+
+def test_the_first_values_and_the_later_ones_are_made_alike():
+    @frozen
+    class Checked:
+        name: str
+        seen: list[int] = dataclasses.field(default_factory=list)
+        size: int = 3
+
+        def __post_init__(self):
+            self.seen.append(self.size)
+
+    for _ in range(2 * FEW):
+        assert list(vars(Checked("a")).items()) == [("name", "a"), ("seen", [3]), ("size", 3)]
+        assert vars(Checked(size=5, name="b", seen=[1])) == {"name": "b", "seen": [1, 5], "size": 5}
+        with pytest.raises(TypeError, match="name"):
+            Checked()
+        assert list(inspect.signature(Checked).parameters) == ["name", "seen", "size"]
+
+
+@pytest.mark.parametrize("is_asked_first", [False, True])
+def test_a_class_that_inherits_is_a_dataclass_before_and_after_its_first_value(is_asked_first):
+    @frozen
+    class Plain:
+        x: int
+        y: int = 2
+
+    @frozen
+    class More(Plain):
+        limit: ClassVar[int] = 9
+        z: int = 3
+
+    if is_asked_first:
+        assert dataclasses.is_dataclass(More)
+    assert (Plain(1), More(1)) == (Plain(1, 2), More(1, 2, 3))
+    assert dataclasses.astuple(More(1, z=4)) == (1, 2, 4)
+    assert [(field.name, field.type) for field in dataclasses.fields(Plain)] == [("x", int), ("y", int)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import hashlib
 import itertools
 import json
 from collections.abc import Mapping, Sequence
@@ -20,6 +19,7 @@ from quorate.data.trace import StepData, Trace
 from quorate.data.verdict import Induction, Preservation, Proof
 from quorate.formulas.version import answered_by_z3
 from quorate.host.cache import keep
+from quorate.host.digest import digest
 from quorate.language.properties import Property
 
 PROVED = ("inductive", "trivial")
@@ -73,9 +73,7 @@ def entry_of(build: Build, chosen: Sequence[Property]) -> Path | None:
         system, lemmas = build.system(chosen), build.system(build.model.model_lemmas()).properties
     except LoadError:
         return None
-    key = hashlib.sha256(
-        f"{answered_by_z3('runs', 'questions/prove')}\n{system!r}\n{lemmas!r}\n{states}".encode()
-    ).hexdigest()
+    key = digest(f"{answered_by_z3('runs', 'questions/prove')}\n{system!r}\n{lemmas!r}\n{states}")
     return build.cache_dir / f"{key}.proof.json"
 
 

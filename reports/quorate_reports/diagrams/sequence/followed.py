@@ -6,11 +6,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from rich.cells import cell_len
-
 from quorate.data.frozen import frozen
 from quorate.data.trace import Data, Place, Trace
 from quorate_reports.diagrams.sequence.flights import is_message
+from quorate_reports.text.columns import columns_of
 from quorate_reports.text.values import printable, show
 from quorate_reports.text.view import TIME, View
 
@@ -46,7 +45,7 @@ class FollowedVariable:
     @property
     def width(self) -> int:
         """The characters that it takes."""
-        return max(cell_len(text) for text in (self.name, *self.values))
+        return max(columns_of(text) for text in (self.name, *self.values))
 
     def at(self, row: int) -> str:
         """The value in a row. A step that fails changes nothing."""

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from rich.cells import cell_len
-
 from quorate_reports.diagrams.pieces import folded
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
+from quorate_reports.text.columns import columns_of
 
 CHARACTER, SMALL = 7.85, 7.25
 """The width of a character of the monospaced font at 13 and at 12 pixels; a little more than its own, for fonts that
@@ -17,14 +16,14 @@ MOST_FIELDS = 3
 
 def small_width(text: str) -> float:
     """The width of a small text."""
-    return cell_len(text) * SMALL
+    return columns_of(text) * SMALL
 
 
 def shortened(text: str, most: int) -> str:
     """The text in at most so many columns, with an ellipsis where it was cut."""
-    if cell_len(text) <= most:
+    if columns_of(text) <= most:
         return text
-    while cell_len(text) >= most:
+    while columns_of(text) >= most:
         text = text[:-1]
     return f"{text}…"
 
@@ -36,12 +35,12 @@ def short_action(row: DiagramRow) -> str:
 
 def short_name(row: DiagramRow) -> str:
     """A step with the arguments that nothing else shows, if they are short."""
-    return row.brief if cell_len(row.brief) <= LONGEST_ACTION else row.action
+    return row.brief if columns_of(row.brief) <= LONGEST_ACTION else row.action
 
 
 def box_width(row: DiagramRow) -> float:
     """The width of the box of a step."""
-    return cell_len(short_action(row)) * CHARACTER + 18
+    return columns_of(short_action(row)) * CHARACTER + 18
 
 
 def chip(diagram: Diagram, lane: int, row: int) -> str:
@@ -55,7 +54,7 @@ def chip(diagram: Diagram, lane: int, row: int) -> str:
 
 def chip_width(text: str) -> float:
     """The width of what is around such a text."""
-    return cell_len(text) * CHARACTER + 20
+    return columns_of(text) * CHARACTER + 20
 
 
 def label_lines(arrow: Arrow) -> tuple[str, ...]:

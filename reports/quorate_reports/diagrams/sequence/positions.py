@@ -6,8 +6,6 @@ import itertools
 from collections.abc import Sequence
 from functools import cached_property
 
-from rich.cells import cell_len
-
 from quorate.data.frozen import frozen
 from quorate_reports.diagrams.pieces import Line, Piece, change_pieces, named_pieces, wrapped
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
@@ -23,6 +21,7 @@ from quorate_reports.diagrams.sequence.labels import (
     short_name,
 )
 from quorate_reports.diagrams.sequence.ways import Box, way_past
+from quorate_reports.text.columns import columns_of
 
 LINE, SMALL_LINE = 16, 14
 MARGIN, GAP = 20, 20
@@ -112,7 +111,7 @@ class _Positioner:
         beside = edge + GAP if columns else begin
         self.tops, self.centres = self._rows(0.0)
         self.boxes = [self._box(number) for number in range(len(diagram.rows))]
-        widest = max((sum(cell_len(text) for text, _ in line) for note in self.notes for line in note), default=0)
+        widest = max((sum(columns_of(text) for text, _ in line) for note in self.notes for line in note), default=0)
         return DiagramPositions(
             width=beside + SMALL * widest + MARGIN if widest else beside - GAP + (0 if columns else MARGIN),
             spacing=self.spacing,
@@ -202,7 +201,7 @@ class _Positioner:
     def _spacing(self, own: Sequence[int]) -> float:
         """The distance of neighbouring lanes: room for the boxes, and for a label beside a box."""
         self.spacing = 0.0
-        needed = [124.0, *(cell_len(self.diagram.lanes[lane].name) * CHARACTER + 24 for lane in own)]
+        needed = [124.0, *(columns_of(self.diagram.lanes[lane].name) * CHARACTER + 24 for lane in own)]
         needed += [self._reach(arrow)[1] + 14 for arrow in self.diagram.arrows]
         widest = [max([self._half(number) for number, row in self._on(lane)], default=22.0) for lane in own]
         return max([*needed, *(one + other + 24 for one, other in itertools.pairwise(widest))])
@@ -214,7 +213,7 @@ class _Positioner:
     def _variable_width(self, lane: int) -> float:
         """The width of the lane of a variable."""
         texts = [chip(self.diagram, lane, row) for row in range(len(self.diagram.rows))]
-        return max(cell_len(self.diagram.lanes[lane].name) * CHARACTER, *map(chip_width, texts))
+        return max(columns_of(self.diagram.lanes[lane].name) * CHARACTER, *map(chip_width, texts))
 
     def _overhang(self, lane: int, side: int) -> float:
         """How far the diagram extends beyond its first or last lane."""
@@ -226,7 +225,7 @@ class _Positioner:
             at = arrow.source if arrow.end is None or arrow.fate == "lost" else arrow.target
             if at == lane and self._side(arrow) == side:
                 reaches.append(self._reach(arrow)[1])
-        return max([44.0, cell_len(diagram.lanes[lane].name) * CHARACTER / 2 + 4, *pills, *boxes, *reaches])
+        return max([44.0, columns_of(diagram.lanes[lane].name) * CHARACTER / 2 + 4, *pills, *boxes, *reaches])
 
     def _rows(self, top: float) -> tuple[tuple[float, ...], tuple[float, ...]]:
         """The tops of the rows with the bottom of the last, and where their steps are."""
