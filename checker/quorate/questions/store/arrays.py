@@ -19,6 +19,7 @@ from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
 from quorate.questions.store.arrays_code import DIGIT, emit_sorted_states
+from quorate.questions.store.census_code import emit_profiles
 from quorate.questions.store.pages_code import emit_pages, most_bytes
 from quorate.search.visited import build_search
 
@@ -40,7 +41,7 @@ class Arrays:
         code = build_sorted_states(words, cache_dir)
         self._merge = code.function("merge", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._order = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
-        self._order_by = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _I64, _I64])
+        self._order_by = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _I64])
         self._variation = build_search(words, cache_dir).function("variation", None, [_ADDRESS, _I64, _ADDRESS])
         self._distinct = code.function("distinct", _I64, [_ADDRESS, _I64])
         self._subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
@@ -63,10 +64,11 @@ class Arrays:
         """The states in order, each once. Their array is used for it."""
         spare, digits = self.empty(len(states)), list(_digits(self.variation(states)))
         # to merge takes a pass for each bit of their number
-        if len(digits) < len(states).bit_length():
-            for word, shift in digits:
-                self._order_by(states.ctypes.data, spare.ctypes.data, len(states), word, shift)
-                states, spare = spare, states
+        if 0 < len(digits) < len(states).bit_length():
+            # the last pass counts for one that does not come
+            listed = np.array([*digits, digits[0]], np.int64)
+            self._order_by(states.ctypes.data, spare.ctypes.data, len(states), listed.ctypes.data, len(digits))
+            states = spare if len(digits) % 2 else states
         elif self._order(states.ctypes.data, spare.ctypes.data, len(states)):
             states = spare
         return states[: self._distinct(states.ctypes.data, len(states))]
@@ -142,6 +144,7 @@ def build_sorted_states(words: int, cache_dir: Path | None) -> Compiled:
         module = Module()
         emit_sorted_states(module, words)
         emit_pages(module, words)
+        emit_profiles(module, words)
         return module
 
     return compile_module(emit, f"{emitter_digest('search', 'questions/store')}\nsorted states {words}", cache_dir)

@@ -14,6 +14,8 @@ _LANES = 8
 """So many states of one word are compared with as many others at once."""
 _LEAPS, _ROUNDS = (32, 4), 16
 """So many states are passed at once where the other side has none; that is tried again after so many comparisons."""
+_AHEAD = 16
+"""So many words behind a state that is put into its place are asked for: no processor follows that many streams."""
 DIGIT = 11
 """The bits by which states are put in order in one pass: with more, the places that are written leave the cache."""
 
@@ -25,8 +27,9 @@ def emit_sorted_states(module: Module, words: int) -> None:
         the states of two sorted arrays, sorted.
     `order(states, spare, count) -> moved`
         puts states in order. They then are in `spare`, an array of the same size, if `moved` is 1.
-    `order_by(states, out, count, word, shift)`
-        writes states in the order of the `DIGIT` bits of a word from `shift` on; where those are equal, as they come.
+    `order_by(states, spare, count, digits, passes)`
+        puts states in the order of some digits, the least significant first; each pass moves them to the other array.
+        A digit is two numbers, a word and a shift, and has `DIGIT` bits. One more must follow the last.
     `distinct(states, count) -> kept`
         takes repetitions out of states that are in order.
     `subtract(states, cursor, old, count)`
@@ -97,29 +100,44 @@ def _emit_order(module: Module, words: int, merge: Function) -> None:
 
 
 def _emit_order_by(module: Module, words: int) -> None:
-    b, (states, out, count, word, shift) = begin_function(
-        module, "order_by", VOID, states=POINTER, out=POINTER, count=I64, word=I64, shift=I64
+    b, (states, spare, count, digits, passes) = begin_function(
+        module, "order_by", VOID, states=POINTER, spare=POINTER, count=I64, digits=POINTER, passes=I64
     )
-    places, total = b.stack_array(I32, 1 << DIGIT), b.variable(I64, i64(0))
+    places, counts = (b.stack_array(I32, 1 << DIGIT) for _ in range(2))
+    source, target = b.variable(POINTER, states), b.variable(POINTER, spare)
 
-    def counted(place: Value) -> Value:
-        """The number that is noted for the digit of a state, before it is raised."""
-        bits = b.load_at(states, b.add(b.mul(place, i64(words)), word))
+    def digit_at(number: Value) -> list[Value]:
+        return [b.load_at(b.at(digits, b.mul(number, i64(2))), part) for part in range(2)]
+
+    def counted(table: Value, place: Value, word: Value, shift: Value) -> Value:
+        """The number that is noted for a digit of a state, before it is raised."""
+        bits = b.load_at(source.get(), b.add(b.mul(place, i64(words)), word if words > 1 else i64(0)))
         digit = b.and_(b.lshr(bits, shift), i64((1 << DIGIT) - 1))
-        before = b.load_wide(places, digit, I32)
-        b.store_at(places, digit, b.trunc(b.add(before, i64(1)), I32))
+        before = b.load_wide(table, digit, I32)
+        b.store_at(table, digit, b.trunc(b.add(before, i64(1)), I32))
         return before
 
     with b.for_range(0, 1 << DIGIT) as digit:
-        b.store_at(places, digit, Value(I32, "0"))
+        b.store_at(counts, digit, Value(I32, "0"))
+    first = digit_at(i64(0))
     with b.for_range(0, count) as place:
-        counted(place)
-    with b.for_range(0, 1 << DIGIT) as digit:
-        alike = b.load_wide(places, digit, I32)
-        b.store_at(places, digit, b.trunc(total.get(), I32))
-        total.add(alike)
-    with b.for_range(0, count) as place:
-        store_state(b, out, counted(place), load_state(b, states, place, words))
+        counted(counts, place, *first)
+    with b.for_range(0, passes) as number:
+        total = b.variable(I64, i64(0))
+        with b.for_range(0, 1 << DIGIT) as digit:
+            b.store_at(places, digit, b.trunc(total.get(), I32))
+            total.add(b.load_wide(counts, digit, I32))
+            b.store_at(counts, digit, Value(I32, "0"))
+        this, following = digit_at(number), digit_at(b.add(number, i64(1)))
+        # the next digit is counted on the way: the states are read once a pass
+        with b.for_range(0, count) as place:
+            counted(counts, place, *following)
+            to = counted(places, place, *this)
+            store_state(b, target.get(), to, load_state(b, source.get(), place, words))
+            b.prefetch(b.at(target.get(), b.add(b.mul(to, i64(words)), i64(_AHEAD)), inside=False))
+        before = source.get()
+        source.set(target.get())
+        target.set(before)
     b.ret_void()
 
 

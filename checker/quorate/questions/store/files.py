@@ -1,7 +1,7 @@
 """A sorted set of states in a file that never changes.
 
-The file has pages of states, each compressed by itself; then where each page begins, and its first state; at its end
-how many states, states in a page, pages and words there are.
+The file has pages of states, each compressed by itself; then its census, if that is known; then where each page begins,
+and its first state; at its end how many states, states in a page, pages and words there are.
 
 Each file has a name that no other file ever had. A task may be done twice, or go on after its search has ended: what it
 then writes takes the place of nothing.
@@ -20,6 +20,7 @@ import numpy as np
 
 from quorate.data.errors import QuorateError
 from quorate.questions.store.arrays import AHEAD, Arrays, Numbers, State, States
+from quorate.questions.store.census import UNKNOWN, Census
 
 MAGIC = b"quorate1"
 _END = struct.Struct("<8sQQQQ")
@@ -33,21 +34,25 @@ class StatesFile:
     def __init__(self, path: Path, arrays: Arrays) -> None:
         self.arrays, self.file = arrays, path.open("rb", buffering=0)
         try:
-            self.count, self.page, self.offsets, self.firsts = self._read_end()
+            self.count, self.page, self.offsets, self.firsts, self.census = self._read_end()
         except (struct.error, ValueError) as error:
             self.file.close()
             raise QuorateError(f"{path} is damaged", hint="begin anew with an empty folder") from error
 
-    def _read_end(self) -> tuple[int, int, Numbers, States]:
+    def _read_end(self) -> tuple[int, int, Numbers, States, Census]:
         size = self.file.seek(0, os.SEEK_END)
         self.file.seek(max(0, size - _END.size))
         magic, count, page, pages, words = _END.unpack(self.file.read())
         if magic != MAGIC or words != self.arrays.words or not page or pages != -(-count // page):
             raise ValueError(magic)
         width = 8 * (pages * words + pages + 1)
-        self.file.seek(size - _END.size - width)
+        index = self.file.seek(size - _END.size - width)
         numbers = np.frombuffer(self.file.read(width), np.uint64)
-        return count, page, numbers[: pages + 1].view(np.int64), numbers[pages + 1 :].reshape(pages, words)
+        offsets, firsts = numbers[: pages + 1].view(np.int64), numbers[pages + 1 :].reshape(pages, words)
+        if not 0 <= offsets[-1] <= index:
+            raise ValueError(offsets[-1])
+        census = np.frombuffer(self.file.read(index - self.file.seek(int(offsets[-1]))), np.uint64)
+        return count, page, offsets, firsts, census
 
     def __enter__(self) -> Self:
         return self
@@ -92,7 +97,7 @@ class StatesFile:
         return self.arrays.without(states, (self._pages(needed[at : at + step]) for at in range(0, len(needed), step)))
 
 
-def write_states(folder: Path, name: str, states: States, page: int, arrays: Arrays) -> str:
+def write_states(folder: Path, name: str, states: States, page: int, arrays: Arrays, census: Census = UNKNOWN) -> str:
     """Write a sorted array as a new file, with so many states in a `page`; the name of the file, which begins with the
     one given. Raises OSError."""
     handle, path = tempfile.mkstemp(dir=folder, prefix=f"{name}-")
@@ -105,7 +110,7 @@ def write_states(folder: Path, name: str, states: States, page: int, arrays: Arr
                 offsets.append(offsets[-1][-1] + ends)
             firsts = states[::page]
             end = _END.pack(MAGIC, len(states), page, len(firsts), arrays.words)
-            file.write(np.concatenate(offsets).tobytes() + firsts.tobytes() + end)
+            file.write(census.tobytes() + np.concatenate(offsets).tobytes() + firsts.tobytes() + end)
     except BaseException:
         with suppress(OSError):
             Path(path).unlink()

@@ -16,6 +16,7 @@ import numpy as np
 from quorate.data.frozen import frozen
 from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.questions.store.arrays import State, States, row
+from quorate.questions.store.census import UNKNOWN, Census, are_apart
 from quorate.questions.store.engine import Front, TaskEngine, Work, engine_of
 from quorate.questions.store.files import StatesFile, write_states
 from quorate.search.batches import Batch
@@ -130,9 +131,11 @@ class _Runs:
             self.filled = 0
 
 
-def written(work: Work, name: str, states: States, machine: TaskEngine, size: int = 0) -> StatesPart:
+def written(
+    work: Work, name: str, states: States, machine: TaskEngine, size: int = 0, census: Census = UNKNOWN
+) -> StatesPart:
     """Write a sorted array that is not empty into the folder."""
-    file = write_states(work.folder, name, states, work.block // PAGES + 1, machine.arrays)
+    file = write_states(work.folder, name, states, work.block // PAGES + 1, machine.arrays, census)
     return StatesPart(file, len(states), -(-len(states) // work.block), size, row(states, 0), row(states, -1))
 
 
@@ -158,13 +161,16 @@ def merge(
             pieces.append(file.between(low, high))
     states = arrays.merged(pieces)
     del pieces
+    count, census = len(states), machine.census.of(states)
     for known in old:
         with StatesFile(work.folder / known, arrays) as file:
-            states = file.taken_out_of(states)
+            if not are_apart(census, file.census):
+                states = file.taken_out_of(states)
     if not len(states):
         return Merged(None, [], [], [])
     coverage, seen = _looked_at(machine, states, watched)
-    part = written(work, name, states, machine, machine.size(states))
+    census = census if len(states) == count else machine.census.of(states)
+    part = written(work, name, states, machine, machine.size(states), census)
     return Merged(part, coverage, seen, arrays.variation(states))
 
 
