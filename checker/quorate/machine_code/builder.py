@@ -5,7 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
-from quorate.machine_code.module import I1, I64, POINTER, VOID, BasicBlock, Function, Module, Value, boolean, i32, i64
+from quorate.machine_code.module import (
+    I1,
+    I64,
+    POINTER,
+    VOID,
+    BasicBlock,
+    Function,
+    Module,
+    Value,
+    Wish,
+    boolean,
+    i32,
+    i64,
+)
 
 _COMPARED = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
 
@@ -168,27 +181,26 @@ class Builder:
         self.fall_through(end)
 
     @contextmanager
-    def while_(self, condition: Callable[[], Value], *, unroll: bool = False) -> Iterator[None]:
-        """A loop; `condition` emits its test, which runs before each pass. With `unroll` LLVM is to repeat its body as
-        often as it runs, however long that is."""
+    def while_(self, condition: Callable[[], Value], *, wish: Wish | None = None) -> Iterator[None]:
+        """A loop; `condition` emits its test, which runs before each pass."""
         test, body, end = (self.append_basic_block(f"while.{name}") for name in ("test", "body", "end"))
         self.fall_through(test)
         self.position_at_end(test)
         self.cbranch(condition(), body, end)
         self.position_at_end(body)
         yield
-        self.fall_through(test, self.module.unrolled() if unroll else "")
+        self.fall_through(test, self.module.loop_note(wish) if wish else "")
         self.position_at_end(end)
 
     @contextmanager
     def for_range(
-        self, start: Value | int, stop: Value | int, step: int = 1, *, unroll: bool = False
+        self, start: Value | int, stop: Value | int, step: int = 1, *, wish: Wish | None = None
     ) -> Iterator[Value]:
         """`for i in range(start, stop, step)` over signed 64-bit integers, `step` positive; yields the value of i."""
         begin = i64(start) if isinstance(start, int) else start
         limit = i64(stop) if isinstance(stop, int) else stop
         counter = self.variable(I64, begin)
-        with self.while_(lambda: self.icmp_signed("<", counter.get(), limit), unroll=unroll):
+        with self.while_(lambda: self.icmp_signed("<", counter.get(), limit), wish=wish):
             value = counter.get()
             with self.region("next"):
                 yield value

@@ -70,9 +70,8 @@ class CollectionEmitter(OrderedEmitter):
         assert isinstance(holder.of, UnionType)
         if has_few_slots(bag.type):
             # a bit for each slot with such a message: most often there is none, and then nothing else is computed
-            wanted, codes, before = i64(0), 1 << head(holder.of)[0], b.variable(I64, i64(0))
-            for number, held in enumerate(self.slots(bag)):
-                is_wanted = b.icmp_unsigned("<", b.sub(held, i64(option * codes + 1)), i64(codes))
+            wanted, before = i64(0), b.variable(I64, i64(0))
+            for number, is_wanted in enumerate(self.slots_with(bag, option)):
                 wanted = b.or_(wanted, b.shl(b.zext(is_wanted, I64), i64(number)))
             with self.each_one(wanted) as index:
                 held = self.load(self.cell(bag, index))
@@ -85,6 +84,13 @@ class CollectionEmitter(OrderedEmitter):
                 b.if_leave(self.equal(holder, self.load(self.cell(bag, b.sub(index, i64(1)))), held), skip)
             with self._of_option(holder.of, self.inside(holder, held), option) as message:
                 yield message
+
+    def slots_with(self, bag: PackedPlace, option: int) -> list[Value]:
+        """For each of few slots, whether it has a message of one kind."""
+        b, messages = self.b, slot(bag.type).of
+        assert isinstance(messages, UnionType)
+        codes = 1 << head(messages)[0]
+        return [b.icmp_unsigned("<", b.sub(held, i64(option * codes + 1)), i64(codes)) for held in self.slots(bag)]
 
     def may_have(self, place: PackedPlace, option: int) -> Value:
         """False if a set of bits has no message of one kind, nor of another in the same words."""
@@ -179,15 +185,12 @@ class CollectionEmitter(OrderedEmitter):
         kind = place.type
         element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
         if has_few_slots(kind):
-            return self._slots_that_are(place, "==", self.some(slot(kind), item))
+            b, code = self.b, self.some(slot(kind), item)
+            return reduce(b.add, (b.zext(b.icmp_unsigned("==", one, code), I64) for one in self.slots(place)), i64(0))
         total = self.b.variable(I64, i64(0))
         with self.each_element(place) as other:
             total.add(self.b.zext(self.equal(element, other, item), I64))
         return total.get()
-
-    def _slots_that_are(self, place: PackedPlace, symbol: str, code: Value) -> Value:
-        b = self.b
-        return reduce(b.add, (b.zext(b.icmp_unsigned(symbol, one, code), I64) for one in self.slots(place)), i64(0))
 
     def length(self, place: PackedPlace) -> Value:
         kind, b = place.type, self.b
@@ -201,7 +204,11 @@ class CollectionEmitter(OrderedEmitter):
                 ones = b.add(ones, b.popcount(b.load_at(place.address, word)))
             return ones
         if has_few_slots(kind):
-            return self._slots_that_are(place, "!=", i64(0))
+            # the last slot that is used tells: LLVM then compares the length with a number by a look at one slot
+            length = i64(0)
+            for number, held in enumerate(self.slots(place), 1):
+                length = b.select(b.icmp_unsigned("!=", held, i64(0)), i64(number), length)
+            return length
         total = b.variable(I64, i64(0))
         if isinstance(kind, MapType):
             with b.for_range(0, kind.key_type.cardinality) as link:

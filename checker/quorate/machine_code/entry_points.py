@@ -10,8 +10,8 @@ Step invariants are functions of their own: see `quorate.machine_code.step_invar
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import ExitStack, nullcontext
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, nullcontext
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
@@ -22,6 +22,7 @@ from quorate.machine_code.constraints import unless_allowed
 from quorate.machine_code.coverage import Plan, plans
 from quorate.machine_code.expressions import Frame
 from quorate.machine_code.fan_out import fan_out
+from quorate.machine_code.gates import GateAnswers, Gates, emit_gates, gate_of, next_left
 from quorate.machine_code.guards import LEAST_SIFTED, after_step, before_step, schedule
 from quorate.machine_code.job import STRIP, Finding, Job, Live
 from quorate.machine_code.lately import LatelySeen
@@ -74,6 +75,7 @@ class ActionBody(Body):
         *,
         invariants: tuple[StepInvariant, ...] = (),
         name: str = "expand",
+        with_gates: bool = False,
     ) -> None:
         self.ranks = emit_ranks(module, system.variables, layout)
         b, (job,) = begin_function(module, f"{name}_{number}", I64, job=POINTER)
@@ -85,6 +87,9 @@ class ActionBody(Body):
         self.number = number
         self.action = system.actions[number]
         self.schedule = schedule(self.action, system.variables)
+        self.gate = gate_of(self.action, self.schedule) if with_gates else None
+        self.most_steps = max(map(fan_out, system.actions)) if with_gates else fan_out(self.action)
+        """With gates all actions leave the same room, so that a batch ends at the same step whatever they rule out."""
         self.old = b.stack_array(I64, layout.words)
         self.new = b.stack_array(I64, layout.words)
         self.copies = [b.stack_array(I64, layout.words) for _ in range(2)]
@@ -102,7 +107,7 @@ class ActionBody(Body):
         still = b.load_at(self.job, int(Job.STILL), POINTER)
         # offset, so that the id of a state indexes it
         live, strip = b.at(live, b.sub(i64(0), self.get(Job.BLOCK)), I8, inside=False), self.get(Job.STRIP)
-        room = b.sub(self.get(Job.ROOM), i64(fan_out(self.action)))
+        room = b.sub(self.get(Job.ROOM), i64(self.most_steps))
         self.filled = b.variable(I64, self.get(Job.FILLED))
         self.enabled = b.variable(I64, self.get(Job.ENABLED))
         self.generated = b.variable(I64, self.get(Job.GENERATED))
@@ -122,7 +127,7 @@ class ActionBody(Body):
         self.current = b.variable(I64, self.get(Job.FIRST))
         end = self.get(Job.END)
         self.observer.resume(b.load_at(self.job, int(Job.COVERAGE), POINTER))
-        with b.while_(lambda: b.icmp_unsigned("<", self.current.get(), end)):
+        with self.each_state(end):
             state = self.current.get()
             with b.if_(b.icmp_signed(">", self.filled.get(), room), likely=False):
                 b.branch(self.finish)
@@ -139,7 +144,6 @@ class ActionBody(Body):
             self.enabled.add(b.and_(self.alive.get(), i64(int(Live.STEP))))
             at = b.at(live, state, I8, inside=False)
             b.store(b.or_(b.load(at, I8), b.trunc(self.alive.get(), I8)), at)
-            self.current.add(i64(1))
         b.branch(self.finish)
         b.position_at_end(self.finish)
         self.put(Job.FIRST, self.current.get())
@@ -151,6 +155,21 @@ class ActionBody(Body):
                 self.count_at(Job.DROPPED, number, dropped.get())
         self.observer.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.filled.get())
+
+    @contextmanager
+    def each_state(self, end: Value) -> Iterator[None]:
+        """The loop in which `current` goes through the states, but for those that a gate has ruled out."""
+        b, strip = self.b, self.get(Job.STRIP)
+
+        def left_from(state: Value) -> Value:
+            return state if self.gate is None else next_left(b, self.job, strip, state)
+
+        self.current.set(left_from(self.current.get()))
+        with b.while_(lambda: b.icmp_unsigned("<", self.current.get(), end)):
+            following = left_from(b.add(self.current.get(), i64(1)))
+            yield
+            self.current.set(following)
+        self.current.set(end)
 
     def steps_of_state(self) -> None:
         """All steps from a state. Those that are dropped in any case have code of their own, of which LLVM leaves only
@@ -426,13 +445,14 @@ def emit_expand(
     *,
     name: str = "expand",
     strip: int = STRIP,
+    gates: Gates | None = None,
     before_strip: Callable[[Builder, Value], object] = lambda b, job: None,
     behind_strip: Callable[[Builder, Value], object] = lambda b, job: None,
 ) -> None:
     """Add `expand(job) -> 0, or 1 if it stopped early` to a module that has the `expand_K`.
 
     All actions go through `strip` states before the next are taken; `before_strip` and `behind_strip` emit what comes
-    before, once or more often, and what follows each strip.
+    before, once or more often, and what follows each strip. With `gates` an action is not tried where they rule it out.
     """
     b, (job,) = begin_function(module, name, I64, job=POINTER)
 
@@ -443,7 +463,21 @@ def emit_expand(
         b.store_at(job, int(cell), value)
 
     limit, counts = get(Job.LIMIT), b.load_at(job, int(Job.COUNTS), POINTER)
+
+    def expand_by(number: int, expansion: Function) -> None:
+        put(Job.ENABLED, i64(0))
+        put(Job.GENERATED, i64(0))
+        b.call(expansion, [job])
+        for offset, cell in enumerate((Job.ENABLED, Job.GENERATED)):
+            at = 2 * number + offset
+            b.store_at(counts, at, b.add(b.load_at(counts, at), b.mul(get(cell), stands_for(b, job))))
+        with b.if_(b.icmp_unsigned("<", get(Job.FIRST), get(Job.END))):
+            b.ret(i64(1))
+
+    answers = None if gates is None else GateAnswers(b, job, gates, strip)
     with b.while_(lambda: b.icmp_unsigned("<", get(Job.STRIP), limit)):
+        if answers is not None:
+            answers.ask()
         strip_end = b.add(get(Job.STRIP), i64(strip))
         put(Job.END, b.select(b.icmp_unsigned("<", strip_end, limit), strip_end, limit))
         begins = b.and_(
@@ -453,14 +487,8 @@ def emit_expand(
             before_strip(b, job)
         for number, expansion in enumerate(expansions):
             with b.if_(b.icmp_unsigned("==", get(Job.ACTION), i64(number))):
-                put(Job.ENABLED, i64(0))
-                put(Job.GENERATED, i64(0))
-                b.call(expansion, [job])
-                for offset, cell in enumerate((Job.ENABLED, Job.GENERATED)):
-                    at = 2 * number + offset
-                    b.store_at(counts, at, b.add(b.load_at(counts, at), b.mul(get(cell), stands_for(b, job))))
-                with b.if_(b.icmp_unsigned("<", get(Job.FIRST), get(Job.END))):
-                    b.ret(i64(1))
+                with nullcontext() if answers is None else answers.unless_ruled_out(number):
+                    expand_by(number, expansion)
                 put(Job.ACTION, i64(number + 1))
                 put(Job.FIRST, get(Job.STRIP))
         behind_strip(b, job)
@@ -474,19 +502,22 @@ def emit_steps(module: Module, system: ir.System, layout: StateLayout) -> None:
     """Add the entry points of all actions and properties to a module."""
     invariants = emit_step_invariants(module, system, layout)
     still = emit_still(module, system, layout, invariants)
-    expansions = []
+    expansions, found = [], {}
     planned = plans(system)
     for number in range(len(system.actions)):
-        body = ActionBody(module, system, layout, number, planned[number], invariants=invariants)
+        body = ActionBody(module, system, layout, number, planned[number], invariants=invariants, with_gates=True)
         body.emit_function()
         expansions.append(body.b.function)
-    emit_expand(module, expansions, before_strip=lambda b, job: b.call(still, [job]))
+        if body.gate is not None:
+            found[number] = body.gate
+    gates = emit_gates(module, system, layout, found, planned) if found else None
+    emit_expand(module, expansions, gates=gates, before_strip=lambda b, job: b.call(still, [job]))
 
     def before_state(b: Builder, job: Value) -> None:
         _weigh(b, job)
         b.call(still, [job])
 
-    emit_expand(module, expansions, name="expand_canonical", strip=1, before_strip=before_state)
+    emit_expand(module, expansions, name="expand_canonical", strip=1, gates=gates, before_strip=before_state)
     for number, prop in enumerate(system.properties):
         if prop.kind != "step_invariant":
             plan = planned[len(system.actions) + number]

@@ -334,7 +334,7 @@ class ExpressionEmitter(CollectionEmitter):
         """A loop over a domain; `unroll` is for all values of a type."""
         match domain:
             case ir.AllOf(kind):
-                with self.b.for_range(0, kind.cardinality, unroll=unroll) as rank:
+                with self.b.for_range(0, kind.cardinality, wish="unrolled" if unroll else None) as rank:
                     yield self.unrank(kind, rank)
             case ir.Range(_, start, stop):
                 with self.b.for_range(self.emit(start), self.emit(stop)) as number:

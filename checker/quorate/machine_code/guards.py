@@ -41,13 +41,15 @@ class EvaluationOrder:
     """An action in the order of its evaluation: `early[N]` and `filters[N]` once N arguments are chosen, and `rest` as
     part of the step.
 
-    `sieves[N]` are the conditions on argument N, counted from 0, that may be asked before it is chosen.
+    `sieves[N]` are the conditions on argument N, counted from 0, that may be asked before it is chosen. `required`
+    are those that may be asked before anything else: they read no local but arguments.
     """
 
     early: tuple[tuple[ir.Statement, ...], ...]
     filters: tuple[tuple[Filter, ...], ...]
     sieves: tuple[tuple[Filter, ...], ...]
     rest: tuple[ir.Statement, ...]
+    required: tuple[Filter, ...]
 
 
 @frozen
@@ -84,6 +86,7 @@ class _Scheduler:
         filters: list[list[Filter]] = [[] for _ in range(self.chosen + 1)]
         sieves: list[list[Filter]] = [[] for _ in range(self.chosen)]
         asked: list[_EarlyPart] = []
+        required: list[Filter] = []
         # nothing is evaluated where no message has come, or where a collection that an argument is from is empty
         held = (number for number, one in enumerate(self.action.choices, 1) if isinstance(one.domain, ir.Elements))
         level = max(held, default=0)
@@ -102,14 +105,19 @@ class _Scheduler:
                     own = self.level(part)
                     if own < min(level, self.chosen):
                         filters[own] += _skipping(part, statement.site, [one for one in asked if one.level > own])
-                    for needs, whole in self.sieves(with_locals(part, self.named), own):
+                    spelled = with_locals(part, self.named)
+                    if own < self.step and locals_of(spelled).isdisjoint(self.assigned):
+                        required += _skipping(spelled, statement.site, asked)
+                    for needs, whole in self.sieves(spelled, own):
                         before = [one for one in asked if one.level >= needs]
                         sieves[needs - 1] += _skipping(whole, statement.site, before)
                     asked.append(_EarlyPart(level, silent(part)))
                 asked.append(_EarlyPart(level, True, statement.site))
             levels[level].append(statement)
         *early, late = map(tuple, levels)
-        return EvaluationOrder(tuple(early), tuple(map(tuple, filters)), tuple(map(tuple, sieves)), (*late, *rest))
+        return EvaluationOrder(
+            tuple(early), tuple(map(tuple, filters)), tuple(map(tuple, sieves)), (*late, *rest), tuple(required)
+        )
 
     def level(self, value: ir.Expr) -> int:
         """The number of arguments that must be chosen before a value is known."""

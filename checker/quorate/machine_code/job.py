@@ -6,6 +6,8 @@ import enum
 
 STRIP = 128
 """How many states all actions go through before the next are taken."""
+STRIP_CELLS = STRIP // 64
+"""The cells that have a bit for each of them."""
 ALLOWED_BITS = 11
 """Index bits of the cache of values that satisfy a constraint."""
 
@@ -40,7 +42,8 @@ class Job(enum.IntEnum):
     SIZES = 24  # of `expand_canonical`: address of a u64 for each state of the block: how many it stands for
     KNOWN_ARGUMENTS = 25  # of `real_code.matching_steps_code`: address of what is known of the arguments
     KNOWN_STATE = 26  # and of the new state
-    ALLOWED = 27  # from here on: the cache of `quorate.machine_code.constraints`
+    RULED_OUT = 27  # a bit for each state of the strip in which the action need not be tried, and a cell of zeros
+    ALLOWED = RULED_OUT + STRIP_CELLS + 1  # from here on: the cache of `quorate.machine_code.constraints`
     CELLS = ALLOWED + (1 << ALLOWED_BITS)
 
 

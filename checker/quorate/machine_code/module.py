@@ -6,10 +6,17 @@ took a third of a second. Here an instruction is a line of text as soon as it is
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
+Wish: TypeAlias = Literal["unrolled", "short"]
+"""What LLVM is to make of a loop: its body as often as it runs, however long that is; or only once, in vector
+instructions if it can, which is soon compiled."""
+_WISHES = {
+    "unrolled": '!{!"llvm.loop.unroll.full"}',
+    "short": '!{!"llvm.loop.unroll.disable"}, !{!"llvm.loop.interleave.count", i32 1}',
+}
 
 
 class Value(NamedTuple):
@@ -73,17 +80,17 @@ class Module:
         self.functions: dict[str, Function] = {}
         self._arrays: dict[str, int] = {}
         self._declared: dict[str, str] = {}
-        self._unrolled = 0
+        self._wishes: list[Wish] = []
 
     def array(self, name: str, length: int) -> Value:
         """The address of an array of `length` 64-bit words of the module's own, all zero at first."""
         self._arrays[name] = length
         return Value(POINTER, f"@{name}")
 
-    def unrolled(self) -> str:
-        """What stands behind the jump back of a loop that LLVM is to unroll, however long its body is."""
-        self._unrolled += 1
-        return f", !llvm.loop !{self._unrolled + 2}"
+    def loop_note(self, wish: Wish) -> str:
+        """What stands behind the jump back of a loop to tell LLVM of a wish."""
+        self._wishes.append(wish)
+        return f", !llvm.loop !{len(self._wishes) + 1}"
 
     def declare(self, name: str, result: str, parameters: str) -> None:
         """Name a function that LLVM provides."""
@@ -100,6 +107,5 @@ class Module:
             f"@{name} = internal global [{n} x i64] zeroinitializer, align 64" for name, n in self._arrays.items()
         ]
         weights = ['!0 = !{!"branch_weights", i32 99, i32 1}', '!1 = !{!"branch_weights", i32 1, i32 99}']
-        loops = ['!2 = !{!"llvm.loop.unroll.full"}']
-        loops += [f"!{number} = distinct !{{!{number}, !2}}" for number in range(3, self._unrolled + 3)]
+        loops = [f"!{n} = distinct !{{!{n}, {_WISHES[wish]}}}" for n, wish in enumerate(self._wishes, 2)]
         return "\n".join([*arrays, *self._declared.values(), *map(str, self.functions.values()), *weights, *loops, ""])

@@ -10,6 +10,7 @@ from quorate.language.types import BagType, MapType, UnionType
 from quorate.machine_code.layout import narrow
 from quorate.machine_code.memory import PackedPlace
 from quorate.machine_code.module import Value, i64
+from quorate.machine_code.ordered import has_few_slots
 from quorate.machine_code.quantifiers import QuantifierEmitter
 
 
@@ -127,6 +128,9 @@ class StatementEmitter(QuantifierEmitter):
         if isinstance(kind, BagType):
             assert isinstance(kind.element, UnionType)
             self.discard(place, self.inject(kind.element, kind.element.options[option], message))
+            if has_few_slots(kind) and kind.slots:
+                # the message was there, so the last slot is free now: LLVM need not ask whether an answer fits
+                self.clear(self.cell(place, i64(kind.slots - 1)))
 
     def dequeue(self, queue: PackedPlace) -> None:
         """Take the head out of a queue."""

@@ -136,7 +136,7 @@ def _jump(block: ParsedBlock, words: list[str]) -> ParsedBlock | None:
 
 def _with_result(name: str, words: list[str], line: str) -> Instruction:
     match words:
-        case ["load", kind, "ptr", address]:
+        case ["load", kind, "ptr", address] | ["load", kind, "ptr", address, "align", _]:
             return Instruction(name, "load", kind, (Value(POINTER, address),))
         case [operation, kind, left, right] if operation in BINARY:
             return Instruction(name, operation, kind, (Value(kind, left), Value(kind, right)))
