@@ -43,9 +43,9 @@ def prepared(number: int) -> Callable[[int], Search]:
     return lambda threads: Search(kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads)
 
 
-def searched(number: int, threads: int) -> tuple[float, float]:
-    """Seconds of a search by the clock, and of these the share that one thread spends neither on expanding nor on a
-    larger index: no other can take it."""
+def searched(number: int, threads: int) -> tuple[float, float, float]:
+    """Seconds of a search by the clock; of these the share that one thread spends neither on expanding nor on a larger
+    index, which no other can take; and how many cores were at work."""
     search, shared = prepared(number)(threads), [0.0]
     batches, grow = search.expander.batches, search.store.grow
 
@@ -65,31 +65,32 @@ def searched(number: int, threads: int) -> tuple[float, float]:
         shared[0] += time.perf_counter()
 
     search.expander.batches, search.store.grow = timed, grown  # type: ignore[method-assign]
-    began = time.perf_counter()
+    began, computed = time.perf_counter(), time.process_time()
     search.run()
-    seconds = time.perf_counter() - began
+    seconds, computed = time.perf_counter() - began, time.process_time() - computed
     search.close()
-    return seconds, 1 - shared[0] / seconds
+    return seconds, 1 - shared[0] / seconds, computed / seconds
 
 
 def row(number: int, pool: ProcessPoolExecutor) -> list[str]:
     """One thread, two, and two searches of one thread at once, which is all that this machine has to give: the least of
     some turns each."""
-    found = defaultdict[str, list[tuple[float, float]]](list)
+    found = defaultdict[str, list[tuple[float, float, float]]](list)
     for _ in range(TURNS):
         found["one"].append(searched(number, 1))
         found["two"].append(searched(number, 2))
         found["both"].append(max(pool.map(searched, [number] * 2, [1] * 2)))
-    (one, serial), (two, _), (both, _) = map(min, found.values())
-    gains = f"{one / two:.2f}", f"{2 * one / both:.2f}", f"{serial:.0%}", f"{1 / max(serial, 1 / 16):.1f}"
+    (one, serial, _), (two, _, busy), (both, _, _) = map(min, found.values())
+    gains = [f"{times:.2f}" for times in (one / two, 2 * one / both, busy)]
+    gains += [f"{serial:.0%}", f"{1 / max(serial, 1 / 16):.1f}"]
     asked = ("all", "one", "two", "three", "four")[len(SEARCHES[number].only)]
     return [SEARCHES[number].model, asked, f"{one:.2f}", f"{two:.2f}", *gains]
 
 
 def main() -> None:
     """Print a line for each search."""
-    heads = "one thread, s", "two, s", "times as fast", "the machine gives", "not parallel", "16 cores at most"
-    table = Table("model", "properties", *heads, box=None)
+    gains = "times as fast", "the machine gives", "cores at work", "not parallel", "16 cores at most"
+    table = Table("model", "properties", "one thread, s", "two, s", *gains, box=None)
     with ProcessPoolExecutor(2) as pool:
         # its processes begin before any thread does
         list(pool.map(time.sleep, [0.1] * 2))

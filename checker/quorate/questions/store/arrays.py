@@ -1,4 +1,4 @@
-"""Sorted arrays of packed states in memory: the machine code of `arrays_code` and `pages_code`, with NumPy around it.
+"""Sorted arrays of packed states in memory: the machine code of the files `*_code` here, with NumPy around it.
 
 An array has a row of `words` u64 for each state.
 """
@@ -19,7 +19,7 @@ from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
 from quorate.questions.store.arrays_code import DIGIT, emit_sorted_states
-from quorate.questions.store.census_code import emit_profiles
+from quorate.questions.store.census_code import CELLS, MOST_PROFILES, emit_profiles
 from quorate.questions.store.pages_code import emit_pages, most_bytes
 from quorate.search.visited import build_search
 
@@ -48,6 +48,7 @@ class Arrays:
         self._places = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._encode = code.function("encode", None, [_ADDRESS, _I64, _I64, _ADDRESS, _ADDRESS])
         self._decode = code.function("decode", None, [_ADDRESS, _ADDRESS, _I64, _I64, _ADDRESS])
+        self._profiles = code.function("profiles", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
 
     def empty(self, count: int) -> States:
         """Room for some states."""
@@ -59,6 +60,12 @@ class Arrays:
         if len(states):
             self._variation(states.ctypes.data, len(states), bits)
         return list(bits)
+
+    def profiles(self, states: States, terms: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64] | None:
+        """The hashes of the profiles of some states in order, as `census_code` has them; None if they are too many."""
+        table = np.zeros(CELLS, np.uint64)
+        found = self._profiles(states.ctypes.data, len(states), terms.ctypes.data, len(terms), table.ctypes.data)
+        return None if found > MOST_PROFILES else np.sort(table[table != 0])
 
     def sorted(self, states: States) -> States:
         """The states in order, each once. Their array is used for it."""

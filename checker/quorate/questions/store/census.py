@@ -8,7 +8,6 @@ with an old file whose census has nothing in common with its own.
 
 from __future__ import annotations
 
-import ctypes
 from typing import TypeAlias
 
 import numpy as np
@@ -16,10 +15,8 @@ import numpy.typing as npt
 
 from quorate.host.digest import digest
 from quorate.language.types import MapType, Type
-from quorate.machine_code.jit import Compiled
 from quorate.machine_code.layout import WORD, cells, own_bits, state_layout
-from quorate.questions.store.arrays import States
-from quorate.questions.store.census_code import CELLS, MOST_PROFILES
+from quorate.questions.store.arrays import Arrays, States
 
 Census: TypeAlias = npt.NDArray[np.uint64]
 """A number that says how profiles were made, and then their hashes in order; empty if they are not known."""
@@ -33,8 +30,8 @@ _WAY = 1
 class CensusTaker:
     """Takes the census of states of one model. Any thread may use it."""
 
-    def __init__(self, variables: tuple[tuple[str, Type], ...], code: Compiled) -> None:
-        """`code` has the function of `census_code` for their width."""
+    def __init__(self, variables: tuple[tuple[str, Type], ...], arrays: Arrays) -> None:
+        self.arrays = arrays
         layout = state_layout(variables)
         groups = [group << layout.firsts[name] for name, kind in variables for group in _counted_together(kind)]
         terms = [
@@ -44,16 +41,11 @@ class CensusTaker:
             if (bits := group >> word * WORD & (1 << WORD) - 1)
         ]
         self._terms, self._mark = np.array(terms, np.uint64), int(digest(f"{_WAY} {terms}")[:16], 16)
-        address, number = ctypes.c_void_p, ctypes.c_int64
-        self._profiles = code.function("profiles", number, [address, number, address, number, address])
 
     def of(self, states: States) -> Census:
         """The census of some states; unknown if they have too many profiles for it to be of use."""
-        table, terms = np.zeros(CELLS, np.uint64), self._terms
-        found = self._profiles(states.ctypes.data, len(states), terms.ctypes.data, len(terms), table.ctypes.data)
-        if found > MOST_PROFILES:
-            return UNKNOWN
-        return np.concatenate([np.array([self._mark], np.uint64), np.sort(table[table != 0])])
+        found = self.arrays.profiles(states, self._terms)
+        return UNKNOWN if found is None else np.concatenate([np.array([self._mark], np.uint64), found])
 
 
 def are_apart(one: Census, other: Census) -> bool:

@@ -20,7 +20,7 @@ from quorate.data.frozen import frozen
 from quorate.language.types import NodeType
 from quorate.machine_code.job import Job
 from quorate.machine_code.kernel import EMITTERS, Kernel, build_kernel
-from quorate.questions.store.arrays import Arrays, States, build_sorted_states
+from quorate.questions.store.arrays import Arrays, States
 from quorate.questions.store.census import CensusTaker
 from quorate.questions.store.portable import to_bytes
 from quorate.search.batches import Batches, ExpanderThread
@@ -60,7 +60,7 @@ class TaskEngine:
     def __init__(self, kernel: Kernel, symmetric: tuple[NodeType, ...], cache_dir: Path) -> None:
         self.kernel, words = kernel, kernel.layout.words
         self.arrays = Arrays(words, cache_dir)
-        self.census = CensusTaker(kernel.system.variables, build_sorted_states(words, cache_dir))
+        self.census = CensusTaker(kernel.system.variables, self.arrays)
         self.canonical = CanonicalForm(kernel.system.variables, symmetric, cache_dir) if symmetric else None
         self.sift = build_search(words, cache_dir).function("sift", ctypes.c_int64, SIFT_ARGUMENTS)
 

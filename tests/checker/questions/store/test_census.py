@@ -12,7 +12,7 @@ from quorate import Bool, Int, Map, Model, Node, Set, Var, action, check
 from quorate.compiler.build import Build
 from quorate.host.cache import default_cache_dir
 from quorate.machine_code.layout import state_layout
-from quorate.questions.store.arrays import Arrays, build_sorted_states
+from quorate.questions.store.arrays import Arrays
 from quorate.questions.store.census import UNKNOWN, CensusTaker, are_apart
 from quorate.questions.store.census_code import MOST_PROFILES
 from quorate.questions.store.files import StatesFile, write_states
@@ -32,7 +32,7 @@ class Wide(Model):
 
 def taker_of(variables):
     words = state_layout(variables).words
-    return CensusTaker(variables, build_sorted_states(words, default_cache_dir())), words
+    return CensusTaker(variables, Arrays(words, default_cache_dir())), words
 
 
 VARIABLES = Build(Wide).system().variables

@@ -42,9 +42,11 @@ def counts(result):
 
 
 def test_a_worker_that_is_killed_changes_nothing(cluster, tmp_path):
+    import dask
     from distributed import Client
 
-    with Client(cluster) as client:
+    # if the worker had a result, Dask tries to reach it for half a minute
+    with dask.config.set({"distributed.comm.timeouts.connect": "10s"}), Client(cluster) as client:
         executor = client.get_executor(pure=False)
         killed = []
 
