@@ -8,6 +8,7 @@ with an old file whose census has nothing in common with its own.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import TypeAlias
 
 import numpy as np
@@ -21,6 +22,7 @@ from quorate.questions.store.arrays import Arrays, States
 Census: TypeAlias = npt.NDArray[np.uint64]
 """A number that says how profiles were made, and then their hashes in order; empty if they are not known."""
 UNKNOWN: Census = np.empty(0, np.uint64)
+SAMPLE = 2048
 SMALL = 4
 """The most bits of a value that are counted each for itself."""
 _WAY = 1
@@ -46,6 +48,14 @@ class CensusTaker:
         """The census of some states; unknown if they have too many profiles for it to be of use."""
         found = self.arrays.profiles(states, self._terms)
         return UNKNOWN if found is None else np.concatenate([np.array([self._mark], np.uint64), found])
+
+    def is_of_use(self, states: States, old: Sequence[tuple[int, Census]]) -> bool:
+        """False if a sample shows that a census would spare less than a quarter of the `old` states, which are given by
+        their numbers and censuses. Where many steps undo others, it would only take time."""
+        if len(states) <= SAMPLE:
+            return True
+        sample = self.of(np.ascontiguousarray(states[:: len(states) // SAMPLE]))
+        return sum(count * (3 if are_apart(sample, census) else -1) for count, census in old) >= 0
 
 
 def are_apart(one: Census, other: Census) -> bool:

@@ -10,12 +10,13 @@ import ctypes
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from pathlib import Path
 
 import numpy as np
 
 from quorate.data.frozen import frozen
 from quorate.machine_code.job import STRIP, Finding, Job
-from quorate.questions.store.arrays import State, States, row
+from quorate.questions.store.arrays import Arrays, State, States, row
 from quorate.questions.store.census import UNKNOWN, Census, are_apart
 from quorate.questions.store.engine import Front, TaskEngine, Work, engine_of
 from quorate.questions.store.files import StatesFile, write_states
@@ -161,17 +162,24 @@ def merge(
             pieces.append(file.between(low, high))
     states = arrays.merged(pieces)
     del pieces
-    count, census = len(states), machine.census.of(states)
-    for known in old:
-        with StatesFile(work.folder / known, arrays) as file:
-            if not are_apart(census, file.census):
+    count, censuses = len(states), [_census_of(work.folder / known, arrays) for known in old]
+    census = machine.census.of(states) if machine.census.is_of_use(states, censuses) else UNKNOWN
+    for known, (_, theirs) in zip(old, censuses, strict=True):
+        if not are_apart(census, theirs):
+            with StatesFile(work.folder / known, arrays) as file:
                 states = file.taken_out_of(states)
     if not len(states):
         return Merged(None, [], [], [])
     coverage, seen = _looked_at(machine, states, watched)
-    census = census if len(states) == count else machine.census.of(states)
+    census = machine.census.of(states) if len(census) and len(states) < count else census
     part = written(work, name, states, machine, machine.size(states), census)
     return Merged(part, coverage, seen, arrays.variation(states))
+
+
+def _census_of(path: Path, arrays: Arrays) -> tuple[int, Census]:
+    """The number of states in a file, and their census."""
+    with StatesFile(path, arrays) as file:
+        return file.count, file.census
 
 
 def _looked_at(machine: TaskEngine, states: States, watched: Sequence[int]) -> tuple[list[int], list[Sighting]]:

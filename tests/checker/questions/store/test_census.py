@@ -13,7 +13,7 @@ from quorate.compiler.build import Build
 from quorate.host.cache import default_cache_dir
 from quorate.machine_code.layout import state_layout
 from quorate.questions.store.arrays import Arrays
-from quorate.questions.store.census import UNKNOWN, CensusTaker, are_apart
+from quorate.questions.store.census import SAMPLE, UNKNOWN, CensusTaker, are_apart
 from quorate.questions.store.census_code import MOST_PROFILES
 from quorate.questions.store.files import StatesFile, write_states
 from quorate_models.two_phase_commit import TwoPhaseCommit
@@ -67,6 +67,14 @@ def test_nothing_is_apart_from_what_is_unknown_or_was_counted_another_way():
     assert are_apart(taker.of(states[:1]), taker.of(states[2:]))
     assert not are_apart(taker.of(states[:1]), taker.of(states[1:]))
     assert not are_apart(taker.of(states[:1]), other.of(states[2:]))
+
+
+def test_no_census_is_taken_of_many_states_that_are_like_most_old_ones():
+    taker, _ = taker_of(tuple((f"flag{number}", dict(VARIABLES)["is_done"]) for number in range(20)))
+    states = np.arange(3 * SAMPLE + 1, dtype=np.uint64).reshape(-1, 1)
+    new, alike, apart = states[:-1], taker.of(states[:1]), taker.of(states[-1:])
+    assert taker.is_of_use(new, [(30, alike), (10, apart)])
+    assert not taker.is_of_use(new, [(30, alike), (1, UNKNOWN), (10, apart)])
 
 
 @pytest.mark.parametrize("census", [UNKNOWN, np.array([7, 1, 5], np.uint64)])
