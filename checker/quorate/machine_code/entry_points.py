@@ -10,7 +10,7 @@ Step invariants are functions of their own: see `quorate.machine_code.step_invar
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, nullcontext
 
 from quorate.compiler import ir
@@ -22,18 +22,19 @@ from quorate.machine_code.constraints import unless_allowed
 from quorate.machine_code.coverage import Plan, plans
 from quorate.machine_code.expressions import Frame
 from quorate.machine_code.fan_out import fan_out
-from quorate.machine_code.gates import GateAnswers, Gates, emit_gates, gate_of, next_left
+from quorate.machine_code.gates import emit_gates, gate_of, next_left
 from quorate.machine_code.guards import LEAST_SIFTED, after_step, before_step, schedule
-from quorate.machine_code.job import STRIP, Finding, Job, Live
+from quorate.machine_code.job import Finding, Job, Live
 from quorate.machine_code.lately import LatelySeen
 from quorate.machine_code.layout import WORD, StateLayout, most, width
 from quorate.machine_code.masks import asked_of
 from quorate.machine_code.memory import PackedPlace
-from quorate.machine_code.module import I8, I64, POINTER, Function, Module, Value, i64
+from quorate.machine_code.module import I8, I64, POINTER, Module, Value, i64
 from quorate.machine_code.observer import Observer
 from quorate.machine_code.ranks_code import emit_ranks
 from quorate.machine_code.statements import StatementEmitter
 from quorate.machine_code.step_invariants import StepInvariant, StepValue, emit_step_invariants, emit_still
+from quorate.machine_code.strips import emit_expand, stands_for, weigh
 
 MOST_UNROLLED = 12
 """The most nodes for each of which a step has code of its own."""
@@ -427,77 +428,6 @@ class PropertyBody(StateBody):
                 b.branch(self.done)
 
 
-def stands_for(b: Builder, job: Value) -> Value:
-    """The number of states that the one being expanded stands for."""
-    return b.add(b.load_at(job, int(Job.OTHERS)), i64(1))
-
-
-def _weigh(b: Builder, job: Value) -> None:
-    """Note how many states the next one stands for."""
-    sizes = b.load_at(job, int(Job.SIZES), POINTER)
-    size = b.load_at(sizes, b.sub(b.load_at(job, int(Job.STRIP)), b.load_at(job, int(Job.BLOCK))))
-    b.store_at(job, int(Job.OTHERS), b.sub(size, i64(1)))
-
-
-def emit_expand(
-    module: Module,
-    expansions: list[Function],
-    *,
-    name: str = "expand",
-    strip: int = STRIP,
-    gates: Gates | None = None,
-    before_strip: Callable[[Builder, Value], object] = lambda b, job: None,
-    behind_strip: Callable[[Builder, Value], object] = lambda b, job: None,
-) -> None:
-    """Add `expand(job) -> 0, or 1 if it stopped early` to a module that has the `expand_K`.
-
-    All actions go through `strip` states before the next are taken; `before_strip` and `behind_strip` emit what comes
-    before, once or more often, and what follows each strip. With `gates` an action is not tried where they rule it out.
-    """
-    b, (job,) = begin_function(module, name, I64, job=POINTER)
-
-    def get(cell: Job) -> Value:
-        return b.load_at(job, int(cell))
-
-    def put(cell: Job, value: Value) -> None:
-        b.store_at(job, int(cell), value)
-
-    limit, counts = get(Job.LIMIT), b.load_at(job, int(Job.COUNTS), POINTER)
-
-    def expand_by(number: int, expansion: Function) -> None:
-        put(Job.ENABLED, i64(0))
-        put(Job.GENERATED, i64(0))
-        b.call(expansion, [job])
-        for offset, cell in enumerate((Job.ENABLED, Job.GENERATED)):
-            at = 2 * number + offset
-            b.store_at(counts, at, b.add(b.load_at(counts, at), b.mul(get(cell), stands_for(b, job))))
-        with b.if_(b.icmp_unsigned("<", get(Job.FIRST), get(Job.END))):
-            b.ret(i64(1))
-
-    answers = None if gates is None else GateAnswers(b, job, gates, strip)
-    with b.while_(lambda: b.icmp_unsigned("<", get(Job.STRIP), limit)):
-        if answers is not None:
-            answers.ask()
-        strip_end = b.add(get(Job.STRIP), i64(strip))
-        put(Job.END, b.select(b.icmp_unsigned("<", strip_end, limit), strip_end, limit))
-        begins = b.and_(
-            b.icmp_unsigned("==", get(Job.ACTION), i64(0)), b.icmp_unsigned("==", get(Job.FIRST), get(Job.STRIP))
-        )
-        with b.if_(begins):
-            before_strip(b, job)
-        for number, expansion in enumerate(expansions):
-            with b.if_(b.icmp_unsigned("==", get(Job.ACTION), i64(number))):
-                with nullcontext() if answers is None else answers.unless_ruled_out(number):
-                    expand_by(number, expansion)
-                put(Job.ACTION, i64(number + 1))
-                put(Job.FIRST, get(Job.STRIP))
-        behind_strip(b, job)
-        put(Job.STRIP, get(Job.END))
-        put(Job.FIRST, get(Job.END))
-        put(Job.ACTION, i64(0))
-    b.ret(i64(0))
-
-
 def emit_steps(module: Module, system: ir.System, layout: StateLayout) -> None:
     """Add the entry points of all actions and properties to a module."""
     invariants = emit_step_invariants(module, system, layout)
@@ -514,7 +444,7 @@ def emit_steps(module: Module, system: ir.System, layout: StateLayout) -> None:
     emit_expand(module, expansions, gates=gates, before_strip=lambda b, job: b.call(still, [job]))
 
     def before_state(b: Builder, job: Value) -> None:
-        _weigh(b, job)
+        weigh(b, job)
         b.call(still, [job])
 
     emit_expand(module, expansions, name="expand_canonical", strip=1, gates=gates, before_strip=before_state)

@@ -21,13 +21,14 @@ from quorate.data.frozen import frozen
 from quorate.language.types import versions_in
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.constraints import unless_allowed
-from quorate.machine_code.entry_points import ActionBody, emit_expand
+from quorate.machine_code.entry_points import ActionBody
 from quorate.machine_code.guards import after_step
 from quorate.machine_code.jit import compile_module
 from quorate.machine_code.job import Job, Live
 from quorate.machine_code.kernel import ADDRESS, Kernel, emitter_digest
 from quorate.machine_code.memory import PackedPlace
 from quorate.machine_code.module import I16, I32, I64, POINTER, Module, Value, i32, i64
+from quorate.machine_code.strips import emit_expand
 from quorate.machine_code.tables import emit_prepare
 from quorate.search.visited_code import (
     INDEX_AHEAD,
