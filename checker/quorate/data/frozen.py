@@ -22,7 +22,7 @@ T = TypeVar("T")
 _METHODS = ("__init__", "__eq__", "__hash__", "__match_args__")
 _DECLARATIONS = ("__dataclass_fields__", "__dataclass_params__")
 FEW = 100
-"""How many values a class makes the slow way: they take as long as to compile an `__init__` of its own."""
+"""A class gets a compiled `__init__` after this many values, which take about as long as compiling it."""
 _FINISHING = threading.RLock()
 
 
@@ -148,7 +148,7 @@ def _code_of(text: str) -> CodeType:
 
 
 _SLOW = _code_of("def __init__(self): _fill(locals())")
-"""It does for any number of arguments."""
+"""The `__init__` for the first values; it works with any number of arguments."""
 
 
 @functools.cache

@@ -1,4 +1,4 @@
-"""SHA-256 of what a short check has to name.
+"""SHA-256, for the names of cache entries and of generated code.
 
 `hashlib` loads OpenSSL, which takes as long as Python's own, slower code takes for half a megabyte.
 """

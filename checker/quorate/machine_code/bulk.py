@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import ctypes
-import hashlib
 from collections.abc import Callable
 from pathlib import Path
 
 from quorate.compiler import ir
+from quorate.host.digest import digest
 from quorate.machine_code.coverage import Plan, plans
 from quorate.machine_code.entry_points import StateBody
 from quorate.machine_code.jit import Compiled, compile_module
@@ -44,7 +44,7 @@ class Bulk:
             emit_prepare(module)
             return module
 
-        key = hashlib.sha256(f"values\n{emitter_digest()}\n{system!r}".encode()).hexdigest()
+        key = digest(f"values\n{emitter_digest()}\n{system!r}")
         self._code: Compiled = compile_module(emit, key, cache_dir, quick=quick)
         self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in planned)))()
 

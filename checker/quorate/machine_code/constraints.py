@@ -6,7 +6,6 @@ caches the values that passed it, in the cells from `Job.ALLOWED` on.
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -14,6 +13,7 @@ from itertools import groupby
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes, read
+from quorate.host.digest import digest
 from quorate.machine_code.builder import begin_function
 from quorate.machine_code.coverage import Plan
 from quorate.machine_code.expressions import Frame
@@ -71,7 +71,7 @@ def _only_variable(condition: ir.Expr) -> ir.Variable | None:
 
 def _function(user: StatementEmitter, asked: ir.PropertyIR, variable: ir.Variable) -> Function:
     """The function that says whether a condition holds of the code of a variable; it is emitted if it is new."""
-    module, name = user.b.module, "allows_" + hashlib.sha256(repr(asked).encode()).hexdigest()[:16]
+    module, name = user.b.module, "allows_" + digest(repr(asked))[:16]
     if name not in module.functions:
         b, (code,) = begin_function(module, name, I1, code=I64)
         b.function.internal = True

@@ -39,7 +39,7 @@ _PLAIN = (ir.Const, ir.Local, ir.Variable, ir.Field, ir.Index, ir.Operate, ir.La
 
 @frozen
 class Gate:
-    """What must hold of a state for an action to be possible: its `conditions`, with some value of the `argument` if
+    """A quick test that an action may be possible in a state: its `conditions`, with some value of the `argument` if
     they read one; and a message in the `bag`, if there is one."""
 
     conditions: tuple[Filter, ...]
@@ -169,7 +169,7 @@ class GateAnswers:
         self.b, self.job, self.gates, self.strip = b, job, gates, strip
         self.ruled_out = b.stack_array(I64, STRIP_CELLS * (max(gates.actions) + 1))
         self.place = b.variable(I64, i64(STRIP))
-        """Where the strip begins among the states that were asked last."""
+        """The position of the strip among the states that were asked last."""
 
     def ask(self) -> None:
         """Have the answers for the next strip."""

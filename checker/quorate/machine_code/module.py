@@ -11,8 +11,7 @@ from typing import Literal, NamedTuple, TypeAlias
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
 Wish: TypeAlias = Literal["unrolled", "short"]
-"""What LLVM is to make of a loop: its body as often as it runs, however long that is; or only once, in vector
-instructions if it can, which is soon compiled."""
+"""A hint to LLVM about a loop: unroll it fully, or keep it short (vectorised if possible, and quick to compile)."""
 _WISHES = {
     "unrolled": '!{!"llvm.loop.unroll.full"}',
     "short": '!{!"llvm.loop.unroll.disable"}, !{!"llvm.loop.interleave.count", i32 1}',
@@ -88,7 +87,7 @@ class Module:
         return Value(POINTER, f"@{name}")
 
     def loop_note(self, wish: Wish) -> str:
-        """What stands behind the jump back of a loop to tell LLVM of a wish."""
+        """The metadata for the jump back of a loop that gives LLVM a hint."""
         self._wishes.append(wish)
         return f", !llvm.loop !{len(self._wishes) + 1}"
 

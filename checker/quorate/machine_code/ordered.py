@@ -6,11 +6,11 @@ functions of their own in the emitted module, one for each type: models do both 
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import reduce
 
+from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.machine_code.builder import MutableLocal, begin_function
 from quorate.machine_code.layout import TooWide, cells, narrow, slot, words
@@ -125,7 +125,7 @@ class OrderedEmitter(MemoryEmitter):
         """Call a function of the module that works on a place of this type and a filled slot; emit it if it is new."""
         kind, module = place.type, self.b.module
         holder = slot(kind)
-        label = f"{name}.{hashlib.sha256(repr(kind).encode()).hexdigest()[:16]}"
+        label = f"{name}.{digest(repr(kind))[:16]}"
         if label not in module.functions:
             held = I64 if narrow(holder) else POINTER
             b, (address, shift, filled) = begin_function(module, label, I1, address=POINTER, shift=I64, filled=held)

@@ -5,7 +5,6 @@ The tables of the masks are filled when the code is loaded (`quorate.machine_cod
 
 from __future__ import annotations
 
-import hashlib
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import reduce
@@ -14,6 +13,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.coerce import BOOL
 from quorate.compiler.ir_parts import locals_of
+from quorate.host.digest import digest
 from quorate.language.types import RecordType, SetType, Type
 from quorate.machine_code.builder import Builder
 from quorate.machine_code.collections import ranked
@@ -82,7 +82,7 @@ class QuantifierEmitter(ExpressionEmitter):
         if not _is_listed(kind):
             return super().unrank(kind, rank)
         module = self.b.module
-        name = "codes_" + hashlib.sha256(repr(kind).encode()).hexdigest()[:20]
+        name = "codes_" + digest(repr(kind))[:20]
         table = module.array(name, kind.cardinality)
         if not is_filled(module, name):
             with filling(module, name) as b, b.for_range(0, kind.cardinality) as each:
@@ -139,11 +139,11 @@ class QuantifierEmitter(ExpressionEmitter):
     def table(self, mask: Mask, what: str) -> Value:
         """The address of a mask's table: of the elements that its condition "holds" or "fails" for."""
         module = self.b.module
-        digest = hashlib.sha256(repr(mask).encode()).hexdigest()[:20]
+        mark = digest(repr(mask))[:20]
         size = mask.rows * len(mask.bits)
-        tables = {name: module.array(f"{name}_{digest}", size) for name in ("holds", "fails")}
-        if not is_filled(module, digest):
-            with filling(module, digest) as b:
+        tables = {name: module.array(f"{name}_{mark}", size) for name in ("holds", "fails")}
+        if not is_filled(module, mark):
+            with filling(module, mark) as b:
                 _MaskFilling(b, self, mask, tables).emit_body()
         return tables[what]
 

@@ -48,7 +48,7 @@ class OwnModules:
 
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None, _: ModuleType | None = None) -> ModuleSpec | None:
-        """Where a module or a package inside of Quorate's packages is; None for all others."""
+        """The spec of a module or a package inside Quorate's packages; None for all others."""
         if not path or not name.startswith(PACKAGES):
             return None
         last = name.rpartition(".")[2]

@@ -1,9 +1,9 @@
-"""How wide a text is in letters of fixed width."""
+"""The width of a text in terminal columns."""
 
 from __future__ import annotations
 
 OWN_SIGNS = "✓✗→←↺…·×●○─│"
-"""What Quorate itself writes beside ASCII. Each takes one column."""
+"""The signs beyond ASCII that Quorate itself writes. Each takes one column."""
 _WITHOUT_SIGNS = dict.fromkeys(map(ord, OWN_SIGNS))
 
 

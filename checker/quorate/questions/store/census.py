@@ -1,4 +1,4 @@
-"""What tells at once that two sets of states have none in common.
+"""A quick test that two sets of states have none in common.
 
 The *profile* of a state says how many elements each set has, in how many cells of each map each bit is set, and what
 the small variables are. In many protocols that nearly tells how many steps have led there. The *census* of some states
