@@ -17,8 +17,9 @@ from pathlib import Path
 from typing import Any
 
 WORDS = {
-    "compile", "doc", "event", "explanation", "explore", "files", "finding", "hint", "liveness", "load", "memory_bytes",
-    "message", "place", "reason", "reasons", "reproduce", "seconds", "text", "total", "warnings",
+    "compile", "doc", "event", "explanation", "explore", "files", "finding", "hint", "in_code", "liveness", "load",
+    "memory_bytes", "message", "not_said", "place", "reason", "reasons", "reproduce", "says", "seconds", "text",
+    "total", "tried", "warnings",
 }  # fmt: skip
 """Keys whose values may change: what is said for a reader, and what a machine takes."""
 
@@ -47,6 +48,9 @@ def lacking(old: Any, new: Any, at: str = "") -> Iterator[str]:
         case dict(), dict():
             for name, value in old.items():
                 yield from lacking(value, new[name], f"{at}.{name}") if name in new else [f"{at}.{name} is gone"]
+        case list(), list() if at.endswith(".variants"):
+            # a new variant may be inserted anywhere
+            yield from lacking({item["name"]: item for item in old}, {item["name"]: item for item in new}, at)
         case list(), list():
             if len(old) > len(new):
                 yield f"{at} had {len(old)}, and has {len(new)}"

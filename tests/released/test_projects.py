@@ -24,7 +24,14 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 
 
 def test_all_releases_are_here():
-    assert {release.name for release in RELEASES} >= {"8754821", "b837b05"}
+    assert {release.name for release in RELEASES} >= {"8754821", "b837b05", "86bd0b6"}
+
+
+def test_additions_are_compatible_and_removals_are_not():
+    old = {"states": 3, "variants": [{"name": "A"}, {"name": "B"}]}
+    new = {"depth": 2, "states": 3, "variants": [{"name": "A", "rule": 1}, {"name": "New"}, {"name": "B"}]}
+    assert list(ANSWERS["lacking"](old, new)) == []
+    assert list(ANSWERS["lacking"](new, old)) == [".depth is gone", ".variants.A.rule is gone", ".variants.New is gone"]
 
 
 @pytest.fixture
