@@ -107,6 +107,15 @@ def compile_model(model: Model, chosen: Sequence[Property] | None = None) -> ir.
     return Compilation(model).system(chosen)
 
 
+def compile_conditions(model: Model, chosen: Sequence[Property]) -> ir.System:
+    """Compile some state or step properties alone, as a system without actions. Raises LoadError."""
+    shared = SharedScope(model, Sources())
+    compiled = tuple(_condition(shared, declared, declared.predicate) for declared in chosen)
+    if shared.diagnostics:
+        raise LoadError(f"{type(model).__name__} has mistakes", diagnostics=tuple(shared.diagnostics))
+    return ir.System(type(model).__name__, packed_variables(model), (), compiled, (), tuple(shared.sites))
+
+
 def _actions(shared: SharedScope) -> Iterator[ir.ActionIR]:
     """The actions, one that receives once for each network that carries its messages."""
     for action in shared.model.actions:

@@ -18,13 +18,24 @@ from quorate.data.verdict import Cut, FairAction, HoldsWithinBounds, Inconclusiv
 
 
 @frozen
+class CannotFail:
+    """The mark of a vacuous invariant: every type-correct state satisfies it at the checked parameter values.
+
+    `unless` has parameters, each with its value raised by one, at which some type-correct state violates it.
+    """
+
+    unless: tuple[tuple[str, int], ...] = ()
+
+
+@frozen
 class PropertyResult:
     """The verdict on one property. `kind` is "invariant", "step_invariant", "reachable", a temporal kind, "deadlock"
     or "fault".
 
     `in_time` is there for a property of runs that holds though the search did not see everything. `witness` is a
     shortest trace to a state a `@reachable` property asks for. `proof` is what z3 said of it beside.
-    `fairness` is what a temporal property that holds rests on.
+    `fairness` is what a temporal property that holds rests on. `cannot_fail` is set for an invariant that z3 showed to
+    be vacuous; None means that it can fail, or that this was not decided.
     """
 
     name: str
@@ -35,6 +46,7 @@ class PropertyResult:
     witness: Trace | None = None
     proof: Proof | None = None
     fairness: tuple[FairAction, ...] = ()
+    cannot_fail: CannotFail | None = None
 
     @property
     def explanation(self) -> str | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import Any
 
 from quorate.compiler import ir
@@ -15,6 +15,7 @@ from quorate.formulas.kinds import Unknowns, terms_of
 from quorate.formulas.statements import SymbolicStep, condition, execute
 from quorate.formulas.terms import Truth, and_, implies, not_, or_, same
 from quorate.formulas.values import CannotEncode, Value
+from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.state import State
 from quorate.language.types import MapType, NetworkType, UnionType
@@ -52,27 +53,7 @@ class Encoding:
 
     def state(self, name: str) -> Symbolic:
         """An unknown state whose variables' names begin with `name`."""
-        unknowns = Unknowns(name)
-        values = [unknowns.value(kind, variable) for variable, kind in self.system.variables]
-        ordered = [
-            self._in_its_queue(kind, value)
-            for (_, kind), value, declared in zip(
-                self.system.variables, values, self.model.variables.values(), strict=True
-            )
-            if isinstance(declared, NetworkType) and isinstance(kind, MapType)
-        ]
-        return Symbolic(values, and_(*unknowns.constraints, *ordered))
-
-    @staticmethod
-    def _in_its_queue(kind: Any, whole: Value) -> Truth:
-        """In an ordered network every message waits in the queue of its sender and its receiver."""
-        union = kind.value_type.element
-        assert isinstance(union, UnionType)
-        right = []
-        for link, queue in enumerate(whole):
-            for there, item in coll.elements(kind.value_type, queue):
-                right.append(implies(there, same(coll.link_rank(kind, item, union), link)))
-        return and_(*right)
+        return unknown_state(self.model, self.system, name)
 
     def literal(self, state: State) -> list[Value]:
         """A native state."""
@@ -139,6 +120,35 @@ class Encoding:
                 f"{type(self.model).__name__} has {len(found)} part{'s' * (len(found) > 1)} that z3 cannot be given",
                 diagnostics=tuple(found),
             )
+
+
+def unknown_state(model: Model, system: ir.System, name: str, only: Container[int] | None = None) -> Symbolic:
+    """Return a symbolic state whose unknowns' names begin with `name`. Raises CannotEncode.
+
+    With `only`, the variables at other indices are None and need no formula.
+    """
+    unknowns = Unknowns(name)
+    values = [
+        unknowns.value(kind, variable) if only is None or index in only else None
+        for index, (variable, kind) in enumerate(system.variables)
+    ]
+    ordered = [
+        _in_its_queue(kind, value)
+        for (_, kind), value, declared in zip(system.variables, values, model.variables.values(), strict=True)
+        if value is not None and isinstance(declared, NetworkType) and isinstance(kind, MapType)
+    ]
+    return Symbolic(values, and_(*unknowns.constraints, *ordered))
+
+
+def _in_its_queue(kind: Any, whole: Value) -> Truth:
+    """In an ordered network every message waits in the queue of its sender and its receiver."""
+    union = kind.value_type.element
+    assert isinstance(union, UnionType)
+    right = []
+    for link, queue in enumerate(whole):
+        for there, item in coll.elements(kind.value_type, queue):
+            right.append(implies(there, same(coll.link_rank(kind, item, union), link)))
+    return and_(*right)
 
 
 def no_formula(refusal: CannotEncode, system: ir.System, part: ir.ActionIR | ir.PropertyIR) -> Diagnostic:

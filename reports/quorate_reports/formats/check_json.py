@@ -124,6 +124,7 @@ def _property(item: PropertyResult) -> dict[str, Any]:
         "witness": None if item.witness is None else trace_to_data(item.witness),
         "explanation": item.explanation,
         "fairness": [asdict(one) | {"per": list(one.per)} for one in item.fairness],
+        "cannot_fail": None if item.cannot_fail is None else {"unless": dict(item.cannot_fail.unless)},
     }
 
 

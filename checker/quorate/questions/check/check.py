@@ -73,8 +73,8 @@ def check(
     Where the nodes of a model are interchangeable, a search with more than 100,000 states keeps one of all states that
     differ only in which node is which, and counts them all; without `symmetry` it keeps every state.
     With `z3_time` another process tries to prove the invariants, beside a search that takes long; when that ends
-    without a violation, it is waited for so many seconds at most. `audit` has the states looked at again, by native
-    Python and by z3.
+    without a violation, it is waited for so many seconds at most, and invariants that every type-correct state
+    satisfies get `cannot_fail`. `audit` has the states looked at again, by native Python and by z3.
     `with_digest` also makes a digest of the set of states. More `threads` (by default one a processor) search faster,
     and find the same.
     `along="time_out(s1), ..., become_leader(s1), ..."` keeps the search to runs that take these steps in this order,
@@ -116,7 +116,8 @@ def check(
             in_order = InOrder(
                 model, along, again, keep_going=keep_going, max_time=max_time, cache_dir=folder, interrupted=asked
             )
-            return in_order.result(properties)
+            result = in_order.result(properties)
+            return _flag_vacuous(result, build, properties, asked) if z3_time else result
         run = Exploration(
             build,
             chosen,
@@ -152,11 +153,24 @@ def check(
         if beside is not None and z3_time is not None:
             waits = 0.0 if isinstance(result.verdict, Violated) else z3_time
             result = with_proofs(result, beside.proofs(waits), model, search)
+        if z3_time:
+            result = _flag_vacuous(result, build, properties, asked)
         if audit:
             result = _audited(result, run, max_time, asked)
         if with_digest:
             result = replace(result, digest=_digest(search, run.kernel.system.variables, folder))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.began))
+
+
+def _flag_vacuous(
+    result: CheckResult, build: Build, properties: Sequence[str] | None, interrupted: Callable[[], bool]
+) -> CheckResult:
+    """Mark the invariants that cannot fail, unless there is a counterexample to report instead."""
+    if isinstance(result.verdict, Violated) or interrupted():
+        return result
+    from quorate.questions.check.vacuity.vacuity import vacuous_invariants, with_vacuity
+
+    return with_vacuity(result, vacuous_invariants(build, properties, interrupted=interrupted))
 
 
 def _refuse_what_cannot_be_stored(

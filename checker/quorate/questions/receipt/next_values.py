@@ -14,9 +14,10 @@ from quorate.data.results import CheckResult
 from quorate.data.verdict import Violated, exit_code
 from quorate.language.finder import variants
 from quorate.language.model import Model
-from quorate.language.params import Constant, Param, one_larger
+from quorate.language.params import Constant
 from quorate.language.properties import Violates
 from quorate.questions.check.check import check
+from quorate.questions.check.vacuity.vacuity import larger
 
 MOST_STATES = 300_000
 SECONDS = 5.0
@@ -82,16 +83,6 @@ def _said_by(model: type[Model], found: BrokenAt) -> str | None:
         if told.is_about(found.broken) and all(at.get(one) == value for one, value in found.parameters.items()):
             return name
     return None
-
-
-def larger(model: Model) -> Iterator[Mapping[str, Constant]]:
-    """Each number of a model with one more."""
-    # nodes that are not alike have parts to play, and there are as many as there are parts
-    counts: dict[str, Param] = dict(model._node_counts())
-    alike = {name: one for name, one in counts.items() if model.lookup(name).symmetric is not False}
-    now = {name: one.default for name, one in alike.items()} | model.parameter_values
-    for name, more in one_larger({**alike, **model.parameters()}, now).items():  # type: ignore[arg-type]
-        yield {name: more}
 
 
 def turned(model: Model) -> Iterator[Mapping[str, Constant]]:

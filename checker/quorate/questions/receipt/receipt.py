@@ -45,6 +45,7 @@ from quorate.language.loading import INSTALLED
 from quorate.language.model import Model
 from quorate.language.types import BoolType
 from quorate.questions.check.check import check
+from quorate.questions.check.vacuity.vacuity import larger
 from quorate.questions.mutate.mutate import Setting
 from quorate.questions.prove.prove import prove
 from quorate.questions.receipt.beyond_bounds import hidden_by_bounds
@@ -52,7 +53,7 @@ from quorate.questions.receipt.by_definition import true_by_definition
 from quorate.questions.receipt.code import TestedCode, doubts_of_code
 from quorate.questions.receipt.data import Receipt, Teeth
 from quorate.questions.receipt.files import digests, files_of
-from quorate.questions.receipt.next_values import NextValues, at_next_values, larger, turned
+from quorate.questions.receipt.next_values import NextValues, at_next_values, turned
 from quorate.questions.receipt.teeth import teeth
 
 SECONDS = 60.0
