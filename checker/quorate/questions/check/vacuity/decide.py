@@ -16,8 +16,8 @@ from quorate.language.endless import is_endless
 from quorate.language.state import State
 from quorate.language.types import Type, versions_in
 from quorate.language.types.versions import counted
+from quorate.questions.check.vacuity.compiled import CompiledInvariant
 from quorate.questions.check.vacuity.sampling import sample
-from quorate.questions.check.vacuity.validity import CompiledInvariant
 
 SAMPLES = 200
 Z3_RESOURCE_LIMIT = 2_000_000

@@ -7,14 +7,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate.compiler.build import Build, build_of
-from quorate.compiler.compile import compile_conditions
 from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
 from quorate.language.chosen_properties import chosen_properties
 from quorate.language.model import Model
 from quorate.language.params import Param, one_larger
-from quorate.language.properties import Property
-from quorate.questions.check.vacuity.validity import CompiledInvariant, validity
+from quorate.questions.check.vacuity.compiled import CompiledInvariant, conditions_of
+from quorate.questions.check.vacuity.validity import validity
 
 INVARIANTS = ("invariant", "step_invariant")
 
@@ -73,11 +72,3 @@ def _conditions_at(build: Build, values: Mapping[str, int], names: Sequence[str]
         return conditions_of(model, [prop for prop in model.model_properties() if prop.name in names])
     except QuorateError:
         return []
-
-
-def conditions_of(model: Model, invariants: Sequence[Property]) -> list[CompiledInvariant]:
-    """Compile invariants of a model without its actions. Raises LoadError."""
-    system = compile_conditions(model, invariants)
-    return [
-        CompiledInvariant(model, prop, system, one) for prop, one in zip(invariants, system.properties, strict=True)
-    ]

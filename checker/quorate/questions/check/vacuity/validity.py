@@ -9,32 +9,19 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.compiler import ir
 from quorate.data.errors import InternalError
-from quorate.data.frozen import frozen
 from quorate.formulas.version import answered_by_z3
 from quorate.host.cache import keep
 from quorate.host.digest import digest
 from quorate.host.processes import start
-from quorate.language.model import Model
-from quorate.language.properties import Property
 from quorate.language.types import NetworkType
+from quorate.questions.check.vacuity.compiled import CompiledInvariant
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
 MAX_CPU_SECONDS = 4.0
 """A backstop for conditions that take very long to evaluate or to encode, which z3's `rlimit` does not cover."""
-
-
-@frozen
-class CompiledInvariant:
-    """An invariant or step invariant of a model instance; `compiled` is its IR, whose sites are in `system`."""
-
-    model: Model
-    invariant: Property
-    system: ir.System
-    compiled: ir.PropertyIR
 
 
 def validity(
