@@ -26,6 +26,8 @@ GIVEN = "_given_"
 """The prefix of the variables that count versions."""
 TEMPORAL = ("eventually", "always_eventually", "eventually_always", "leads_to", "recoverable", "temporal", "refines")
 """The kinds of properties that speak of whole runs, or of what can still come."""
+VIOLATED = "Violated"
+"""The first word of a heading in `Trace.reasons` that is followed by conditions that are true."""
 
 
 @frozen

@@ -20,9 +20,10 @@ from quorate.language.source_text import text_of
 from quorate.language.state import State, data_of
 from quorate.language.titles import title_of
 from quorate.runs.asked import read_steps, step_meant
+from quorate.runs.explained_text import ExplainedText
 from quorate.runs.observed import mismatches
 from quorate.runs.prevented import with_cure
-from quorate.runs.reason import ExplainedText, Explainer, FailedPart, Reason, show
+from quorate.runs.reason import Explainer, FailedPart, Reason, show
 
 
 @frozen

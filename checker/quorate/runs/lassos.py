@@ -31,11 +31,12 @@ class LassoTruth:
         """True if the property is false after these states, however the run goes on."""
         return is_refuted(self.formula, self.along.true, self.along.size)
 
-    def why(self) -> Reason | None:
+    def why(self) -> Reason:
         """The condition that makes it false, in the state where it does."""
         condition, position = self.along.decides(self.formula)
         reason = explain_property(Property("invariant", condition), self.views[position])
-        if reason is not None and self.along.true[condition][position]:
+        reason = reason or Reason(condition.__name__)
+        if self.along.true[condition][position]:
             # it stands below a `not_`, and is true where it must not be
             return Reason(f"not_({condition.__name__})", reads=reason.places())
         return reason

@@ -11,15 +11,14 @@ from __future__ import annotations
 import ast
 import builtins
 import enum
-import linecache
 from collections.abc import Callable, Iterator, KeysView, Mapping, ValuesView
-from dataclasses import field, replace
+from dataclasses import replace
 from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
 from quorate.data.frozen import frozen
-from quorate.data.trace import Place, Trace
+from quorate.data.trace import VIOLATED, Place, Trace
 from quorate.language.actions import ActionDeclaration
 from quorate.language.enabled import asked
 from quorate.language.exceptions import fault_of
@@ -27,6 +26,7 @@ from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.state import State
 from quorate.language.types import Compound, Type
+from quorate.runs.explained_text import ExplainedText, as_operand, loop_variables
 from quorate.runs.expression import StateExpression
 from quorate.runs.returned import returned
 
@@ -40,7 +40,9 @@ OPPOSITE: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Eq: ast.NotEq, ast.NotEq: ast.Eq, ast.Is: ast.IsNot, ast.IsNot: ast.Is, ast.In: ast.NotIn, ast.NotIn: ast.In,
     ast.Lt: ast.GtE, ast.GtE: ast.Lt, ast.Gt: ast.LtE, ast.LtE: ast.Gt,
 }  # fmt: skip
+NO_CHOICE, EVERY_CHOICE = "true for no choice", "true for every choice"
 _NAME = ast.Name("x")
+_NOT = ast.UnaryOp(ast.Not(), _NAME)
 
 Comprehension = ast.GeneratorExp | ast.ListComp | ast.SetComp
 
@@ -84,22 +86,32 @@ class Reason:
             bindings += inner.bindings
         chosen = ", ".join(f"{name} = {value}" for name, value in bindings)
         if inner.denied and len(inner.text) > SHORT:
-            few = "not all" if inner.word == "and" else "none"
-            return [f"{chosen}{': ' if chosen else ''}{few} of these hold:", *(part.line() for part in inner.denied)]
+            # a conjunction has parts only if it is true, a disjunction only if it is false
+            if inner.word == "and":
+                heading = f"{VIOLATED}{f' for {chosen},' if chosen else ''} because all of these hold:"
+            else:
+                heading = f"{chosen}{': ' if chosen else ''}none of these hold:"
+            return [heading, *(part.line() for part in inner.denied)]
         if not inner.parts:
             return [self.line()]
         return [*([f"{chosen}:"] if chosen else []), *(part.line() for part in inner.parts)]
 
     def negated(self) -> Reason:
         """The reason why `not` of it has its value."""
+        whole = self.whole and f"not {as_operand(self.whole, _NOT)}"
         if self.bindings:
-            return replace(self, parts=tuple(part.negated() for part in self.parts))
+            return replace(self, parts=tuple(part.negated() for part in self.parts), whole=whole)
+        if self.denied:
+            return Reason(self.text.removeprefix("not "), word=self.word, parts=self.denied)
         if self.parts:
             inner = f" {self.word} ".join(part.in_short() for part in self.parts)
             return Reason(f"not ({inner})", word=self.word, reads=self.places(), denied=self.parts)
         # "it is True" would be said of what stands behind the `not`
         remark = "" if self.remark in PLAIN else self.remark
-        return replace(self, text=f"not {_as_operand(self.text)}", remark=remark)
+        if self.whole:
+            was, now = (NO_CHOICE, EVERY_CHOICE) if remark.startswith(NO_CHOICE) else (EVERY_CHOICE, NO_CHOICE)
+            remark = now + remark.removeprefix(was)
+        return replace(self, text=f"not {as_operand(self.text, _NOT)}", remark=remark, whole=whole)
 
     def _own(self) -> str:
         return f"{self.text} ({self.remark})" if self.remark else self.text
@@ -143,61 +155,6 @@ def explain_expression(expression: StateExpression, state: State) -> Reason:
     return Explainer().reason(statement.value, space, ExplainedText(function.path, {}))
 
 
-@frozen
-class ExplainedText:
-    """How the source of one file reads in the explanation: loop variables as their values, parameters as the caller
-    wrote them, enum members by their name alone. `places` are the parameters that are given a place of the state."""
-
-    path: str
-    names: Mapping[str, str]
-    places: Mapping[str, Place] = field(default_factory=dict)
-
-    def bound(self, more: Mapping[str, str]) -> ExplainedText:
-        places = {name: place for name, place in self.places.items() if name not in more}
-        return ExplainedText(self.path, {**self.names, **more}, places)
-
-    def of(self, node: ast.expr) -> str:
-        """The source of an expression, on one line."""
-        lines = [linecache.getline(self.path, number).encode() for number in range(node.lineno, _end(node)[0] + 1)]
-        pieces, (line, column) = [], (node.lineno, node.col_offset)
-        for part, text in sorted(self._replaced(node), key=lambda found: (found[0].lineno, found[0].col_offset)):
-            pieces += [_between(lines, node.lineno, (line, column), (part.lineno, part.col_offset)), text]
-            line, column = _end(part)
-        pieces.append(_between(lines, node.lineno, (line, column), _end(node)))
-        return " ".join("".join(pieces).split()).replace("( ", "(").replace(" )", ")")
-
-    def _replaced(self, node: ast.AST) -> Iterator[tuple[ast.expr, str]]:
-        if isinstance(node, ast.Name) and node.id in self.names:
-            yield node, self.names[node.id]
-        elif isinstance(node, ast.Attribute) and _is_member(node):
-            yield node, node.attr
-        else:
-            for child in ast.iter_child_nodes(node):
-                yield from self._replaced(child)
-
-
-def _end(node: ast.expr) -> tuple[int, int]:
-    return node.end_lineno or node.lineno, node.end_col_offset or node.col_offset
-
-
-def _between(lines: list[bytes], first: int, start: tuple[int, int], stop: tuple[int, int]) -> str:
-    """The text between two positions, without comments."""
-    found = []
-    for number in range(start[0], stop[0] + 1):
-        line = lines[number - first]
-        low = start[1] if number == start[0] else 0
-        text = line[low : stop[1]] if number == stop[0] else line[low:].split(b"  #")[0]
-        found.append(text.decode())
-    return "\n".join(found)
-
-
-def _is_member(node: ast.Attribute) -> bool:
-    """True if this is `m.Role.LEADER`: a member of a class, written in capitals."""
-    inner = node.value
-    owner = inner.attr if isinstance(inner, ast.Attribute) else inner.id if isinstance(inner, ast.Name) else ""
-    return owner[:1].isupper() and node.attr.isupper()
-
-
 class Explainer:
     """Evaluates expressions with Python, and keeps what decided them."""
 
@@ -215,13 +172,16 @@ class Explainer:
             return None
         if found is None:
             return None
+        texts = texts.without({name for name, value in names.items() if found.space[name] is not value})
         for name, value in found.written:
             shown = texts.of(value)
             texts = texts.bound({name: shown if isinstance(value, SIMPLE) else f"({shown})"})
         chosen = {name: show(found.space[name]) for name in found.chosen}
         reason = self.reason(found.node, found.space, texts.bound(chosen))
         reason = reason.negated() if found.is_negated else reason
-        return Reason(reason.text, bindings=tuple(chosen.items()), parts=(reason,)) if chosen else reason
+        if not chosen:
+            return reason
+        return Reason(reason.text, bindings=tuple(chosen.items()), parts=(reason,), whole=reason.whole or reason.text)
 
     def value(self, node: ast.expr, space: dict[str, Any]) -> Any:
         """What an expression comes to: its value, or a `FailedPart`."""
@@ -312,25 +272,31 @@ class Explainer:
     ) -> Reason:
         """What decided `not` of a comparison, as the opposite one."""
         opposite = ast.copy_location(ast.Compare(node.left, [operator()], node.comparators), node)
-        sides = [texts.of(side) for side in (node.left, *node.comparators)]
+        if self.value(opposite, space) is self.value(node, space):
+            # sets are partially ordered: `not a <= b` does not imply `a > b`
+            return self.reason(node, space, texts).negated()
+        sides = [as_operand(texts.of(side), node) for side in (node.left, *node.comparators)]
         text = ast.unparse(ast.Compare(_NAME, [operator()], [_NAME]))[1:-1].join(sides)
         return Reason(text, self.compared(opposite, space, texts))
 
     def quantifier(self, name: str, node: Comprehension, space: dict[str, Any], texts: ExplainedText) -> Reason:
         """The first binding that decides; if none does, that it is so for every one."""
-        whole = f"{name}({texts.of(node).removeprefix('(').removesuffix(')')})"
+        source = texts.of(node)
+        whole = f"{name}{source}" if isinstance(node, ast.GeneratorExp) else f"{name}({source})"
         try:
             for bound in self.bindings(node.generators, space):
                 inner = {**space, **bound}
                 if self.decides(node.elt, inner, name == "any"):
                     shown = {key: show(value) for key, value in bound.items()}
                     part = self.reason(node.elt, inner, texts.bound(shown))
-                    return Reason(texts.of(node), bindings=tuple(shown.items()), parts=(part,), whole=whole)
+                    return Reason(source, bindings=tuple(shown.items()), parts=(part,), whole=whole)
         except Exception as error:  # noqa: BLE001 - whatever the model's own text raises
-            return Reason(texts.of(node), _said(FailedPart(fault_of(error, "", {}).message)))
-        many = "for no choice" if name == "any" else "for every choice"
+            return Reason(whole, _said(FailedPart(fault_of(error, "", {}).message)))
+        many, texts = NO_CHOICE if name == "any" else EVERY_CHOICE, texts.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
-        return Reason(texts.of(node.elt), f"{many} of {names}", whole=whole)
+        filters = [as_operand(texts.of(test), _NOT) for generator in node.generators for test in generator.ifs]
+        where = f" where {' and '.join(filters)}" if filters else ""
+        return Reason(texts.of(node.elt), f"{many} of {names}{where}", whole=whole)
 
     def bindings(self, generators: list[ast.comprehension], space: dict[str, Any]) -> Iterator[dict[str, Any]]:
         """All bindings of nested generators that pass their conditions, in order. Raises whatever they raise."""
@@ -404,15 +370,6 @@ class Explainer:
             return self.function(function, names, ExplainedText(function.path, shown, places))
         finally:
             self.depth -= 1
-
-
-def _as_operand(text: str) -> str:
-    """A condition as it stands behind a `not`."""
-    try:
-        node = ast.parse(text, mode="eval").body
-    except (SyntaxError, ValueError):
-        return f"({text})"
-    return f"({text})" if isinstance(node, ast.BoolOp | ast.IfExp | ast.Lambda) else text
 
 
 def _plain(called: Any) -> tuple[Callable[..., Any] | None, Any]:

@@ -299,7 +299,8 @@ class _Rerunner:
             if one.kind == "invariant" and one != prop and not all(self._value(run, one, view) for view in before)
         ]
         excluded = [in_words(WouldBeExcluded(tuple(others)))] if others else []
-        return Still(because(self.trace(run, "induction", prop.name), explain_property(prop, *views), *excluded))
+        reason = explain_property(prop, *views) or Reason(prop.name)
+        return Still(because(self.trace(run, "induction", prop.name), reason, *excluded))
 
     def _recoverable(self, prop: Property, run: Run) -> Outcome:
         found = reaches(self.model, run.last, lambda state: self._value(run, prop, self.model.at(state)), MOST_STATES)

@@ -45,7 +45,7 @@ from quorate.language.types import (
 )
 from quorate.runs.asked import read_steps, step_meant
 from quorate.runs.reads import with_claim
-from quorate.runs.reason import because, explain_property
+from quorate.runs.reason import Reason, because, explain_property
 
 MOST = 60
 """The most steps of a sequence: a number of the language has a bit for each, and one more."""
@@ -197,7 +197,7 @@ class Along:
             wanted = prop.kind == "reachable"
             last = next(number for number, view in enumerate(views) if bool(prop(view)) == wanted)
             deciding = [views[last]]
-        reason = None if prop.kind == "reachable" else explain_property(prop, *deciding)
+        reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
         shown = replace(told, kind=prop.kind, property=prop.name, steps=told.steps[: last + 1], decided_by=())
         shown = with_claim(because(shown, reason), model)
         return shown if last + 1 == len(told) else replace(shown, reasons=(*shown.reasons, in_words(RestCanFollow())))

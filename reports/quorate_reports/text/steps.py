@@ -16,6 +16,7 @@ from quorate_reports.text.view import TIME, View
 from quorate_reports.text.wording import count
 
 NOTHING = ("nothing changes", QUIET)
+NOTHING_SHOWN = ("only hidden variables change", QUIET)
 NUMBER = 6
 """The columns before a call."""
 WIDEST_CALL = 24
@@ -99,14 +100,16 @@ def _rows(trace: Trace, view: View) -> Iterator[TraceLine]:
         else:
             found = sorted(view.changes(number), key=lambda change: change.variable not in (TIME, *trace.reads))
             if step.received is not None:
-                # the call names it already
-                found = [change for change in found if (change.old, change.new) != (show(step.received), None)]
+                # the call names the message already, so its removal is listed only if there is no other change
+                others = [change for change in found if (change.old, change.new) != (show(step.received), None)]
+                found = others if others or step.title else found
             always = {name: value for name, value in state.items() if name in view.always}
             values = tuple(_styled(trace, change.variable, assigned(change)) for change in found)
             values += tuple(_state(trace, always))
         mark = f"{number}?" if step.is_guess else str(number)
         # what a step calls itself says what it does
-        yield TraceLine(mark, show_step(step), values or (() if step.title else (NOTHING,)))
+        nothing = NOTHING if step.state == trace.steps[number - 1].state else NOTHING_SHOWN
+        yield TraceLine(mark, show_step(step), values or (() if step.title else (nothing,)))
     failing = trace.failing()
     if trace.fault is not None and failing is not None and trace.property is None:
         call = show_step(failing)

@@ -12,7 +12,7 @@ from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import BAD, GOOD, NEW, QUIET, TextPage
 from quorate_reports.text.values import Change, printable, show_parameters
 from quorate_reports.text.view import View
-from quorate_reports.text.wording import GOOD_KINDS, MARKS, claim, setting
+from quorate_reports.text.wording import GOOD_KINDS, MARKS, claim, has_false_condition, setting
 
 DETAIL = 6
 FALSE = "false: "
@@ -63,13 +63,14 @@ def write_reasons(page: TextPage, trace: Trace) -> None:
         return
     if trace.reasons:
         page.blank()
-    left, lead = MOST, FALSE if trace.kind not in GOOD_KINDS else " " * len(FALSE)
+    left, lead = MOST, FALSE if has_false_condition(trace) else ""
+    hang = " " * (len(lead) or 2)
     for reason in trace.reasons:
         text = printable(reason)
         shown = text if len(text) <= left else f"{text[:left]}…"
-        for line in textwrap.wrap(shown, max(20, page.width - 2 - len(FALSE)), break_on_hyphens=False):
+        for line in textwrap.wrap(shown, max(20, page.width - 2 - len(hang)), break_on_hyphens=False):
             page.line((lead, QUIET), line, indent=2, wraps=False)
-            lead = " " * len(FALSE)
+            lead = hang
         left -= len(text)
         if left <= 0:
             return

@@ -7,7 +7,7 @@ from typing import assert_never
 
 from quorate.data.errors import listed
 from quorate.data.results import CheckResult, Symmetry, Walks
-from quorate.data.trace import Data, Fault, Trace
+from quorate.data.trace import VIOLATED, Data, Fault, Trace
 from quorate.data.verdict import (
     Cut,
     FairAction,
@@ -294,3 +294,13 @@ def only_names(symmetry: Symmetry) -> str:
     """Why it is enough to look at some of the states."""
     which = listed([f"which {printable(node)} is which" for node in symmetry.nodes])
     return f"the others differ from one of them only in {which}"
+
+
+def has_false_condition(trace: Trace) -> bool:
+    """Return True if the first of a trace's reasons is a false condition, which reports label with `false:`.
+
+    Otherwise it is a true statement: a heading, or the step that a refined model does not have.
+    """
+    if not trace.reasons or trace.fault is not None or trace.kind in (*GOOD_KINDS, "refines"):
+        return False
+    return not trace.reasons[0].startswith(f"{VIOLATED} ")

@@ -16,7 +16,7 @@ from quorate.language.refinement import Refinement
 from quorate.language.state import State, Transition
 from quorate.runs.attempt import values_at
 from quorate.runs.lassos import LassoTruth, may_change, unfair_to
-from quorate.runs.reason import because, explain_property, show
+from quorate.runs.reason import Reason, because, explain_property, show
 from quorate.runs.refinements import not_refined
 from quorate.search.liveness.fairness import Groups
 from quorate.search.liveness.lasso import Lasso
@@ -48,7 +48,7 @@ class LassoReplay:
         states = self.states(path)
         if prop(self.model.at(states[-1])):
             raise self.replay.disagreement(f"{prop.name} is true natively in a state from which it is out of reach")
-        reason = explain_property(prop, self.model.at(states[-1]))
+        reason = explain_property(prop, self.model.at(states[-1])) or Reason(prop.name)
         trace = self.replay.trace("recoverable", prop.name, states)
         return because(trace, reason, in_words(LostForEver(count)))
 

@@ -24,7 +24,7 @@ from quorate_reports.text.values import (
     without,
 )
 from quorate_reports.text.view import View
-from quorate_reports.text.wording import GOOD_KINDS, claim, subject
+from quorate_reports.text.wording import GOOD_KINDS, claim, has_false_condition, subject
 
 OTHERS = "others"
 MOST_LANES = 8
@@ -197,7 +197,7 @@ class _DiagramBuilder:
             stretches=tuple(self._stretches()),
             reasons=tuple(fault or map(printable, trace.reasons)),
             is_good=trace.kind in GOOD_KINDS,
-            is_false=not fault and trace.kind not in GOOD_KINDS,
+            is_false=has_false_condition(trace),
             columns=self.followed.columns,
             flag=self.followed.flag,
             begins_anywhere=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
