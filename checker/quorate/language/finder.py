@@ -29,7 +29,8 @@ GROUP = "quorate.models"
 
 def find_model(spec: str) -> type[Model]:
     """The model that `spec` means: a shipped name (`raft`), a variant of it (`raft:Careless`), a file (`my_raft.py`, or
-    `my_raft`), a class in a file (`my_raft.py:Raft`), or a dotted path (`pkg.mod:Raft`, `pkg.mod.Raft`, `pkg.mod`).
+    `my_raft`), a package by path (`./my_raft`), a class in either (`my_raft.py:Raft`), or a dotted path
+    (`pkg.mod:Raft`, `pkg.mod.Raft`, `pkg.mod`).
 
     Raises LoadError if there is none, or several to choose from, or its module does not load.
     """
@@ -184,10 +185,16 @@ def _entry_points() -> dict[str, EntryPoint]:
 def file_meant(place: str) -> Path | None:
     """The file that a place names, if it names one: `my_raft` is `my_raft.py` if that is there, and no shipped name."""
     if place.endswith(".py") or "/" in place or place == str(STANDARD):
-        return called(Path(place))
-    file = called(Path(f"{place}.py"))
-    # any text may be asked for, also one too long for a file
-    return file if os.path.isfile(file) and place not in _entry_points() else None  # noqa: PTH113
+        path = called(Path(place))
+        return path / "__init__.py" if os.path.isfile(path / "__init__.py") else path  # noqa: PTH113
+    return None if place in _entry_points() else local_module(place)
+
+
+def local_module(name: str) -> Path | None:
+    """Return `NAME.py` or `NAME/__init__.py` if the current folder has it."""
+    files = (called(Path(f"{name}.py")), called(Path(name, "__init__.py")))
+    # unlike Path.is_file, this accepts a name that is too long for a file
+    return next((file for file in files if os.path.isfile(file)), None)  # noqa: PTH113
 
 
 def _find_dotted(place: str, name: str) -> type[Model] | None:
@@ -217,17 +224,27 @@ def _exists(module: str) -> bool:
 
 
 def _models_in(module: ModuleType) -> list[type[Model]]:
-    """The models that a module defines, in source order; imported ones are not its own."""
+    """List the models that a module defines, in source order; for a package without any, those it re-exports."""
+    visible = _visible_models(module)
+    own = [model for model in visible if model.__module__ == module.__name__]
+    return own or [model for model in visible if _is_inside(sys.modules.get(model.__module__), module)]
+
+
+def _visible_models(module: ModuleType) -> list[type[Model]]:
+    """List the models that a module defines or imports."""
     from quorate.language.model import Model
 
     return [
         value
         for key, value in vars(module).items()
-        if isinstance(value, type)
-        and issubclass(value, Model)
-        and value.__module__ == module.__name__
-        and value.__name__ == key
+        if isinstance(value, type) and issubclass(value, Model) and value is not Model and value.__name__ == key
     ]
+
+
+def _is_inside(module: ModuleType | None, package: ModuleType) -> bool:
+    """Return True if `package` is a package and the file of `module` is in its folder."""
+    inner, outer = getattr(module, "__file__", None), Path(getattr(package, "__file__", None) or "")
+    return inner is not None and outer.name == "__init__.py" and outer.resolve().parent in Path(inner).resolve().parents
 
 
 def _choose(module: ModuleType, name: str, place: str) -> type[Model]:
@@ -239,7 +256,7 @@ def _choose(module: ModuleType, name: str, place: str) -> type[Model]:
         chosen = getattr(module, name, None)
         if isinstance(chosen, type) and issubclass(chosen, Model) and chosen is not Model:
             return chosen
-        names = [model.__name__ for model in own]
+        names = [model.__name__ for model in _visible_models(module)]
         listing = f"its models are {', '.join(names)}" if names else "it defines no model"
         raise LoadError(f"{place} has no model {name}", hint=nearest(name, names) or listing)
     mains = [model for model in own if model.expected is None] or own

@@ -15,10 +15,10 @@ import linecache
 import os
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import field
 from importlib.machinery import ModuleSpec, SourceFileLoader
-from importlib.util import decode_source, spec_from_file_location
+from importlib.util import decode_source, resolve_name, spec_from_file_location
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -84,6 +84,7 @@ def load_file(path: Path) -> ModuleType:
     """
     place = _place(path)
     with Imports(str(place.parent)) as imports:
+        imports.import_enclosing_packages(place)
         return imports.module(place, str(path))
 
 
@@ -99,6 +100,17 @@ def _package(folder: Path) -> tuple[str, str]:
         names.insert(0, folder.name)
         folder = folder.parent
     return ".".join(names), str(folder)
+
+
+def _top_level_imports(tree: ast.Module, package: str) -> Iterator[str]:
+    """Yield the absolute names of the modules that a module of `package` imports unconditionally."""
+    for statement in tree.body:
+        if isinstance(statement, ast.Import):
+            yield from (alias.name for alias in statement.names)
+        elif isinstance(statement, ast.ImportFrom):
+            # Python reports a relative import that leaves the package when it executes the statement
+            with contextlib.suppress(ImportError):
+                yield resolve_name("." * statement.level + (statement.module or ""), package)
 
 
 def loaded_files() -> dict[Path, bytes]:
@@ -172,9 +184,13 @@ class Imports:
             # a file in a package may import it by its name
             path = [self.root]
         found = found_after(self, name, path, target)
+        is_sibling = found is None and path is None and bool(self.package)
+        if is_sibling:
+            # as under `python -m package.module`, the modules next to the package can be imported too
+            found = found_after(self, name, [self.root], target)
         if found is None or name.partition(".")[0] in OWN:
             return found
-        beside = self._is_beside(name, found)
+        beside = is_sibling or self._is_beside(name, found)
         if found.loader is None and beside:
             # a folder without __init__.py
             self.names.append(name)
@@ -200,6 +216,22 @@ class Imports:
         places = [found.origin] if found.has_location else list(found.submodule_search_locations or ())
         near = (self.folder, self.folder / last) if self.folder is not None else ()
         return any(place in near or place.parent in near for place in (Path(str(one)).resolve() for one in places))
+
+    def import_enclosing_packages(self, place: Path) -> None:
+        """Import the enclosing packages that the file's own imports would run, before the file itself.
+
+        An `__init__.py` often re-exports names from the file, and would otherwise see it half executed. A package that
+        the file does not import is not run.
+        """
+        known = _loaded(place)
+        if not self.package or (known is not None and vars(known)[RECORD].are_current()):
+            return
+        enclosing = self.package.split(".")[: -1 if place.name == "__init__.py" else None]
+        read = _read_for(place)
+        for name in _top_level_imports(parse(content_of(read), str(read)), self.package):
+            for depth in range(1, len(enclosing) + 1):
+                if name.split(".")[:depth] == enclosing[:depth]:
+                    importlib.import_module(".".join(enclosing[:depth]))
 
     # -- modules by their place
 

@@ -1,0 +1,67 @@
+"""A model in a package loads by the path of its file, or of the package, as it does by its dotted name."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.data.errors import LoadError
+from quorate.language.finder import find_model
+
+MODEL = """\
+from quorate import Int, Model
+{imports}
+
+
+class Counter(Model):
+    n = Int(0, TOP, init=0)
+    top = TOP
+"""
+
+
+def write(files):
+    for name, text in files.items():
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_text(text)
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize("export", ["from proto.model import Counter", "from .model import Counter"])
+@pytest.mark.parametrize(
+    "imports", ["from proto.limits import TOP", "from .limits import TOP", "from . import limits; TOP = limits.TOP"]
+)
+@pytest.mark.parametrize("spec", ["proto/model.py", "proto/", "./proto:Counter", "proto", "proto/__init__.py"])
+def test_a_package_that_re_exports_the_model(spec, imports, export):
+    """The `__init__.py` used to see the model's module half executed, which was reported as an ImportError."""
+    write({"proto/__init__.py": export, "proto/limits.py": "TOP = 2", "proto/model.py": MODEL.format(imports=imports)})
+    assert find_model(spec).top == 2
+    write({"proto/limits.py": "TOP = 33"})
+    assert find_model(spec).top == 33
+
+
+def test_a_nested_package_and_a_module_next_to_it():
+    imports = "from outer.limits import SOME\nfrom common import MORE\nTOP = SOME + MORE"
+    write({
+        "src/common.py": "MORE = 2",
+        "src/outer/__init__.py": "from outer.inner.model import Counter",
+        "src/outer/limits.py": "SOME = 1",
+        "src/outer/inner/__init__.py": "",
+        "src/outer/inner/model.py": MODEL.format(imports=imports),
+    })  # fmt: skip
+    assert find_model("src/outer/inner/model.py").top == 3
+
+
+def test_a_package_that_the_model_does_not_import_is_not_run():
+    write({"app/__init__.py": "raise SystemExit('needs a database')", "app/model.py": MODEL.format(imports="TOP = 1")})
+    assert find_model("app/model.py").top == 1
+
+
+@pytest.mark.parametrize("spec", ["raft:DoubleVot", "quorate_models.raft:DoubleVot", "imports.py:DoubleVot"])
+def test_a_misspelled_model_is_compared_with_imported_models_too(spec):
+    write({"imports.py": "from quorate_models.raft import DoubleVote"})
+    with pytest.raises(LoadError) as caught:
+        find_model(spec)
+    assert "DoubleVote" in caught.value.hint
