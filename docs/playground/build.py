@@ -16,7 +16,7 @@ from pathlib import Path
 
 from rich.cells import cell_len
 
-from quorate_reports.cli.new import STARTERS, starter
+from quorate_reports.cli.starter_models import STARTERS, starter
 from quorate_reports.pages.environment import colours
 
 HERE = Path(__file__).parent

@@ -218,13 +218,13 @@ def test_each_folder_has_its_floor(repository):
 
 
 def test_a_question_has_one_name(repository):
-    """Whoever changes `chance` opens the two folders of that name. Only the explorer asks nothing that is not asked
-    elsewhere."""
+    """Whoever changes `chance` opens the two folders of that name. Only `explore` and `new` have no engine of their
+    own."""
     answered, worded = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/questions", "reports/quorate_reports/questions")
     )
-    assert worded - answered == {"explore"}
+    assert worded - answered == {"explore", "new"}
     assert answered <= worded
 
 

@@ -82,7 +82,20 @@ def _run(words: Sequence[str], page: TextPage, errors: TextPage, interrupted: Ca
         from quorate_reports.cli.saving import refuse_unwritable
 
         refuse_unwritable(folder, "--out")
+    _note_local_copies(options, errors)
     return int(module.run(options, page, errors, interrupted))
+
+
+def _note_local_copies(options: object, errors: TextPage) -> None:
+    """Warn where a name means a shipped protocol although the current folder has a module of that name."""
+    from quorate.language.finder import local_module, shipped_names, split_spec
+
+    for spec in filter(None, [getattr(options, "model", None), *getattr(options, "suites", ())]):
+        name = split_spec(spec)[0]
+        copy = local_module(name.replace("-", "_")) if name in shipped_names() else None
+        if copy is not None and not Path(name, "quorate.toml").is_file():
+            path = f"./{copy.parent}" if copy.name == "__init__.py" else copy
+            errors.line(("note: ", WARN), f"{name} is the shipped protocol, not {path} in this folder", wraps=False)
 
 
 def _meant(words: Sequence[str]) -> str:

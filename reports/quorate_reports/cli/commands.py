@@ -25,7 +25,7 @@ class Command:
 
 JOBS = {
     "Find": {
-        "new": Command("write a model to start from", "cli.new", "NewOptions"),
+        "new": Command("write a starter model, or copy a protocol", "questions.new.command", "NewOptions"),
         "check": Command("search for a way to break a model", "questions.check.command", "CheckOptions"),
         "simulate": Command(
             "take random walks where a model is too large", "questions.simulate.command", "SimulateOptions"
@@ -44,7 +44,7 @@ JOBS = {
         ),
     },
     "Hold": {
-        "test": Command("run the checks of this project", "questions.suite.command", "TestOptions"),
+        "test": Command("run a project's or a protocol's checks", "questions.suite.command", "TestOptions"),
         "check-log": Command("compare a program's log with a model", "questions.real_code.command", "CheckLogOptions"),
         "diff": Command("what an edit changes in behaviour", "questions.diff.command", "DiffOptions"),
         "mutate": Command("would the properties notice a mistake?", "questions.mutate.command", "MutateOptions"),

@@ -14,6 +14,7 @@ from quorate.language.finder import shipped_names
 from quorate_reports.cli.commands import COMMANDS
 from quorate_reports.cli.declared_names import declared, variants
 from quorate_reports.cli.options import argument
+from quorate_reports.cli.starter_models import STARTERS
 from quorate_reports.text.text_page import TextPage
 
 SHELLS = ("bash", "zsh", "fish")
@@ -79,6 +80,8 @@ def _of_command(name: str, before: Sequence[str], last: str) -> Iterator[tuple[s
                 yield flag, field.metadata["help"]
     elif len(given) < len(arguments):
         yield from _values(arguments[len(given)], given, last)
+    elif arguments and arguments[-1].default == ():
+        yield from _values(arguments[-1], given, last)
 
 
 def _values(field: Field[Any], given: Sequence[str], last: str) -> Iterator[tuple[str, str]]:
@@ -120,6 +123,8 @@ def _properties(given: Sequence[str], last: str) -> list[str]:
 VALUES: Mapping[str, Callable[[Sequence[str], str], Sequence[str]]] = {
     "MODEL": _models,
     "TRACE or MODEL": lambda given, last: [*_models(given, last), *(f for f in _files(given, last) if ".json" in f)],
+    "SUITE": lambda given, last: [*shipped_names(), *_files(given, last)],
+    "STARTER or PROTOCOL": lambda given, last: [*STARTERS, *shipped_names()],
     "COMMAND or language": lambda given, last: [*COMMANDS, "language"],
     "NAME=VALUE": _parameters,
     "PROPERTY": _properties,

@@ -72,7 +72,7 @@ def _write_rows(page: TextPage, rows: list[tuple[str, str]]) -> None:
 
 def _placeholder(field: Field[Any]) -> str:
     name: str = field.metadata["metavar"]
-    return name if field.default is MISSING else f"[{name}]"
+    return name if field.default is MISSING else f"[{name}{' ...' if field.default == () else ''}]"
 
 
 def _written(field: Field[Any]) -> str:

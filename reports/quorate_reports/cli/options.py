@@ -40,6 +40,11 @@ def argument(
     return dataclasses.field(default=default, metadata=about)
 
 
+def arguments(metavar: str, help: str) -> Any:
+    """Declare an argument that may be given any number of times."""
+    return dataclasses.field(default=(), metadata={"metavar": metavar, "help": help, "type": str, "choices": None})
+
+
 def option(
     flags: str,
     help: str,
@@ -187,7 +192,7 @@ def _parser(declared: Iterable[dataclasses.Field[Any]]) -> argparse.ArgumentPars
         about: dict[str, Any] = {name: field.metadata[name] for name in ("metavar", "type")}
         flags, default = field.metadata.get("flags"), field.default
         if flags is None:
-            parser.add_argument(field.name, nargs="?", **about)
+            parser.add_argument(field.name, nargs="*" if default == () else "?", **about)
         elif default is False:
             parser.add_argument(*flags, dest=field.name, action="store_true")
         elif default == ():
@@ -231,7 +236,7 @@ def _words(options: Any) -> Iterator[str]:
         if value is None or value == field.default or not about.get("again", True):
             continue
         if "flags" not in about:
-            yield str(value)
+            yield from map(str, value) if isinstance(value, tuple) else [str(value)]
         elif value is True:
             yield about["flags"][0]
         else:

@@ -61,6 +61,14 @@ def parse_points(model: type[Model], texts: Sequence[str]) -> Points:
     return Points(tuple(swept), tuple(dict(zip(chosen, values, strict=True)) for values in product))
 
 
+def split_any(model: type[Model], texts: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Separate the numeric parameters that are given as `any` from the other `-p` options."""
+    numbers = [*model._node_counts(), *(name for name, one in model.parameters().items() if one.choices is None)]
+    free = {text: text.partition("=")[0].strip() for text in texts if text.partition("=")[2].strip() == "any"}
+    free = {text: name for text, name in free.items() if name in numbers}
+    return tuple(dict.fromkeys(free.values())), tuple(text for text in texts if text not in free)
+
+
 def _values(param: Param, text: str) -> list[Constant]:
     ends = [end.strip() for end in text.split("..")]
     if len(ends) == 2 and all(ends) and param.choices is None:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
-from quorate_reports.cli.new import STARTERS
+from quorate_reports.cli.starter_models import STARTERS
 
 # the bugs as they are told among programmers, each with the fewest steps in which it can happen, counted by hand
 BUGS = {

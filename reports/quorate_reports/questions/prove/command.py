@@ -32,7 +32,7 @@ from quorate_reports.cli.options import (
     quiet,
     report_format,
 )
-from quorate_reports.cli.points import parse_points
+from quorate_reports.cli.points import parse_points, split_any
 from quorate_reports.cli.progress import LiveLine
 from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.saving import default_folder, save_or_tell
@@ -152,7 +152,7 @@ class ProveCommand:
     def run(self) -> int:
         """Prove what was asked for; the exit code."""
         model = find_faulty(self.options.model, self.options.faults)
-        self.insisted, given = _any(model, self.options.parameters)
+        self.insisted, given = split_any(model, self.options.parameters)
         points = parse_points(model, given)
         if points.swept:
             raise UsageError(
@@ -275,14 +275,6 @@ class ProveCommand:
 
     def _write_json(self, data: dict[str, Any]) -> None:
         self.page.verbatim(json.dumps(data, indent=2))
-
-
-def _any(model: type[Model], texts: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The parameters that are given as `any`, and the other `-p` options. A word that a parameter knows is a value."""
-    numbers = [*model._node_counts(), *(name for name, one in model.parameters().items() if one.choices is None)]
-    free = {text: text.partition("=")[0].strip() for text in texts if text.partition("=")[2].strip() == "any"}
-    free = {text: name for text, name in free.items() if name in numbers}
-    return tuple(dict.fromkeys(free.values())), tuple(text for text in texts if text not in free)
 
 
 def free_numbers(instance: Model, parameters: Sequence[str]) -> tuple[str, ...]:

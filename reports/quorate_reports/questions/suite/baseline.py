@@ -94,8 +94,15 @@ def _quoted(text: str) -> str:
 
 
 def differences(old: BaselineCounts, new: BaselineCounts) -> tuple[str, ...]:
-    """The differences in words, the weightiest first."""
-    found = [*_verdicts(old, new), *_actions(old, new), *_levels(old, new)]
+    """Describe how a result differs from the baseline, most important first.
+
+    Counts are compared only between complete searches.
+    """
+    found = list(_verdict(old, new))
+    # a baseline does not record whether its search was complete, but one with the same verdict stopped alike
+    if new.stopped_early or (found and old.verdict in ("violated", "inconclusive")):
+        return tuple(found)
+    found += [*_properties(old, new), *_actions(old, new), *_levels(old, new)]
     for name, what in (("terminal", "terminal state"), ("cut", "cut step"), ("generated", "generated step")):
         if getattr(old, name) != getattr(new, name):
             found.append(_by(getattr(old, name), getattr(new, name), what))
@@ -104,7 +111,7 @@ def differences(old: BaselineCounts, new: BaselineCounts) -> tuple[str, ...]:
     return (*found, *_coverage(old, new))
 
 
-def _verdicts(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
+def _verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     def named(facts: BaselineCounts) -> str:
         return f"{facts.verdict} ({facts.property})" if facts.property else facts.verdict
 
@@ -112,6 +119,9 @@ def _verdicts(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
         yield f"it was {named(old)}, and is {named(new)}"
     elif old.steps != new.steps:
         yield f"the counterexample has {count(new.steps or 0, 'step')}, and had {old.steps or 0}"
+
+
+def _properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     for name in dict.fromkeys((*old.properties, *new.properties)):
         before, after = old.properties.get(name), new.properties.get(name)
         if before is None:

@@ -12,48 +12,43 @@ from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import NothingCheckedError, UsageError
 from quorate.data.frozen import frozen
-from quorate.data.reasons.advice import BaselineDiffers, BigLeftOut, NotInBaseline, Stale, in_words
 from quorate.host.processes import default_workers
-from quorate_reports.cli.faults import find_faulty
-from quorate_reports.cli.options import argument, command_line, folder, max_time, option, quiet, report_format
+from quorate_reports.cli.options import arguments, command_line, folder, max_time, option, quiet, report_format
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.revisions import last_change
-from quorate_reports.cli.saving import refuse_unwritable, save_or_tell, write_file
-from quorate_reports.cli.sources import source_of
-from quorate_reports.formats.trace_file import file_name
+from quorate_reports.cli.saving import refuse_unwritable, write_file
 from quorate_reports.questions.suite.baseline import baseline_text, differences, read_baseline
 from quorate_reports.questions.suite.entries import Suite, SuiteEntry, find_suite, read_suite
 from quorate_reports.questions.suite.live import LiveTable
-from quorate_reports.questions.suite.report import (
-    SuiteReport,
-    findings,
-    github,
-    junit,
-    markdown,
-    report_to_data,
-    summary,
+from quorate_reports.questions.suite.report import SuiteReport, github, junit, markdown, report_to_data, summary
+from quorate_reports.questions.suite.running import (
+    BaselineCounts,
+    Outcome,
+    points,
+    refuse_unknown_highlights,
+    run_entries,
 )
-from quorate_reports.questions.suite.running import BaselineCounts, Outcome, points, run_entries
-from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import BAD, GOOD, QUIET, WARN, TextPage
-from quorate_reports.text.trace import write_trace
-from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count, duration
+from quorate_reports.questions.suite.shipped import resolve_suite
+from quorate_reports.questions.suite.text import TextReport
+from quorate_reports.text.text_page import WARN, TextPage
+from quorate_reports.text.wording import count
 
 BIG = "big"
+Baseline: TypeAlias = Mapping[str, BaselineCounts]
 SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 
 
 @frozen
 class TestOptions:
-    """Run a suite of checks, and compare with what they must find and with their baseline.
+    """Run suites of checks, and compare the results with the expected verdicts and with the baseline.
+
+    The name of a shipped protocol stands for its suite: quorate test raft paxos gossip
 
     Exit code: 0 all is as expected; otherwise that of the worst finding: 12 safety, 13 liveness, 20 inconclusive, ...;
     10 an expected violation was not found, or the baseline differs or is stale.
     """
 
-    suite: Path | None = argument(
-        "SUITE", "A suite.  [default: quorate.toml, or pyproject.toml]", kind=Path, needed=False
+    suites: tuple[str, ...] = arguments(
+        "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
     update: bool = option("--update", "Write the baseline, quorate.lock, anew.", default=False)
     all: bool = option("--all", "Run the big checks too.", default=False)
@@ -74,44 +69,58 @@ class TestCommand:
         self, options: TestOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None = None
     ) -> None:
         self.options, self.page, self.errors = options, page, errors
-        self.revision: str | None = None
         self.interrupted = interrupted or (lambda: False)
 
     def run(self) -> int:
-        """Run the suite; the exit code of its worst finding."""
+        """Run the suites, and return the exit code of the worst finding."""
         began, options = time.perf_counter(), self.options
         workers = parse_count(options.workers, "--workers") if options.workers else default_workers()
         seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else None
-        suite = read_suite(find_suite(options.suite))
-        everything = points(suite.entries)
+        suites = self._suites()
+        everything = [entry for suite in suites for entry in suite.entries]
         chosen = [entry for entry in everything if self._is_chosen(entry)]
-        if not everything:
-            hint = 'write a [[check]] with model = "..." in it'
-            raise NothingCheckedError(f"{suite.path} has no check", hint=hint)
+        name = " ".join(suite.name for suite in suites)
         if not chosen:
             hint = "--only takes patterns such as 'raft*'; big checks run with --all"
-            raise NothingCheckedError(f"{suite.path} has no check to run", hint=hint)
+            raise NothingCheckedError(f"{name} has no check to run", hint=hint)
         left_out = sum(entry.size == BIG for entry in everything) if not options.all and not options.only else 0
         if seconds is not None:
             chosen = [replace(entry, limits={"max_time": seconds, **entry.limits}) for entry in chosen]
-        baseline = self._baseline(suite)
-        if options.update:
-            refuse_unwritable(suite.lock.parent, "--update in")
-        outcomes = self._outcomes(chosen, {} if options.update else baseline, min(workers, len(chosen)))
-        names = {entry.name for entry in everything}
-        stale = () if options.update else tuple(name for name in baseline if name not in names)
-        known = [outcome.entry.name for outcome in outcomes if outcome.facts is not None]
-        new = tuple(name for name in known if name not in baseline) if baseline and not options.update else ()
-        report = SuiteReport(
-            str(suite.path), outcomes, stale, new, left_out, time.perf_counter() - began, self._command()
-        )
-        self._write(report, suite)
-        if options.update:
-            self._update(suite, baseline, outcomes, names)
+        baselines = {suite.path: self._baseline(suite) for suite in suites if suite.protocol is None}
+        compared = {} if options.update else baselines
+        outcomes = self._outcomes(chosen, compared, min(workers, len(chosen)))
+        keys = {_key(entry) for entry in everything}
+        stale = tuple(check for path, baseline in compared.items() for check in baseline if (path, check) not in keys)
+        searched = [_key(outcome.entry) for outcome in outcomes if outcome.facts is not None]
+        new = tuple(check for path, check in searched if compared.get(path) and check not in compared[path])
+        reproduce = command_line("test", replace(options, update=False))
+        report = SuiteReport(name, outcomes, stale, new, left_out, time.perf_counter() - began, reproduce)
+        self._write(report, suites)
+        for suite in suites if options.update else ():
+            self._update(suite, baselines[suite.path], outcomes)
         return int(report.exit_code)
 
-    def _baseline(self, suite: Suite) -> Mapping[str, BaselineCounts]:
-        """What the baseline has. One that cannot be understood is written anew by --update, which is told."""
+    def _suites(self) -> list[Suite]:
+        """Read the suites, each once, with their parameter sweeps expanded."""
+        named = [resolve_suite(argument) for argument in self.options.suites] or [read_suite(find_suite(None))]
+        suites = list({suite.protocol or suite.path.resolve(): suite for suite in named}.values())
+        for suite in suites:
+            if not suite.entries:
+                raise NothingCheckedError(
+                    f"{suite.path} has no check", hint='write a [[check]] with model = "..." in it'
+                )
+            if self.options.update and suite.protocol is not None:
+                hint = f"quorate new mine --like {suite.protocol} writes a copy with a baseline"
+                raise UsageError(f"the shipped suite {suite.protocol} has no baseline to update", hint=hint)
+            if self.options.update:
+                refuse_unwritable(suite.lock.parent, "--update in")
+        suites = [replace(suite, entries=tuple(points(suite.entries))) for suite in suites]
+        for suite in suites:
+            refuse_unknown_highlights(suite.entries)
+        return suites
+
+    def _baseline(self, suite: Suite) -> Baseline:
+        """Read the baseline of a suite. With --update a damaged one is replaced, and a note says so."""
         try:
             return read_baseline(suite.lock)
         except UsageError as error:
@@ -126,27 +135,25 @@ class TestCommand:
         return self.options.all or entry.size != BIG
 
     def _outcomes(
-        self, chosen: Sequence[SuiteEntry], baseline: Mapping[str, BaselineCounts], workers: int
+        self, chosen: Sequence[SuiteEntry], baselines: Mapping[Path, Baseline], workers: int
     ) -> tuple[Outcome, ...]:
-        """The outcomes in the order of the suite, each told as it comes."""
+        """Run the checks while showing progress; return their outcomes in the order of the suites."""
         table = None if self.options.quiet else LiveTable(self.errors, len(chosen))
-        found: dict[str, Outcome] = {}
+        found: dict[tuple[Path, str], Outcome] = {}
         try:
             for outcome in run_entries(chosen, workers, self.interrupted, *([table.told] if table else [])):
-                name = outcome.entry.name
-                if outcome.facts is not None and name in baseline:
-                    outcome = replace(outcome, differences=differences(baseline[name], outcome.facts))
-                found[name] = outcome
+                known = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
+                if outcome.facts is not None and known is not None:
+                    outcome = replace(outcome, differences=differences(known, outcome.facts))
+                found[_key(outcome.entry)] = outcome
                 if table is not None:
                     table.ended(outcome)
         finally:
             if table is not None:
                 table.clear()
-        return tuple(found[entry.name] for entry in chosen)
+        return tuple(found[_key(entry)] for entry in chosen)
 
-    # -- what is written
-
-    def _write(self, report: SuiteReport, suite: Suite) -> None:
+    def _write(self, report: SuiteReport, suites: Sequence[Suite]) -> None:
         match self.options.format:
             case "json":
                 self.page.verbatim(json.dumps(report_to_data(report), indent=2))
@@ -159,72 +166,17 @@ class TestCommand:
             case "markdown":
                 self.page.verbatim(markdown(report))
             case "text":
-                self._write_text(report, suite)
+                TextReport(self.page, self.errors, self.options.folder, self.options.quiet).write(report, suites)
             case _:
                 assert_never(self.options.format)
 
-    def _write_text(self, report: SuiteReport, suite: Suite) -> None:
-        bad = [outcome for outcome in report.outcomes if not outcome.is_good]
-        for outcome in bad:
-            self._write_failure(outcome)
-        rows: list[list[Part]] = []
-        for outcome in report.outcomes if not self.options.quiet else ():
-            sign: Part = ("✓", GOOD) if outcome.is_good else ("✗", BAD)
-            states = "" if outcome.facts is None else f"{outcome.facts.distinct:,}"
-            expected = outcome.is_good and outcome.verdict == outcome.entry.verdict == "violated"
-            verdict = "violated, as expected" if expected else outcome.verdict
-            rows.append([sign, duration(outcome.seconds), states, verdict, printable(outcome.entry.name)])
-        if rows:
-            self.page.table(["", "time", "distinct", "verdict", "check"], rows, right=" rr")
-            self.page.blank()
-        for name in report.stale:
-            self.page.line(("stale: ", WARN), printable(in_words(Stale(name, str(suite.lock)))))
-        if report.new:
-            self.page.line(("note: ", WARN), in_words(NotInBaseline(len(report.new))))
-        if any(outcome.differences and not outcome.problems for outcome in report.outcomes):
-            self.page.line(("note: ", WARN), in_words(BaselineDiffers()))
-        if report.left_out:
-            self.page.line(("note: ", WARN), in_words(BigLeftOut(report.left_out)))
-        self.page.line((summary(report), GOOD if not report.exit_code else BAD))
-        self.page.verbatim(f"reproduce: {report.reproduce}")
-
-    def _write_failure(self, outcome: Outcome) -> None:
-        page = self.page
-        page.line(("✗ ", BAD), printable(outcome.entry.name))
-        for finding in findings(outcome):
-            page.line(printable(finding), indent=4)
-        if outcome.error is not None and (outcome.error,) != outcome.problems:
-            page.verbatim("\n".join(printable(line) for line in outcome.error.split("\n")), indent=4)
-        trace, command = outcome.counterexample, outcome.entry.command
-        if trace is not None and outcome.problems:
-            write_trace(page, trace)
-            folder = (self.options.folder or Path("quorate-out")) / file_name(outcome.entry.name)
-            source = source_of(outcome.entry.model, outcome.entry.faults)
-            model = find_faulty(outcome.entry.model, outcome.entry.faults)
-            paths, failure = save_or_tell([trace], folder, command, source, model)
-            for path in paths:
-                page.verbatim(f"saved {path}", indent=4)
-            if failure is not None:
-                self.errors.line(("error: ", BAD), failure, wraps=False)
-        changed = None if outcome.problems else self._what_changed(outcome.entry)
-        if changed is not None:
-            page.line(("what changed: ", QUIET), changed, indent=4, wraps=False)
-        elif command is not None:
-            page.line(("again: ", QUIET), command, indent=4, wraps=False)
-        page.blank()
-
-    def _what_changed(self, entry: SuiteEntry) -> str | None:
-        """The command that compares a model with what it was when the baseline was written; None if git cannot say."""
-        if self.revision is None:
-            self.revision = last_change(read_suite(find_suite(self.options.suite)).lock) or ""
-        return entry.compared_with(self.revision) if self.revision else None
-
-    def _update(
-        self, suite: Suite, baseline: Mapping[str, BaselineCounts], outcomes: Sequence[Outcome], names: set[str]
-    ) -> None:
-        """Write the baseline anew; what did not run keeps what it had, what the suite no longer has goes."""
+    def _update(self, suite: Suite, baseline: Baseline, outcomes: Sequence[Outcome]) -> None:
+        """Rewrite the baseline. A check that did not run keeps its record; one that left the suite loses it."""
+        names = {entry.name for entry in suite.entries}
         found = {name: facts for name, facts in baseline.items() if name in names}
-        found |= {outcome.entry.name: outcome.facts for outcome in outcomes if outcome.facts is not None}
+        found |= {
+            one.entry.name: one.facts for one in outcomes if one.facts is not None and one.entry.suite == suite.path
+        }
         try:
             write_file(suite.lock, baseline_text(found).encode())
         except OSError as error:
@@ -232,8 +184,9 @@ class TestCommand:
         if self.options.format == "text":
             self.page.line(f"wrote {suite.lock}: {count(len(found), 'check')}")
 
-    def _command(self) -> str:
-        return command_line("test", replace(self.options, update=False))
+
+def _key(entry: SuiteEntry) -> tuple[Path, str]:
+    return entry.suite, entry.name
 
 
 def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:

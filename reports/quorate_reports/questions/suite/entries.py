@@ -22,7 +22,7 @@ from quorate_reports.questions.suite.keys import LIMITS, PINS, listed, refuse_un
 
 SUITE = "quorate.toml"
 """The name of a suite that is not named."""
-SUITES = ("check", "include")
+SUITES = ("check", "include", "highlight")
 """What a suite may say."""
 TRACES = "traces"
 """The folder beside a suite whose traces must not happen any more."""
@@ -37,7 +37,8 @@ class SuiteEntry:
     `violates` is the property that is to be violated, `pins` are the counts. An entry whose `size` is "big" runs on
     request only. `folder` is where the model's file is looked for. `known` are the files of models that the suite
     names: no other is run for a trace. `told_apart` is what its name has beside what is asked,
-    where another check of the suite asks the same.
+    where another check of the suite asks the same. `highlight` names the properties that get a row of their own in
+    the report (all, if it is empty). `suite` is the file of the outermost suite, which owns the baseline.
     """
 
     model: str
@@ -55,6 +56,8 @@ class SuiteEntry:
     folder: Path = Path()
     known: frozenset[Path] = frozenset()
     told_apart: str = ""
+    highlight: tuple[str, ...] = ()
+    suite: Path = Path()
 
     @property
     def name(self) -> str:
@@ -75,7 +78,7 @@ class SuiteEntry:
 
     def compared_with(self, revision: str) -> str | None:
         """The command that says what has changed in the model since a revision; None for one that no file holds."""
-        if self.engine != "check" or not split_spec(self.model)[0].endswith(".py"):
+        if self.engine != "check" or not split_spec(self.spec)[0].endswith(".py"):
             return None
         plain = replace(self, properties=(), deadlock=False)
         return plain._words(["quorate", "diff", f"{revision}:{self.spec}"], self.spec)
@@ -108,9 +111,11 @@ class SuiteEntry:
 def spec_from(folder: Path, model: str) -> str:
     """A model named as on the command line, a file as seen from a folder."""
     place, name = split_spec(model)
-    if not place.endswith(".py"):
-        return model
     path = folder / place
+    if "/" in place and (path / "__init__.py").is_file():
+        path /= "__init__.py"
+    elif not place.endswith(".py"):
+        return model
     return f"{path}:{name}" if name else str(path)
 
 
@@ -141,10 +146,16 @@ def tell_apart(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
 
 @frozen
 class Suite:
-    """The checks of a suite, and the file it stands in."""
+    """The checks of a suite, and its file. `protocol` names a shipped suite, which has no baseline."""
 
     path: Path
     entries: tuple[SuiteEntry, ...]
+    protocol: str | None = None
+
+    @property
+    def name(self) -> str:
+        """The suite as the command line names it."""
+        return self.protocol or str(self.path)
 
     @property
     def lock(self) -> Path:
@@ -168,7 +179,7 @@ def find_suite(path: Path | None) -> Path:
     project = Path("pyproject.toml")
     if project.is_file() and "quorate" in read_toml(project).get("tool", {}):
         return project
-    hint = "name one, or write quorate.toml, with a [[check]] and its model = … for each check"
+    hint = "name a shipped protocol (quorate test raft), or write quorate.toml with a [[check]] for each model"
     raise UsageError("there is no suite here: no quorate.toml, and no [tool.quorate] in pyproject.toml", hint=hint)
 
 
@@ -183,7 +194,7 @@ def read_suite(path: Path) -> Suite:
     traces = [
         SuiteEntry(str(Path(TRACES) / one.name), engine="replay", folder=_folder(path), known=known) for one in kept
     ]
-    return Suite(path, (*entries, *traces))
+    return Suite(path, tuple(replace(entry, suite=path) for entry in (*entries, *traces)))
 
 
 def _folder(path: Path) -> Path:
@@ -223,17 +234,18 @@ def _entries(path: Path, including: tuple[Path, ...]) -> Iterator[SuiteEntry]:
     data = read_toml(path)
     if path.name == "pyproject.toml":
         # a [[check]] copied from a suite stands beside [tool.quorate], not in it
-        copied = {key: data[key] for key in SUITES if key in data}
+        copied = {key: data[key] for key in ("check", "include") if key in data}
         data = copied | data.get("tool", {}).get("quorate", {})
     unknown = [key for key in data if key not in SUITES]
     if unknown:
-        known = nearest(unknown[0], SUITES) or "a suite has `include` and [[check]]"
+        known = nearest(unknown[0], SUITES) or "a suite has `include`, `highlight` and [[check]]"
         raise UsageError(f"{path}: {unknown[0]} means nothing in a suite", hint=known)
     for name in read_list(path, listed(data.get("include", [])), str, "include is a list of file names"):
         yield from _entries(_folder(path) / name, (*including, path.resolve()))
     checks = read_list(path, listed(data.get("check", [])), dict, "check is written [[check]]")
+    highlight = read_list(path, listed(data.get("highlight", [])), str, "highlight is a list of property names")
     for number, given in enumerate(checks, start=1):
-        yield _entry(given, f"{path}, check {number}", _folder(path))
+        yield replace(_entry(given, f"{path}, check {number}", _folder(path)), highlight=tuple(highlight))
 
 
 def read_list(path: Path, given: Any, kind: type, cure: str) -> list[Any]:

@@ -59,7 +59,7 @@ class LiveTable:
         (self.good if outcome.is_good else self.bad).append(outcome)
         if self.live is None:
             sign = "✓" if outcome.is_good else "✗"
-            last = f"{sign} {outcome.entry.name} ({outcome.verdict}, {duration(outcome.seconds)})"
+            last = f"{sign} {outcome.entry.name} ({_verdict(outcome)}, {duration(outcome.seconds)})"
             self.page.line(f"{self._heading()}: {printable(last)}", wraps=False)
 
     def clear(self) -> None:
@@ -102,7 +102,7 @@ class LiveTable:
             "" if facts is None else f"{facts.distinct:,}",
             "",
             "" if facts is None else f"{facts.depth:,}",
-            Text(outcome.verdict),
+            Text(_verdict(outcome)),
             Text(printable(outcome.entry.name)),
         )
 
@@ -117,3 +117,9 @@ class LiveTable:
             Text("runs", QUIET),
             Text(printable(name)),
         )
+
+
+def _verdict(outcome: Outcome) -> str:
+    if outcome.is_good:
+        return "violated as expected" if outcome.verdict == "violated" else outcome.verdict
+    return outcome.verdict if outcome.problems else f"{outcome.verdict}, baseline differs"

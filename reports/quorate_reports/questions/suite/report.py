@@ -50,7 +50,9 @@ def code_of(outcome: Outcome) -> Exit:
 
 
 def findings(outcome: Outcome) -> tuple[str, ...]:
-    """All that is not as it should be about an outcome."""
+    """List the problems of an outcome, then its differences from the baseline. A new violation makes those moot."""
+    if outcome.problems and outcome.counterexample is not None:
+        return outcome.problems
     return (*outcome.problems, *(f"baseline: {difference}" for difference in outcome.differences))
 
 

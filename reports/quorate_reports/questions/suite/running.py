@@ -14,14 +14,14 @@ from typing import Any, TypeAlias
 
 from quorate.data.errors import NOTHING, Exit, QuorateError, UsageError, nearest
 from quorate.data.frozen import frozen
-from quorate.data.results import CheckResult, Progress, ProofResult
-from quorate.data.trace import Trace
+from quorate.data.results import CheckResult, Progress, ProofResult, PropertyResult
+from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
 from quorate.host.processes import has_semaphores, no_neighbours, settle_in
 from quorate.language.params import Constant, constant_data
 from quorate.language.properties import violates
 from quorate_reports.cli.faults import find_faulty
-from quorate_reports.cli.points import parse_points
+from quorate_reports.cli.points import parse_points, split_any
 from quorate_reports.questions.suite.entries import SuiteEntry, file_of, spec_from, tell_apart
 from quorate_reports.questions.suite.keys import word_of
 
@@ -35,7 +35,8 @@ Tell: TypeAlias = Callable[[str, Progress | None], None]
 class BaselineCounts:
     """The counts of a check, as a baseline keeps them. `actions` has for each the states it was enabled in and the
     steps it generated; `properties` the verdict on each; `coverage` what is strange about the
-    conditions of the text that have something strange about them, as "never false"."""
+    conditions of the text that have something strange about them, as "never false". The counts of a search that
+    `stopped_early` depend on where it stopped, and are not compared; that flag is not stored."""
 
     verdict: str
     property: str | None
@@ -50,6 +51,7 @@ class BaselineCounts:
     actions: Mapping[str, tuple[int, int]]
     properties: Mapping[str, str]
     coverage: Mapping[str, str]
+    stopped_early: bool = False
 
 
 @frozen
@@ -66,6 +68,7 @@ class Outcome:
     error: str | None = None
     problems: tuple[str, ...] = ()
     differences: tuple[str, ...] = ()
+    properties: tuple[PropertyResult, ...] = ()
 
     @property
     def is_good(self) -> bool:
@@ -82,14 +85,33 @@ def points(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
             found.append(entry)
             continue
         try:
-            swept = parse_points(find_faulty(entry.spec, entry.faults), _options(entry))
+            unbounded, swept = _parameters(entry, find_faulty(entry.spec, entry.faults))
         except QuorateError:
             found.append(entry)
             continue
-        found += [
-            replace(entry, parameters={name: _word(value) for name, value in point.items()}) for point in swept.points
-        ]
+        for point in swept:
+            words = {name: _word(value) for name, value in point.items()}
+            found.append(replace(entry, parameters=words | dict.fromkeys(unbounded, "any")))
     return tell_apart(found)
+
+
+def refuse_unknown_highlights(entries: Sequence[SuiteEntry]) -> None:
+    """Raise UsageError if a suite highlights a property that none of its models has."""
+    unknown = list(dict.fromkeys(name for entry in entries for name in entry.highlight))
+    known: set[str] = set()
+    for entry in (entry for entry in entries if entry.highlight):
+        try:
+            model = find_faulty(entry.spec, entry.faults)
+            known |= {prop.name for prop in model(**_parameters(entry, model)[1][0]).model_properties()}
+        except QuorateError:
+            # the check itself reports this
+            return
+        if known.issuperset(unknown):
+            return
+    for name in unknown:
+        if name not in known:
+            hint = nearest(name, known) or "remove it from `highlight`"
+            raise UsageError(f"{entries[0].suite} highlights {name}, which none of its models has", hint=hint)
 
 
 def run_entry(
@@ -106,13 +128,13 @@ def run_entry(
         if entry.engine == "replay":
             return replace(_replayed(entry), seconds=time.perf_counter() - began)
         model = find_faulty(entry.spec, entry.faults)
-        (point,) = parse_points(model, _options(entry)).points
+        unbounded, (point,) = _parameters(entry, model)
         limits = {"max_memory": memory, "threads": threads, **entry.limits}
         match entry.engine:
             case "check":
                 outcome = _checked(entry, model(**point), interrupted, limits, on_progress)
             case "prove":
-                outcome = _proved(entry, model(**point), interrupted)
+                outcome = _proved(entry, model(**point), unbounded, interrupted)
             case _:
                 outcome = _followed(entry, model(**point), interrupted, limits, on_progress)
     except QuorateError as error:
@@ -140,25 +162,34 @@ def _checked(
         with_digest=True,
         **limits,
     )
-    trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
-    facts = facts_of(result)
-    return Outcome(
-        entry, result.verdict.name, result.exit_code, 0.0, facts, trace, None, _problems(entry, result, facts)
-    )
+    return _outcome(entry, result, facts_of(result))
 
 
-def _proved(entry: SuiteEntry, model: Any, interrupted: Callable[[], bool] | None) -> Outcome:
+def _proved(entry: SuiteEntry, model: Any, unbounded: Sequence[str], interrupted: Callable[[], bool] | None) -> Outcome:
     from quorate import prove
 
     result = prove(
         model,
         properties=entry.properties or None,
+        unbounded=unbounded,
         max_time=entry.limits.get("max_time"),
         workers=1,
         interrupted=interrupted,
     )
-    trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
-    return Outcome(entry, result.verdict.name, result.exit_code, 0.0, None, trace, None, _problems(entry, result, None))
+    return _outcome(entry, result, None)
+
+
+def _outcome(entry: SuiteEntry, result: CheckResult | ProofResult, facts: BaselineCounts | None) -> Outcome:
+    return Outcome(
+        entry,
+        result.verdict.name,
+        result.exit_code,
+        0.0,
+        facts,
+        counterexample=result.verdict.trace if isinstance(result.verdict, Violated) else None,
+        problems=_problems(entry, result, facts),
+        properties=tuple(result.properties),
+    )
 
 
 def _followed(
@@ -229,6 +260,7 @@ def facts_of(result: CheckResult) -> BaselineCounts:
         actions={action.name: (action.enabled, action.generated) for action in result.actions},
         properties={item.name: item.verdict.name for item in result.properties},
         coverage=_coverage_of(result),
+        stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL),
     )
 
 
@@ -252,7 +284,7 @@ def _problems(entry: SuiteEntry, result: CheckResult | ProofResult, facts: Basel
         if exit_code(result.verdict) != Exit.HOLDS:
             found.append(named)
     elif entry.verdict != name:
-        found.append(f"{entry.verdict} was expected, and it is {named}")
+        found.append(f"{named} (expected: {entry.verdict})")
     if isinstance(result.verdict, Inconclusive | Vacuous) and found:
         found.append(result.verdict.reason)
     # several promises about runs may be broken at once, and one that is made for each node is many
@@ -261,16 +293,20 @@ def _problems(entry: SuiteEntry, result: CheckResult | ProofResult, facts: Basel
     if entry.violates is not None and violated is not None and not any(map(is_meant, [violated, *broken])):
         cure = nearest(entry.violates, [violated, *(item.name for item in result.properties)])
         found.append(f"{entry.violates} was to be violated, and {violated} is{f'; {cure}' if cure else ''}")
+    if found and facts is not None and facts.stopped_early:
+        return tuple(found)
     for pin, wanted in entry.pins.items():
-        # the counts of a search that ends early are those of the states up to there
         counted = getattr(facts, pin, None)
         if counted is not None and counted != wanted:
             found.append(f"{pin} is {counted:,}, where {wanted:,} was expected")
     return tuple(found)
 
 
-def _options(entry: SuiteEntry) -> list[str]:
-    return [f"{name}={value}" for name, value in entry.parameters.items()]
+def _parameters(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], tuple[Mapping[str, Constant], ...]]:
+    """Return the parameters that a proof leaves unbounded, and each combination of values of the others."""
+    options = [f"{name}={value}" for name, value in entry.parameters.items()]
+    unbounded, given = split_any(model, options) if entry.engine == "prove" else ((), options)
+    return unbounded, parse_points(model, given).points
 
 
 def _word(value: Constant) -> str:
