@@ -152,9 +152,11 @@ def _checked(
     on_progress: Callable[[Progress], None] | None,
 ) -> Outcome:
     from quorate import check
+    from quorate.compiler.build import build_of
 
+    build = build_of(model, None)
     result = check(
-        model,
+        build,
         properties=entry.properties or None,
         deadlock=entry.deadlock,
         interrupted=interrupted,
@@ -162,6 +164,13 @@ def _checked(
         with_digest=True,
         **limits,
     )
+    highlighted = [item.name for item in result.properties if item.name in entry.highlight]
+    if highlighted and result:
+        from quorate.questions.check.vacuity.vacuity import vacuous_invariants, with_vacuity
+
+        result = with_vacuity(
+            result, vacuous_invariants(build, highlighted, interrupted=interrupted or (lambda: False))
+        )
     return _outcome(entry, result, facts_of(result))
 
 

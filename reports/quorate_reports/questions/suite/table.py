@@ -19,15 +19,21 @@ from quorate_reports.text.wording import duration, style_of, z3_word
 Row: TypeAlias = Sequence[Part]
 Group: TypeAlias = tuple[Row, Sequence[Row]]
 """A heading that spans all columns (or none, if it is empty), and the rows below it."""
-BOUNDED = "holds*"
+BOUNDED, VACUOUS = "holds*", "cannot fail"
+LEGEND = {
+    BOUNDED: "holds*: in every reachable state within the bounds of that configuration",
+    VACUOUS: "cannot fail: true of every type-correct state in that configuration",
+}
 
 
 def write_results(page: TextPage, outcomes: Sequence[Outcome]) -> None:
     """Write a heading for each configuration, and below it a row for each of its properties."""
     groups = [(_heading(outcome), _rows(outcome, outcomes)) for outcome in outcomes]
     _write_table(page, ["  property", "states", "depth", "verdict", "z3", "time"], groups, right={1, 2, 5})
-    if any(_plain(row[3]) == BOUNDED for _, rows in groups for row in rows):
-        page.line(("* within the bounds of that configuration", QUIET))
+    verdicts = {_plain(row[3]) for _, rows in groups for row in rows}
+    for verdict, meaning in LEGEND.items():
+        if verdict in verdicts:
+            page.line((meaning, QUIET))
 
 
 def write_variants(page: TextPage, variants: Sequence[tuple[str, Trace, Path | None]]) -> None:
@@ -72,6 +78,8 @@ def _property_cells(outcome: Outcome, outcomes: Sequence[Outcome]) -> Iterator[t
 
 def _verdict(item: PropertyResult) -> Part:
     verdict, style = item.verdict, style_of(item.verdict)
+    if item.cannot_fail is not None:
+        return VACUOUS, QUIET
     if item.kind == "reachable" and isinstance(verdict, Holds | HoldsWithinBounds):
         return "reached", style
     if item.kind == "reachable" and isinstance(verdict, Vacuous):

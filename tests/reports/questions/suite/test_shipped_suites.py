@@ -156,3 +156,9 @@ def test_a_saved_trace_whose_bug_returns_gives_the_exit_code_of_its_violation(
     monkeypatch.chdir(folder)
     assert quorate("test", str(suite), "--workers", "1", "--format", form).code == Exit.SAFETY
     assert quorate("test", str(suite), "--workers", "1", "--format", form, "--only", "traces/*").code == Exit.SAFETY
+
+
+def test_a_highlighted_invariant_is_marked_where_it_is_vacuous(project, quorate):
+    Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
+    rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*").out.splitlines()]
+    assert [row[3] for row in rows if row[:1] == ["small"]] == ["cannot", "holds"]
