@@ -54,6 +54,7 @@ def _facts(entry: Mapping[str, Any]) -> BaselineCounts:
         actions={name: (int(enabled), int(generated)) for name, (enabled, generated) in entry["actions"].items()},
         properties=dict(entry["properties"]),
         coverage=dict(entry["coverage"]),
+        stopped_early=False,
     )
 
 
