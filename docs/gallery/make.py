@@ -12,6 +12,7 @@ from quorate import check
 from quorate.data.verdict import Violated
 from quorate.language.finder import shipped_models, variants
 from quorate.language.model import Model
+from quorate_models.gossip import Convergence
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.svg import sequence_svg
 from quorate_reports.text.values import show_parameters
@@ -60,7 +61,7 @@ def picture_name(name: str, variant: type[Model]) -> str:
 def main() -> None:
     """Make all pictures and the page; what is no longer made is removed."""
     rows, made = [], set()
-    for name, model in shipped_models():
+    for name, model in sorted([*shipped_models(), ("gossip", Convergence)], key=lambda pair: pair[0]):
         for variant in variants(model):
             assert variant.expected is not None
             result = check(variant(**variant.expected.found_at))

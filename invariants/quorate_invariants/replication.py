@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate import invariant, reachable, step_invariant
+from quorate import eventually_always, invariant, reachable, step_invariant
 
 
 @step_invariant
@@ -57,5 +57,14 @@ def owner_is_ahead(m: Any) -> bool:
 
 @reachable
 def converged(m: Any) -> bool:
-    """Every entry has been updated, and all nodes hold its owner's version (section 1.1, the goal)."""
+    """Reachability only: some run converges; `gossip:Convergence` checks that every fair run does.
+
+    In the state to be reached, every entry has been updated and all nodes hold its owner's version (section 1.1).
+    """
     return all(m.known[k][k] > 0 and m.known[i][k] == m.known[k][k] for i in m.N for k in m.N)
+
+
+@eventually_always
+def convergence(m: Any) -> bool:
+    """Once updates stop, all nodes eventually hold the latest version of every entry, and keep it (section 1.1)."""
+    return all(m.known[i][k] == m.known[k][k] for i in m.N for k in m.N)

@@ -4,8 +4,14 @@ from __future__ import annotations
 
 from enum import Enum
 
-from quorate import Bound, Int, Map, Model, Node, Param, action, require, violates, within
-from quorate_invariants.replication import converged, implements_anti_entropy, owner_is_ahead, versions_monotone
+from quorate import Bool, Bound, Int, Map, Model, Node, Param, Set, action, require, violates, weak, within
+from quorate_invariants.replication import (
+    converged,
+    convergence,
+    implements_anti_entropy,
+    owner_is_ahead,
+    versions_monotone,
+)
 
 
 class Gossip(Model):
@@ -76,3 +82,87 @@ class OverwritingGossip(Gossip):
         for k in self.N:
             if k != i:
                 self.known[i][k] = offered[k]
+
+
+class Convergence(Gossip):
+    """Gossip with convergence as a liveness property, under concurrent updates and lost exchanges.
+
+    Updates interleave freely with exchanges, and stop at `max_version` at the latest. Any number of exchanges may be
+    lost, wholly or in one direction. Weak fairness for each pair of nodes rules out only the runs in which an exchange
+    that would change something stays enabled forever and never succeeds.
+    """
+
+    lossy = Param(True, doc="whether exchanges can be lost")
+
+    properties = [convergence, versions_monotone, owner_is_ahead, converged]
+    fairness = [weak("resolve_difference", per=("i", "j"))]
+
+    def update(self, i):
+        """A node updates its own entry, at most `max_version` times."""
+        # `within` would cut the runs off at the bound, which makes a liveness verdict inconclusive.
+        require(self.known[i][i] < self.max_version)
+        super().update(i)
+
+    @action(i=Gossip.N, j=Gossip.N, request_arrives=Bool())
+    def lose_exchange(self, i, j, request_arrives):
+        """Node i calls node j, and either the request or the reply is lost."""
+        require(self.lossy)
+        mine = self.known[i]
+        theirs = self.known[j]
+        # Run the protocol's own exchange, so that any bookkeeping it does happens, then undo the lost deliveries.
+        self.resolve_difference(i, j)
+        self.known[i] = mine
+        if not request_arrives:
+            self.known[j] = theirs
+
+
+class StopsGossiping(Convergence):
+    """A node stops calling once it holds some version of every other entry, so later updates never spread.
+
+    With one update per entry, any version is the latest.
+    """
+
+    expected = violates(convergence, found_at={"nodes": 2}, hidden_at={"nodes": 2, "max_version": 1})
+
+    def resolve_difference(self, i, j):
+        """Node i calls node j only while it lacks an entry (against section 1.3: anti-entropy never stops)."""
+        require(any(self.known[i][k] == 0 for k in self.N if k != i))
+        super().resolve_difference(i, j)
+
+
+class KeepsFirstVersion(Convergence):
+    """A node takes over only the entries that it lacks, and never replaces a version that it holds.
+
+    With one update per entry, the first version is the latest.
+    """
+
+    expected = violates(convergence, found_at={"nodes": 2}, hidden_at={"nodes": 2, "max_version": 1})
+
+    def learn(self, i, offered):
+        """Node i fills its gaps and ignores newer versions (against section 1.3: the larger timestamp wins)."""
+        for k in self.N:
+            if self.known[i][k] == 0:
+                self.known[i][k] = offered[k]
+
+
+class NeverRetries(Convergence):
+    """A node calls each peer once after an update, and does not retry if the exchange is lost.
+
+    This is the direct mail of section 1.2. It converges if no exchange is lost.
+    """
+
+    # the peers that a node has not called since its last update
+    pending = Map(Gossip.N, Set(Gossip.N), init=set(), durable=True)
+
+    expected = violates(convergence, found_at={"nodes": 2}, hidden_at={"nodes": 2, "lossy": False})
+
+    def update(self, i):
+        """A node updates its own entry, and schedules one call to each peer."""
+        super().update(i)
+        self.pending[i] = {j for j in self.N if j != i}
+
+    def resolve_difference(self, i, j):
+        """Node i makes a scheduled call, and forgets it whether or not it succeeds (against section 1.3)."""
+        require(j in self.pending[i])
+        self.pending[i].discard(j)
+        super().resolve_difference(i, j)

@@ -244,3 +244,32 @@ class HalfIsEnough(Paxos):
 
     q1 = (Paxos.acceptors + 1) // 2
     q2 = q1
+
+
+class PromisesLowerBallot(Paxos):
+    """An acceptor answers every prepare, so a late one lowers its promise and lets it vote in the lower ballot.
+
+    With one ballot there is no lower one.
+    """
+
+    expected = violates(agreement, found_at={"acceptors": 3, "ballots": 2}, hidden_at={"ballots": 1})
+
+    def promise(self, m, a):
+        """Promise without comparing ballots (against section 2.2, 1 (b))."""
+        self.promised[a] = m.bal
+        self.network.send(self.Promise(acc=a, bal=m.bal, vote=self.voted[a]))
+
+
+class RestartsEmpty(Paxos):
+    """An acceptor keeps its promise and its vote in memory only, so after a restart it reports no vote.
+
+    With one ballot only one value is proposed.
+    """
+
+    expected = violates(agreement, found_at={"acceptors": 3, "ballots": 2}, hidden_at={"ballots": 1})
+
+    @action(a=Paxos.Acceptor)
+    def restart(self, a):
+        """An acceptor restarts without its promise and its vote (against section 2.5, stable storage)."""
+        self.promised[a] = -1
+        self.voted[a] = None

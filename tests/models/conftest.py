@@ -8,9 +8,12 @@ from importlib.resources import files
 import pytest
 
 from quorate.language.finder import shipped_models, variants
+from quorate_models.gossip import Convergence
 
 SHIPPED = dict(shipped_models())
-VARIANTS = {f"{name}:{v.__name__}": v for name, model in SHIPPED.items() for v in variants(model)}
+VARIANTS = {
+    f"{name}:{v.__name__}": v for name, model in [*SHIPPED.items(), ("gossip", Convergence)] for v in variants(model)
+}
 EXPECTED = tomllib.loads(files("quorate_models").joinpath("expected.toml").read_text())["check"]
 
 
