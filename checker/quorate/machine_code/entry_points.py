@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, nullcontext
+from functools import partial
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
@@ -77,6 +78,7 @@ class ActionBody(Body):
         invariants: tuple[StepInvariant, ...] = (),
         name: str = "expand",
         with_gates: bool = False,
+        has_parts: bool = False,
     ) -> None:
         self.ranks = emit_ranks(module, system.variables, layout)
         b, (job,) = begin_function(module, f"{name}_{number}", I64, job=POINTER)
@@ -86,6 +88,8 @@ class ActionBody(Body):
         super().__init__(b, system, layout, frame, job)
         self.observer = Observer(b, plan)
         self.number = number
+        self.has_parts = has_parts
+        """True if several actions of the system have this name (one per message type) and count a state only once."""
         self.action = system.actions[number]
         self.schedule = schedule(self.action, system.variables)
         self.gate = gate_of(self.action, self.schedule) if with_gates else None
@@ -142,9 +146,7 @@ class ActionBody(Body):
             with b.region("state") as self.disabled:
                 self.ask_early(0)
                 self.steps_of_state()
-            self.enabled.add(b.and_(self.alive.get(), i64(int(Live.STEP))))
-            at = b.at(live, state, I8, inside=False)
-            b.store(b.or_(b.load(at, I8), b.trunc(self.alive.get(), I8)), at)
+            self.record_state(b.at(live, state, I8, inside=False))
         b.branch(self.finish)
         b.position_at_end(self.finish)
         self.put(Job.FIRST, self.current.get())
@@ -156,6 +158,19 @@ class ActionBody(Body):
                 self.count_at(Job.DROPPED, number, dropped.get())
         self.observer.flush(b.load_at(self.job, int(Job.COVERAGE), POINTER))
         b.ret(self.filled.get())
+
+    def record_state(self, live: Value) -> None:
+        """Update the `Live` bits of the current state, and count the state if the action is enabled in it."""
+        b = self.b
+        before, bits = b.load(live, I8), b.trunc(self.alive.get(), I8)
+        enabled = b.and_(self.alive.get(), i64(int(Live.STEP)))
+        if self.has_parts:
+            counted = Value(I8, str(int(Live.COUNTED)))
+            is_counted = b.icmp_unsigned("==", b.and_(before, counted), counted)
+            bits = b.select(b.icmp_unsigned("!=", enabled, i64(0)), b.or_(bits, counted), bits)
+            enabled = b.select(is_counted, i64(0), enabled)
+        self.enabled.add(enabled)
+        b.store(b.or_(before, bits), live)
 
     @contextmanager
     def each_state(self, end: Value) -> Iterator[None]:
@@ -434,20 +449,26 @@ def emit_steps(module: Module, system: ir.System, layout: StateLayout) -> None:
     still = emit_still(module, system, layout, invariants)
     expansions, found = [], {}
     planned = plans(system)
-    for number in range(len(system.actions)):
-        body = ActionBody(module, system, layout, number, planned[number], invariants=invariants, with_gates=True)
+    names = [action.name for action in system.actions]
+    last_parts = {name: number for number, name in enumerate(names) if names.count(name) > 1}
+    for number, name in enumerate(names):
+        plan, has_parts = planned[number], name in last_parts
+        body = ActionBody(
+            module, system, layout, number, plan, invariants=invariants, with_gates=True, has_parts=has_parts
+        )
         body.emit_function()
         expansions.append(body.b.function)
         if body.gate is not None:
             found[number] = body.gate
     gates = emit_gates(module, system, layout, found, planned) if found else None
-    emit_expand(module, expansions, gates=gates, before_strip=lambda b, job: b.call(still, [job]))
+    expand = partial(emit_expand, module, expansions, gates=gates, last_parts=last_parts.values())
+    expand(before_strip=lambda b, job: b.call(still, [job]))
 
     def before_state(b: Builder, job: Value) -> None:
         weigh(b, job)
         b.call(still, [job])
 
-    emit_expand(module, expansions, name="expand_canonical", strip=1, gates=gates, before_strip=before_state)
+    expand(name="expand_canonical", strip=1, before_strip=before_state)
     for number, prop in enumerate(system.properties):
         if prop.kind != "step_invariant":
             plan = planned[len(system.actions) + number]

@@ -52,6 +52,7 @@ class Live(enum.IntFlag):
 
     STEP = 1  # some step leaves it
     CUT = 2  # a bound cut a step
+    COUNTED = 4  # only while it is expanded: it was counted for the current action, which has a part per message type
 
 
 class Finding(enum.IntEnum):

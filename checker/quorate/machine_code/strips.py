@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import nullcontext
 
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.gates import GateAnswers, Gates
-from quorate.machine_code.job import STRIP, Job
-from quorate.machine_code.module import I64, POINTER, Function, Module, Value, i64
+from quorate.machine_code.job import STRIP, Job, Live
+from quorate.machine_code.module import I8, I64, POINTER, Function, Module, Value, i64
 
 
 def stands_for(b: Builder, job: Value) -> Value:
@@ -23,6 +23,15 @@ def weigh(b: Builder, job: Value) -> None:
     b.store_at(job, int(Job.OTHERS), b.sub(size, i64(1)))
 
 
+def _clear_counted(b: Builder, job: Value) -> None:
+    """Clear `Live.COUNTED` in all states of the strip."""
+    live, block = b.load_at(job, int(Job.LIVE), POINTER), b.load_at(job, int(Job.BLOCK))
+    first, end = (b.sub(b.load_at(job, int(cell)), block) for cell in (Job.STRIP, Job.END))
+    with b.for_range(first, end) as state:
+        at = b.at(live, state, I8)
+        b.store(b.and_(b.load(at, I8), Value(I8, str(int(Live.STEP | Live.CUT)))), at)
+
+
 def emit_expand(
     module: Module,
     expansions: list[Function],
@@ -30,6 +39,7 @@ def emit_expand(
     name: str = "expand",
     strip: int = STRIP,
     gates: Gates | None = None,
+    last_parts: Collection[int] = (),
     before_strip: Callable[[Builder, Value], object] = lambda b, job: None,
     behind_strip: Callable[[Builder, Value], object] = lambda b, job: None,
 ) -> None:
@@ -37,6 +47,7 @@ def emit_expand(
 
     All actions go through `strip` states before the next are taken; `before_strip` and `behind_strip` emit what comes
     before, once or more often, and what follows each strip. With `gates` an action is not tried where they rule it out.
+    An action with several message types has consecutive expansions, and `last_parts` are the numbers of the last ones.
     """
     b, (job,) = begin_function(module, name, I64, job=POINTER)
 
@@ -73,6 +84,8 @@ def emit_expand(
             with b.if_(b.icmp_unsigned("==", get(Job.ACTION), i64(number))):
                 with nullcontext() if answers is None else answers.unless_ruled_out(number):
                     expand_by(number, expansion)
+                if number in last_parts:
+                    _clear_counted(b, job)
                 put(Job.ACTION, i64(number + 1))
                 put(Job.FIRST, get(Job.STRIP))
         behind_strip(b, job)
