@@ -177,9 +177,9 @@ class BodyLowerer(StatementLowerer):
                 cure = "return the condition that must hold: write return in front of it"
                 raise self.mistake("Q605", f"{name} returns nothing", body[-1], cure)
             block = self.function_body(function)
-            if scope.result is None or (returned := self.types[scope.result]) is None:
+            if scope.result is None:
                 raise self.mistake("Q605", f"{name} returns nothing", None, "return the condition that must hold")
-            if self.mistakes:
+            if self.mistakes or (returned := self.types[scope.result]) is None:
                 raise Consequence("Q605", f"what {name} returns is not known", scope.function.name_span())
             if returned == OptionType(BOOL):
                 what = f"{name} returns nothing at its end, or somewhere else"

@@ -93,7 +93,7 @@ class FunctionLowerer(CallLowerer):
         result = None
         if scope.result is not None:
             kind = self.types[scope.result]
-            if kind is None:
+            if kind is None or scope.is_result_poisoned:
                 what = f"{function.name} has no value because of a mistake in it"
                 raise Consequence("Q202", what, self.span(node))
             result = ir.Local(kind, scope.result)

@@ -53,6 +53,8 @@ class Scope:
     names: dict[str, Binding] = field(default_factory=dict)
     assigned: set[str] = field(default_factory=set)
     poisoned: set[str] = field(default_factory=set)
+    is_result_poisoned: bool = False
+    """True if a statement that returns has a mistake, so that the type of the result is unknown."""
     return_label: int = -1
     result: int | None = None
     breaks: list[int] = field(default_factory=list)

@@ -71,6 +71,7 @@ class StatementLowerer(WriteLowerer):
             except Mistake as mistake:
                 self.note(mistake)
                 self.scope.poisoned |= set(names_given(statement))
+                self.scope.is_result_poisoned |= any(isinstance(node, ast.Return) for node in ast.walk(statement))
         return tuple(lowered)
 
     def statement(self, node: ast.stmt) -> list[ir.Statement]:
