@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import enum
 import re
+import traceback
 import types
 import typing
 from typing import Any, TypeVar
@@ -87,7 +88,7 @@ COMPLAINTS = {
     r"'(\w+)' object is not iterable": (
         "Q003",
         "the values of a type are not known yet where it is declared",
-        "the init= of a map may be one value for every key: Map(K, V, init=False)",
+        "write init=... and assign the value in an @init method; set(self.T) there has all values of a type T",
     ),
 }
 """What Python says of declarations, with the name that it says it of, and what is meant."""
@@ -99,6 +100,8 @@ def declaration_error(error: BaseException) -> DeclarationError | None:
     for pattern, (code, message, cure) in COMPLAINTS.items():
         found = re.match(pattern, text)
         if found and found[1] in (*FORMS, *PLAIN, *FORMULAS, "receive", "transaction", "autocommit"):
+            if text.endswith("is not iterable") and "Map(" in _failing_line(error):
+                cure = f"give one value for every key, Map(K, V, init=False), or {cure}"
             words = {"form": FORMS.get(found[1]) or FORMULAS.get(found[1])}
             return DeclarationError(code, message.format(found[1], **words), cure.format(found[1], **words))
     if text.startswith("EnumType.__call__() got an unexpected keyword argument 'init'"):
@@ -106,6 +109,12 @@ def declaration_error(error: BaseException) -> DeclarationError | None:
             "Q003", "an Enum class is a type, and not called", "write Var(E, init=E.A) for an Enum E"
         )
     return _wrong_arguments(error)
+
+
+def _failing_line(error: BaseException) -> str:
+    """Return the source line that raised an exception, or an empty string if it is unknown."""
+    frames = traceback.extract_tb(error.__traceback__)
+    return (frames[-1].line or "") if frames else ""
 
 
 class Explained(type):

@@ -10,6 +10,7 @@ import re
 from quorate.data.trace import Fault
 from quorate.language.model import Model
 from quorate.language.types import IntType, MapType, RecordType, SeqType, Type
+from quorate.language.types.networks import FULL
 
 CURES = {
     "range": "write {condition} above it, or within(...) if the range only limits the search",
@@ -24,11 +25,20 @@ CURES = {
 """What to write, for each kind of fault that a condition prevents."""
 
 
+FULL_NETWORK_CURE = "declare a larger capacity=, or bound the search with within(...) above the send"
+
+
+def is_full_network(fault: Fault | None) -> bool:
+    """Return True if a step failed because a network has no room. That is a bound of the model, not a protocol bug."""
+    return fault is not None and fault.kind == "capacity" and fault.message.startswith(FULL)
+
+
 def with_cure(fault: Fault, model: Model) -> Fault:
     """A fault of a step whose message also says what would keep the step from failing, where a condition does."""
     if fault.kind not in CURES:
         return fault
-    cure = CURES[fault.kind].format(condition=_condition(fault, model))
+    cure = FULL_NETWORK_CURE if is_full_network(fault) else CURES[fault.kind]
+    cure = cure.format(condition=_condition(fault, model))
     if fault.action in getattr(model, "_made_steps", ()):
         # a transaction would wait there, with all its locks
         cure = re.sub(r"require\((.*?)\) above it", r"if \1: above it", cure)

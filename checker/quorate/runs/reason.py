@@ -283,6 +283,9 @@ class Explainer:
         """The first binding that decides; if none does, that it is so for every one."""
         source = texts.of(node)
         whole = f"{name}{source}" if isinstance(node, ast.GeneratorExp) else f"{name}({source})"
+        # a database query is rewritten to a quantifier, whose parts all have the source of the query
+        is_query = texts.of(node.elt) == source
+        whole = source if is_query else whole
         try:
             for bound in self.bindings(node.generators, space):
                 inner = {**space, **bound}
@@ -292,6 +295,8 @@ class Explainer:
                     return Reason(source, bindings=tuple(shown.items()), parts=(part,), whole=whole)
         except Exception as error:  # noqa: BLE001 - whatever the model's own text raises
             return Reason(whole, _said(FailedPart(fault_of(error, "", {}).message)))
+        if is_query:
+            return Reason(source, _said(name == "all"))
         many, texts = NO_CHOICE if name == "any" else EVERY_CHOICE, texts.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
         filters = [as_operand(texts.of(test), _NOT) for generator in node.generators for test in generator.ifs]

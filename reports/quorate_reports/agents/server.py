@@ -21,7 +21,7 @@ promise. Begin with new_model and check. Mend what fails, ask with receipt wheth
 show the receipt to whoever reads your change. Each answer names the next step."""
 Topic: TypeAlias = Literal["example", "types", "messages", "rest"]
 """The parts of the page on the language."""
-MENDED = "mend the model, by hand or with the tool mend, and check again"
+MENDED = "fix the model, by hand or with the tool mend if check suggests it, and check again"
 
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:

@@ -36,11 +36,11 @@ class NeverTaken:
 
 @frozen
 class FairnessHelps:
-    """With some fairness more the property would hold, perhaps only within the bounds of the model: for each way to
-    declare it, the actions that need it."""
+    """More fairness would rule out every counterexample. `changes` has, for each declaration, the actions that need it;
+    `verdict` is what the check would report then."""
 
     changes: tuple[tuple[str, tuple[str, ...]], ...]
-    within_bounds: bool
+    verdict: Literal["holds", "holds within bounds", "inconclusive"]
 
 
 @frozen
@@ -116,9 +116,11 @@ def in_words(remark: Remark) -> str:
             return "nothing can change there any more"
         case NeverTaken(names, where):
             return _never_taken(names, where)
-        case FairnessHelps(changes, within_bounds):
+        case FairnessHelps(changes, verdict):
             wanted = " and ".join(f"{way} on {listed(names)}" if names else way for way, names in changes)
-            return f"with {wanted} it would hold{' within the bounds' if within_bounds else ''}"
+            if verdict == "inconclusive":
+                return f"with {wanted} the check would be inconclusive, because runs leave the explored states"
+            return f"with {wanted} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
         case NoFairnessHelps():
             return "no fairness of actions would rule out such runs"
         case LostForEver(states):

@@ -148,7 +148,7 @@ class _DatabaseBuilder:
             put(self.model, name, self._function(name, f"self, {parameters}", body, where, {}, self.like))
         for cutter, step in steps:
             self._put_step(cutter, step)
-        put(self.model, "_made_steps", tuple(step.name for _, step in steps))
+        put(self.model, "_made_steps", {step.name: (cutter.name, cutter.client) for cutter, step in steps})
 
     def _steps(self) -> list[tuple[MethodCutter, CutStep]]:
         """The steps of all transactions. Raises LoadError with all that cannot be meant."""

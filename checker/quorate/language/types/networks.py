@@ -11,6 +11,9 @@ from quorate.language.types.maps import MapValue
 from quorate.language.types.records import MessageType, RecordType, RecordValue, UnionType
 from quorate.language.types.sets import SetValue
 
+FULL = "the network is full"
+"""How the message of a fault begins when a send exceeds the capacity of a network."""
+
 
 class NetworkType(Type):
     """The messages on their way. `contents` is the type of what is stored: a set, a bag, or a queue for each link,
@@ -114,7 +117,7 @@ class NetworkValue(Compound):
             self._update(sent)
         except ModelFault as fault:
             if fault.kind == "capacity":
-                raise ModelFault("capacity", f"the network is full: {fault}") from None
+                raise ModelFault("capacity", f"{FULL}: {fault}") from None
             raise
         self._sent.append(message)
 

@@ -39,6 +39,7 @@ from quorate.questions.mend.switched import (
     steps_by_action,
 )
 from quorate.runs.follow import step_between
+from quorate.runs.prevented import FULL_NETWORK_CURE
 from quorate.search.exploration import why_stopped
 from quorate.search.limits import Limits
 from quorate.search.search import Search
@@ -90,8 +91,8 @@ def mend(
             hint = "mend is for a model whose check fails"
             raise UsageError(f"there is nothing to mend in {subject.cls.__name__}", hint=hint)
         if full := full_network(first.failure.site, base.model):
-            message = f"{first.failure.broken} fails because the network {full} is full: that breaks no promise"
-            raise UsageError(message, hint="give it a larger capacity=, and ask again")
+            message = f"{first.failure.broken} fails because self.{full} is full, which is a bound and no protocol bug"
+            raise UsageError(message, hint=FULL_NETWORK_CURE)
         tried = 0
         if subject.cls._has_database:
             # a lock, a level or a WHERE says what a transaction needs better than a condition of a step does

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import replace
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,7 +12,6 @@ from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
-from quorate.language.processes.declared import Process
 from quorate.search.liveness.edges_code import Label
 from quorate.search.liveness.graph import Fairness
 
@@ -179,27 +177,3 @@ def missing(
                 least[name] = modest
                 break
     return least
-
-
-def of_processes(least: Demands, demands: Demands, model: Model, holds: Trials) -> Demands:
-    """The same demands, but of whole processes, by their names, where these are enough: nobody declares the fairness of
-    a single step of one."""
-    processes = {name: one for name, one in model._declared.items() if isinstance(one, Process)}
-    actions = {action.name: action for action in model.actions}
-    tried, found = dict(least), dict(least)
-    for name, process in processes.items():
-        asked = [least[step].fair for step in process.steps if step in least]
-        others = {other: demand for other, demand in tried.items() if other not in process.steps}
-        strengths: tuple[Strength, ...] = ("weak", "strong") if "strong" not in asked else ("strong",)
-        for fair in strengths if asked else ():
-            per = tuple(process.arguments)
-            together = {
-                step: Demand(fair, per, replace(actions[step], fair=fair, fair_per=per, fair_as=name))
-                for step in process.steps
-            }
-            if holds({**demands, **others, **together}):
-                tried = {**others, **together}
-                found = {other: demand for other, demand in found.items() if other not in process.steps}
-                found[name] = Demand(fair)
-                break
-    return found

@@ -20,23 +20,21 @@ from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.language.model import Model
-from quorate.language.processes.declared import Process
 from quorate.language.properties import Property
 from quorate.language.refinement import Refinement
 from quorate.language.temporal import Condition, premise_of
 from quorate.machine_code.bulk import Bulk
 from quorate.search.liveness.automaton import TooManyWays
 from quorate.search.liveness.fairness import (
-    Demand,
     Demands,
     Groups,
     Trials,
     declared,
     missing,
     needed,
-    of_processes,
     told_apart,
 )
+from quorate.search.liveness.fairness_advice import declarations
 from quorate.search.liveness.graph import Graph, Subset
 from quorate.search.liveness.images import MappingFails
 from quorate.search.liveness.lasso import Lasso, closed, from_the_start, path_to, shortest
@@ -167,7 +165,7 @@ class Liveness:
     def _violation(self, prop: Property, question: LoopQuestion, fair: Subset) -> Trace:
         lasso = self._lasso(question, fair)
         trace = self.replay.lasso(prop, lasso)
-        return replace(trace, reasons=(*trace.reasons, *map(in_words, self._remedy(question, lasso))))
+        return replace(trace, reasons=(*trace.reasons, *map(in_words, self._remedy(prop, question, lasso))))
 
     def _lasso(self, question: LoopQuestion, fair: Subset) -> Lasso:
         """The shortest of the lassos whose loops begin as near as possible."""
@@ -188,7 +186,7 @@ class Liveness:
             return ((int(np.argmax(goal)),),)
         return shortest(question.graph, question.roots, question.inside, goal)
 
-    def _remedy(self, question: LoopQuestion, lasso: Lasso) -> list[Remark]:
+    def _remedy(self, prop: Property, question: LoopQuestion, lasso: Lasso) -> list[Remark]:
         """What the loop puts off for ever, and the fairness with which the property would hold."""
         never = self.replay.starved(lasso)
         starved: list[Remark] = [] if never is None else [never]
@@ -204,19 +202,17 @@ class Liveness:
         )
         lacking = missing(graph.labelling, self.system, self.demands, candidates, tried)
         if lacking is None:
-            return [*starved, NoFairnessHelps()]
-        alike: dict[Demand, list[str]] = {}
-        places = {step for one in self.model._declared.values() if isinstance(one, Process) for step in one.steps}
-        in_list = []
-        for name, demand in of_processes(lacking, self.demands, self.model, tried).items():
-            if name in places:
-                in_list.append(demand.in_list(name))
-            else:
-                alike.setdefault(demand, []).append(name)
-        changes = tuple((str(demand), tuple(names)) for demand, names in alike.items())
-        if in_list:
-            changes += ((f"fairness = [{', '.join(in_list)}]", ()),)
-        return [*starved, FairnessHelps(changes, within_bounds=question.leaves)]
+            # if the trials ran out of budget, nothing is known
+            return [*starved, NoFairnessHelps()] if tried.left >= 0 else starved
+        changes = declarations(lacking, self.demands, self.model, tried)
+        if changes is None:
+            return starved
+        match self._no_lasso(prop, question):
+            case Holds():
+                return [*starved, FairnessHelps(changes, "holds")]
+            case HoldsWithinBounds():
+                return [*starved, FairnessHelps(changes, "holds within bounds")]
+        return [*starved, FairnessHelps(changes, "inconclusive")]
 
     def _without_lasso(self, question: LoopQuestion) -> Trials:
         def holds(demands: Demands) -> bool:

@@ -12,9 +12,11 @@ from typing import TYPE_CHECKING, Any
 from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import Goal, NextStep
 from quorate.data.results import CheckResult
+from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.host.input import STANDARD
 from quorate.language.params import one_larger
+from quorate.runs.prevented import is_full_network
 from quorate.runs.reason import show
 from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.options import MODEL, along, argument, command_line, faults, option, parameters
@@ -35,10 +37,8 @@ def next_step(model: Model, result: CheckResult, options: CheckOptions, files: S
     given = _given(model)
     match result.verdict:
         case Violated(trace):
-            # a run along given steps is one of many, and what no step leaves may be meant to be an end
-            can_mend = options.along is None and trace.kind != "deadlock" and options.model != str(STANDARD)
             mended = command_line("mend", _SameModel(options.model, (), options.faults), given)
-            return [*picture(files), *([NextStep("mend it", mended)] if can_mend else [])]
+            return [*picture(files), *([NextStep("mend it", mended)] if _can_mend(model, trace, options) else [])]
         case Vacuous():
             return [look_around(options.model)]
         case Inconclusive(_, cause):
@@ -59,6 +59,17 @@ def next_step(model: Model, result: CheckResult, options: CheckOptions, files: S
         return [NextStep("walk through", command_line("explore", _ModelOptions(options.model), given))]
     further = command_line("check", options, {**given, name: larger[name]})
     return [NextStep("go further" if bound else "go larger", further)]
+
+
+def _can_mend(model: Model, trace: Trace, options: CheckOptions) -> bool:
+    """Return True if `quorate mend` accepts this model and this violation."""
+    if options.model == str(STANDARD) or is_full_network(trace.fault):
+        return False
+    if options.faults is None and "fault_actions" in vars(type(model)):
+        # the file itself calls `with_faults`, so the class has no source to edit
+        return False
+    # a run along given steps is one of many, and a state without successors may be an intended end
+    return options.along is None and trace.kind != "deadlock"
 
 
 def _stored(options: CheckOptions, given: Mapping[str, Any], goal: Goal, folder: Path, *more: str) -> NextStep:
