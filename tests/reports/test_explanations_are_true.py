@@ -151,6 +151,14 @@ def test_true_conditions_are_not_labelled_false(suffix, tmp_path):
     assert not re.search(r"[ >]false:", output)
 
 
+def test_the_heading_in_an_old_trace_file_is_corrected(tmp_path, quorate):
+    trace, path = check(Sample()).verdict.trace, tmp_path / "old.trace.json"
+    replace(trace, reasons=("i = n1, j = n2: not all of these hold:", *trace.reasons[1:])).save(path)
+    assert (
+        "\n  Violated for i = n1, j = n2, because all of these hold:" in quorate("show", str(path), "--as", "list").out
+    )
+
+
 class Counts(Model):
     n = Int(0, 2, init=0)
 

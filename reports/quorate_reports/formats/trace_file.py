@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.trace import Data, Fault, Place, Source, StepData, Trace
+from quorate.data.trace import VIOLATED, Data, Fault, Place, Source, StepData, Trace
 from quorate_reports.formats.first_traces import in_todays_keys
 
 FORMAT = "quorate-trace"
@@ -82,7 +82,7 @@ def shown_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
     return {
         "kind": get(data, "kind", str),
         "property": get(data, "property", str, optional=True),
-        "reasons": lines_of(data, "reasons"),
+        "reasons": tuple(map(_with_true_heading, lines_of(data, "reasons"))),
         "decided_by": places_of(data),
         "reproduce": get(data, "reproduce", str, optional=True),
         "source": source_from_data(data),
@@ -280,3 +280,12 @@ def stem_of(trace: Trace) -> str:
 def file_name(text: str) -> str:
     """The text as the name of a file: letters, digits, `-`, `_`, `=`, `.` and `,` stay."""
     return re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace"
+
+
+def _with_true_heading(reason: str) -> str:
+    """Correct the heading that earlier releases saved above conditions that all hold."""
+    bindings, heading, _ = reason.partition("not all of these hold:")
+    if not heading:
+        return reason
+    where = f" for {bindings.removesuffix(': ')}," if bindings else ""
+    return f"{VIOLATED}{where} because all of these hold:"
