@@ -1,8 +1,8 @@
 """Rules of Raft's figure 2 as invariants (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm",
 2014).
 
-The model has what `quorate_invariants.raft` asks for, `match_index`, and three flags that it sets when a handler ends
-without the effect that figure 2 prescribes: `ignored_term`, `ignored_leader` and `ignored_commit`.
+The model has what `quorate_invariants.raft` asks for, `match_index`, and flags that it sets when a handler breaks a
+rule: `ignored_term`, `ignored_leader`, `wrong_commit` and `used_stale_response`.
 """
 
 from __future__ import annotations
@@ -20,6 +20,23 @@ def votes_are_current(old: Any, new: Any) -> bool:
         for j in new.Server
         for i in new.Server
         if i != j and new.voted_for[j] == i and (old.voted_for[j] != i or old.term[j] != new.term[j])
+    )
+
+
+@invariant
+def log_terms_ordered(m: Any) -> bool:
+    """Terms never decrease along a log: a conflict deletes the entry and all that follow it (figure 2)."""
+    return all(m.log[i][k - 1].term <= m.log[i][k].term for i in m.Server for k in range(1, len(m.log[i])))
+
+
+@step_invariant
+def match_index_reset(old: Any, new: Any) -> bool:
+    """A new leader starts with a matchIndex of 0 for every other server (figure 2: reinitialized after election)."""
+    return all(
+        new.match_index[i][j] == 0
+        for i in new.Server
+        for j in new.Server
+        if i != j and old.role[i] != old.Role.LEADER and new.role[i] == new.Role.LEADER
     )
 
 
@@ -48,5 +65,11 @@ def candidates_yield(m: Any) -> bool:
 
 @invariant
 def followers_commit(m: Any) -> bool:
-    """A follower that accepts AppendEntries advances its commit index to that of the call (figure 2)."""
-    return not m.ignored_commit
+    """A follower adopts the commit index of an accepted call, but not past the call's last entry (figure 2)."""
+    return not m.wrong_commit
+
+
+@invariant
+def stale_responses_ignored(m: Any) -> bool:
+    """A response to a call of an earlier term does not count as an acknowledgement (section 5.1)."""
+    return not m.used_stale_response

@@ -9,7 +9,10 @@ from quorate_invariants.raft_rules import (
     candidates_yield,
     followers_commit,
     higher_terms_adopted,
+    log_terms_ordered,
     match_index_accurate,
+    match_index_reset,
+    stale_responses_ignored,
     votes_are_current,
 )
 from quorate_models.raft.messages import Raft
@@ -25,7 +28,8 @@ class Figure2(Raft):
 
     ignored_term = Bool(init=False)
     ignored_leader = Bool(init=False)
-    ignored_commit = Bool(init=False)
+    wrong_commit = Bool(init=False)
+    used_stale_response = Bool(init=False)
 
     durable_term = Raft.term.durable
     durable_vote = Raft.voted_for.durable
@@ -34,10 +38,13 @@ class Figure2(Raft):
     properties = [
         *Raft.properties,
         votes_are_current,
+        log_terms_ordered,
         match_index_accurate,
+        match_index_reset,
         higher_terms_adopted,
         candidates_yield,
         followers_commit,
+        stale_responses_ignored,
     ]
 
     def request_vote(self, i, j, answered):
@@ -51,13 +58,21 @@ class Figure2(Raft):
         j = m.dst
         current = m.term >= self.term[j]
         acceptable = current and self.consistent(m)
+        limit = max(self.commit_index[j], m.prev_index + len(m.entries))
         super().on_append_entries(m, answered)
         if self.term[j] < m.term or (answered and self.term[m.src] < self.term[j]):
             self.ignored_term = True
         if current and self.role[j] != self.Role.FOLLOWER:
             self.ignored_leader = True
-        if acceptable and self.commit_index[j] < m.commit:
-            self.ignored_commit = True
+        if acceptable and not m.commit <= self.commit_index[j] <= limit:
+            self.wrong_commit = True
+
+    def on_answer(self, m, success):
+        """Handle the response, and check that one of an earlier term does not raise matchIndex."""
+        match = self.match_index[m.src][m.dst]
+        super().on_answer(m, success)
+        if m.term < self.term[m.src] and self.match_index[m.src][m.dst] > match:
+            self.used_stale_response = True
 
     def lose_memory(self, i):
         """Also reset the term, the vote and the log, unless they are declared `durable`."""
