@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 from in_browser import variant_text
 from playwright.sync_api import expect
-from quorate_reports.cli.new import starter
 
 from quorate.language.finder import find_model, shipped_models, variants
+from quorate_reports.cli.starter_models import starter
 from quorate_reports.playground import Playground
 
 JOBS = starter("queue").decode()
