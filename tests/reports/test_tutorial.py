@@ -31,6 +31,8 @@ PAGES = [
     # tests/checker/language/database/ has the same anomaly at every level
     pytest.param("how-to/model-a-database.md", marks=pytest.mark.full),
 ]
+TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
+"""The time at the end of a check's statistics."""
 # A reader's Hypothesis draws more examples, and others each time.
 FEW_EXAMPLES = """
 from hypothesis import settings
@@ -54,11 +56,11 @@ def run(command: str, quorate) -> str:
 
 
 def as_shown(body: str, quorate) -> str:
-    """A block of commands with what they show now; as it is, if only lines differ for which `…` stands."""
+    """A block of commands with what they show now; as it is, if only times differ, or lines that `…` hides."""
     commands = re.findall(r"^\$ (.*)$", body, re.MULTILINE)
     now = "".join(f"$ {command}\n{run(command, quorate)}" for command in commands)
-    pattern = re.escape(body).replace("\n…\\\n", "\n(?:.*\n)*")
-    return body if re.fullmatch(pattern, now) else now
+    pattern = re.escape(TIME.sub("", body)).replace("\n…\\\n", "\n(?:.*\n)*")
+    return body if re.fullmatch(pattern, TIME.sub("", now)) else now
 
 
 @pytest.mark.parametrize("name", PAGES)

@@ -7,6 +7,7 @@ from quorate.data.results import Audit, CheckResult, PropertyResult
 from quorate.data.trace import TEMPORAL
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
 from quorate_reports.text.coverage import write_suspicious
+from quorate_reports.text.properties import grouped, vacuity_hint, verdict_word
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
@@ -18,8 +19,7 @@ from quorate_reports.text.wording import (
     memory,
     proof_style,
     rate,
-    renamed,
-    style_of,
+    symmetry_reduction,
     z3_word,
 )
 
@@ -59,7 +59,7 @@ def write_statistics(page: TextPage, result: CheckResult) -> None:
     speed = f"; {rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
     page.line(("memory  ", QUIET), f"{memory(result.memory_bytes)}{speed}")
     if result.symmetry is not None:
-        page.line(("symmetry  ", QUIET), renamed(result.symmetry), hang=10)
+        page.line(("symmetry  ", QUIET), symmetry_reduction(result.symmetry), hang=10)
     if result.audit is not None:
         _write_audit(page, result.audit)
 
@@ -97,10 +97,11 @@ def _write_properties(page: TextPage, result: CheckResult) -> None:
         [
             printable(item.name),
             item.kind.replace("_", " "),
-            (f"{item.verdict.name}{reached_at(item)}", style_of(item.verdict)),
+            full_verdict(item),
             "" if item.proof is None else (z3_word(item.proof), proof_style(item.proof)),
         ]
-        for item in result.properties
+        for group in grouped(result.properties)
+        for item in group.properties
     ]
     page.table(
         ["property", "kind", "verdict", "z3" if any(item.proof for item in result.properties) else ""], rows, indent=2
@@ -117,11 +118,12 @@ def _write_properties(page: TextPage, result: CheckResult) -> None:
             page.line(("inconclusive", WARN), f": {printable(verdict.reason)}", indent=2)
 
 
-def reached_at(item: PropertyResult) -> str:
-    """After how many steps a state that was asked for is found."""
+def full_verdict(item: PropertyResult) -> tuple[str, str]:
+    """Return the verdict of a property and its style; of a state that was reached, with the number of steps."""
+    word, style = verdict_word(item)
     if item.witness is None or not isinstance(item.verdict, Holds):
-        return ""
-    return f" after {count(len(item.witness.steps) - 1, 'step')}"
+        return word, style
+    return f"{word} after {count(len(item.witness.steps) - 1, 'step')}", style
 
 
 def remark(item: PropertyResult) -> str:
@@ -129,6 +131,9 @@ def remark(item: PropertyResult) -> str:
 
     Why it is violated stands below its trace.
     """
+    if item.cannot_fail is not None:
+        hint = vacuity_hint(item.cannot_fail)
+        return "true in every type-correct state" + (f"; it can fail with {hint}" if hint else "")
     if isinstance(item.verdict, Vacuous):
         return printable(item.verdict.reason)
     if item.explanation and not isinstance(item.verdict, Violated):

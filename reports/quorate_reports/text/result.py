@@ -10,25 +10,21 @@ from quorate.data.reasons.advice import CheckDecides, LargestVariable, NextStep,
 from quorate.data.results import CheckResult, PropertyResult, Walks
 from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
-from quorate_reports.text.text_page import NEW, QUIET, WARN, TextPage
+from quorate_reports.text.properties import REACHABILITY, grouped, write_groups
+from quorate_reports.text.scope import scope_lines, statistics
+from quorate_reports.text.text_page import NEW, QUIET, TextPage
 from quorate_reports.text.trace import write_claim, write_failure
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
     MARKS,
     claim,
     count,
-    cut_place,
     duration,
-    if_fair,
     rate,
-    renamed,
     setting,
     style_of,
     walked,
 )
-
-MOST_CUTS = 3
-"""So many bounds are named in a short answer."""
 
 
 def check_to_text(
@@ -52,8 +48,9 @@ def write_check(
     files: Sequence[Path] = (),
     notes: Sequence[Note] = (),
     next_steps: Sequence[NextStep] = (),
+    verbose: bool = False,
 ) -> None:
-    """Write the answer of a check, and at its end the next things to do, a line each."""
+    """Write the result of a check, then the next things to do, a line each. `verbose` shows whole docstrings."""
     write_headline(page, result)
     failures = violations(result)
     if failures:
@@ -62,8 +59,11 @@ def write_check(
                 page.blank()
                 write_claim(page, trace)
             write_failure(page, trace, failing=result.failing)
+        if result.walks is None and result.states.distinct:
+            page.blank()
+            _write_statistics(page, result)
     else:
-        _write_unviolated(page, result)
+        _write_unviolated(page, result, verbose=verbose)
     write_notes(page, notes)
     if files:
         page.blank()
@@ -113,8 +113,7 @@ def headline(result: CheckResult) -> str:
         case Vacuous(reason, is_nothing=True):
             return printable(reason[:1].upper() + reason[1:])
         case Vacuous():
-            missed = [printable(item.name) for item in result.properties if item.verdict == result.verdict]
-            return f"{listed(missed)} never happens in {_all(distinct)}"
+            return _missed(result)
         case Inconclusive() if result.walks is not None:
             return f"Nothing fails in {walked(result.walks)}"
         case Inconclusive(reason) if result.states.depth and not distinct:
@@ -122,13 +121,8 @@ def headline(result: CheckResult) -> str:
             return f"Nothing fails in runs of up to {count(result.states.depth - 1, 'step')}; {printable(reason)}"
         case Inconclusive(reason):
             return f"Not finished after {count(distinct, 'state')}: {printable(reason)}"
-        case HoldsWithinBounds() if result.along is not None:
-            what = f"{_holding(result)} along these steps" if result.properties else "These steps are possible"
-            return f"{what} ({count(distinct, 'state')})"
-        case HoldsWithinBounds():
-            return f"{_holding(result)} within the bounds ({count(distinct, 'state')})"
-        case Holds() | Proved():
-            return f"{_holding(result)} in {_all(distinct)}"
+        case Holds() | HoldsWithinBounds() | Proved():
+            return _passed(result)
 
 
 def violations(result: CheckResult) -> tuple[Trace, ...]:
@@ -164,80 +158,87 @@ def _all(distinct: int) -> str:
     return "the only reachable state" if distinct == 1 else f"all {distinct:,} reachable states"
 
 
-def _holding(result: CheckResult) -> str:
-    names = [printable(item.name) for item in result.properties]
-    if not names:
+def _missed(result: CheckResult) -> str:
+    """Return the headline for a state that was never reached, or a premise that was never true."""
+    missed = [item for item in result.properties if item.verdict == result.verdict]
+    names, verb = listed([printable(item.name) for item in missed]), "is" if len(missed) == 1 else "are"
+    what = "never reached" if all(item.kind == "reachable" for item in missed) else "vacuously true"
+    within = " within the bounds" if result.cuts else ""
+    return f"{names} {verb} {what}{within} ({count(result.states.distinct, 'state')})"
+
+
+def _passed(result: CheckResult) -> str:
+    """Return the headline of a success. Reachability checks do not "hold", and are named only if nothing else is."""
+    states = f"({count(result.states.distinct, 'state')})"
+    is_bounded = isinstance(result.verdict, HoldsWithinBounds)
+    holding = [item for item in result.properties if item.kind not in REACHABILITY]
+    if result.along is not None and not result.properties:
+        return f"These steps are possible {states}"
+    if result.along is not None:
+        where = f"along these steps {states}"
+    elif is_bounded:
+        where = f"within the bounds {states}"
+    elif any(item.kind in TEMPORAL for item in holding) or (result.properties and not holding):
+        where = states
+    else:
+        where = f"in {_all(result.states.distinct)}"
+    vacuous = sum(item.cannot_fail is not None for item in holding)
+    caveat = "" if not vacuous else ", but cannot fail" if len(holding) == 1 else f", {vacuous} of them vacuously"
+    return f"{_subject(holding or result.properties)} {where}{caveat}"
+
+
+def _subject(properties: Sequence[PropertyResult]) -> str:
+    """Return `agreement holds`, `full is reached`, or `2 invariants and 1 liveness property hold`."""
+    if not properties:
         return "every assert holds"
-    return f"{names[0]} holds" if len(names) == 1 else f"{len(names)} properties hold"
+    verb = {"reachable": "is reached", "recoverable": "is recoverable"}.get(properties[0].kind, "holds")
+    if len(properties) == 1:
+        return f"{printable(properties[0].name)} {verb}"
+    counts = [count(len(group.properties), group.noun, group.plural) for group in grouped(properties)]
+    return f"{listed(counts)} {'hold' if verb == 'holds' else 'pass'}"
 
 
 # -- what did not fail
 
 
-def _write_unviolated(page: TextPage, result: CheckResult) -> None:
-    if result.parameters and not _is_nothing(result):
-        page.line(setting(result.parameters, result.failing), indent=2)
+def _write_unviolated(page: TextPage, result: CheckResult, *, verbose: bool) -> None:
+    if not _is_nothing(result):
+        if result.parameters:
+            page.line(setting(result.parameters, result.failing), indent=2)
+        if result.walks is None:
+            _write_statistics(page, result)
     if result.blocked:
         page.blank()
-        _write_named(page, [(name, f"needs {why}", "") for name, why in result.blocked])
-    elif result.properties and not isinstance(result.verdict, Inconclusive):
-        page.blank()
-        _write_named(page, [_said(item) for item in result.properties])
+        _write_blocked(page, result.blocked)
     elif result.walks is not None:
         _write_walks(page, result, result.walks)
-    elif isinstance(result.verdict, Inconclusive):
-        _write_unfinished(page, result)
-    proofs = {printable(item.name): item.proof for item in result.properties if item.proof}
-    proved = [name for name, proof in proofs.items() if proof.status == "inductive"]
-    if proved:
-        which = "them all" if len(proved) == len(result.properties) > 1 else listed(proved)
-        within = " within these bounds" if result.cuts else ""
-        what = "any number of nodes" if all(proofs[name].for_any for name in proved) else f"runs of any length{within}"
+    elif result.properties:
+        write_groups(page, result.properties, verbose=verbose)
+    lines = scope_lines(result, page.width - 2)
+    if result.walks is None and isinstance(result.verdict, Inconclusive):
+        growing = max(result.growth, key=lambda growth: growth.values[-1], default=None)
+        if growing is not None and growing.values[-1] > 1:
+            lines.append(printable(in_words(LargestVariable(growing.variable))))
+    if lines:
         page.blank()
-        page.line(f"z3 also proves {which}, for {what}.", indent=2, hang=2)
-    if result.symmetry is not None and result.symmetry.nodes:
-        page.blank()
-        page.line(f"{renamed(result.symmetry)}.", indent=2, hang=2)
-    _write_cuts(page, result)
+    for line in lines:
+        page.line(line, indent=2, hang=2)
 
 
-def _write_cuts(page: TextPage, result: CheckResult) -> None:
-    """The bounds that limited a search, those that cut most steps first; one that lets nothing happen is a switch."""
-    switches = {point.span for point in result.coverage if point.kind == "within" and not point.was_true}
-    off = [printable(cut.condition) for cut in result.cuts if cut.count and cut.span in switches]
-    cuts = sorted((cut for cut in result.cuts if cut.count and cut.span not in switches), key=lambda cut: -cut.count)
-    if cuts or off:
-        page.blank()
-    shown = cuts if len(cuts) <= MOST_CUTS + 1 else cuts[:MOST_CUTS]
-    for cut in shown:
-        place = f"  ({cut_place(cut)})" if cut.span else ""
-        page.line(f"Not explored: {count(cut.count, 'step')} beyond {printable(cut.condition)}{place}", indent=2)
-    if len(shown) < len(cuts):
-        page.line(f"and others beyond {len(cuts) - len(shown)} more bounds: -v shows them", indent=2)
-    if off:
-        page.line(f"Switched off by their bounds: {listed(off)}", indent=2, hang=2)
+def _write_statistics(page: TextPage, result: CheckResult) -> None:
+    page.line(statistics(result), indent=2, hang=2)
 
 
 def _is_nothing(result: CheckResult) -> bool:
     return isinstance(result.verdict, Vacuous) and result.verdict.is_nothing
 
 
-def _write_named(page: TextPage, rows: Sequence[tuple[str, str, str]]) -> None:
-    """Names, each with a text and its style beside it."""
-    room = min(max(len(name) for name, _, _ in rows), page.width // 3)
-    for name, text, style in rows:
+def _write_blocked(page: TextPage, blocked: Sequence[tuple[str, str]]) -> None:
+    """Write for each action why it is not enabled in the initial state."""
+    room = min(max(len(name) for name, _ in blocked), page.width // 3)
+    for name, why in blocked:
         hang = room + 2 if len(name) <= room else 4
-        page.line((f"{printable(name):<{room}}  ", NEW), (printable(text), style), indent=2, hang=hang)
-
-
-def _said(item: PropertyResult) -> tuple[str, str, str]:
-    """A property, what it says and rests on, or why nothing is known of it."""
-    if isinstance(item.verdict, Vacuous):
-        return item.name, item.verdict.reason, WARN
-    doc = " ".join(item.doc.partition("\n\n")[0].split())
-    fair = if_fair(item.fairness)
-    said = f"{doc.rstrip('.')}, {fair}." if doc and fair else doc or fair or item.kind.replace("_", " ")
-    return item.name, said, ""
+        page.line((f"{printable(name):<{room}}  ", NEW), printable(f"needs {why}"), indent=2, hang=hang)
 
 
 def _write_walks(page: TextPage, result: CheckResult, walks: Walks) -> None:
@@ -256,17 +257,3 @@ def _write_walks(page: TextPage, result: CheckResult, walks: Walks) -> None:
     of_runs = [item.name for item in result.properties if item.kind in TEMPORAL]
     if of_runs:
         page.line(printable(in_words(CheckDecides(tuple(of_runs)))), indent=2, hang=2)
-
-
-def _write_unfinished(page: TextPage, result: CheckResult) -> None:
-    """What is known of a search that did not come to its end, and what made it large."""
-    page.blank()
-    if result.properties:
-        page.line("Nothing failed so far.", indent=2)
-    seconds, states = result.seconds.explore, result.states
-    if seconds > 0 and states.distinct:
-        speed = rate(states.distinct / seconds)
-        page.line(f"{duration(seconds)}, {speed} states a second, {count(states.depth - 1, 'step')} deep", indent=2)
-    growing = max(result.growth, key=lambda growth: growth.values[-1], default=None)
-    if growing is not None and growing.values[-1] > 1:
-        page.line(printable(in_words(LargestVariable(growing.variable))), indent=2)

@@ -283,17 +283,12 @@ def cut_place(cut: Cut) -> str:
     return "" if cut.span is None else f"{cut.span.path.rpartition('/')[2]}:{cut.span.line}"
 
 
-def renamed(symmetry: Symmetry) -> str:
-    """How many states stood for all, or why each was looked at."""
+def symmetry_reduction(symmetry: Symmetry) -> str:
+    """Return how many representatives symmetry reduction stored, or why it was not used."""
     if not symmetry.nodes:
-        return f"every state was looked at: {printable(symmetry.reason or '')}"
-    return f"{count(symmetry.kept, 'state')} looked at; {only_names(symmetry)}"
-
-
-def only_names(symmetry: Symmetry) -> str:
-    """Why it is enough to look at some of the states."""
-    which = listed([f"which {printable(node)} is which" for node in symmetry.nodes])
-    return f"the others differ from one of them only in {which}"
+        return f"not used: {printable(symmetry.reason or '')}"
+    nodes = listed([printable(node) for node in symmetry.nodes])
+    return f"{count(symmetry.kept, 'state')} stored, up to permutations of {nodes}"
 
 
 def has_false_condition(trace: Trace) -> bool:

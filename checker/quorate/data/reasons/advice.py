@@ -11,7 +11,8 @@ from quorate.data.frozen import frozen
 
 Goal: TypeAlias = Literal[
     "see it", "mend it", "see one", "look around", "walk through", "go on", "use disk", "walk", "walk along",
-    "walk longer", "keep to steps", "go further", "go larger",
+    "walk longer", "keep to steps", "go further", "go larger", "check liveness", "run suite",
+    "run suite with liveness",
 ]  # fmt: skip
 
 
@@ -52,6 +53,12 @@ def lead(step: NextStep) -> str:
             return "Go further"
         case "go larger":
             return "Try a larger one"
+        case "check liveness":
+            return "Liveness is checked separately"
+        case "run suite":
+            return "Run its full suite"
+        case "run suite with liveness":
+            return "Run its full suite, with liveness"
         case _:
             assert_never(step.goal)
 

@@ -119,7 +119,7 @@ class CheckCommand:
         if self.options.verbose:
             from quorate_reports.text.details import write_details
 
-            write_check(self.page, made.result, files=made.files, notes=notes)
+            write_check(self.page, made.result, files=made.files, notes=notes, verbose=True)
             self.page.blank()
             write_details(self.page, made.result, reproduce=made.reproduce)
         else:

@@ -22,6 +22,7 @@ from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.options import MODEL, along, argument, command_line, faults, option, parameters
 from quorate_reports.cli.saving import DEFAULT_FOLDER
 from quorate_reports.questions.check.one_check import asked_about
+from quorate_reports.questions.check.related import liveness_check, suite_run
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -52,6 +53,16 @@ def next_step(model: Model, result: CheckResult, options: CheckOptions, files: S
             if cause == "memory" and not any(prop.is_temporal for prop in asked_about(model, options.only)):
                 steps.insert(0, _stored(options, given, "use disk", Path("levels")))
             return steps
+    liveness = liveness_check(type(model), options.model)
+    return [*liveness, *(suite_run(type(model), options.model) or _enlarge(model, result, options))]
+
+
+def _enlarge(model: Model, result: CheckResult, options: CheckOptions) -> list[NextStep]:
+    """Return the same check with one parameter raised: preferably one that lets a vacuous invariant fail."""
+    given = _given(model)
+    raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
+    if raised is not None:
+        return [NextStep("go further", command_line("check", options, given | dict([raised])))]
     larger = one_larger(model.parameters(), model.parameter_values)
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)

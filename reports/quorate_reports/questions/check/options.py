@@ -59,7 +59,9 @@ class CheckOptions:
         metavar="TIME",
         group=LIMITS,
     )
-    no_z3: bool = option("--no-z3", "Do not try to prove the invariants with z3.", default=False, group=ENGINE)
+    no_z3: bool = option(
+        "--no-z3", "Do not use z3 to prove invariants or to find vacuous ones.", default=False, group=ENGINE
+    )
     no_symmetry: bool = option(
         "--no-symmetry", "Keep every state, also where nodes are interchangeable.", default=False, group=ENGINE
     )
@@ -99,7 +101,7 @@ class CheckOptions:
         default=False,
         group=ENGINE,
     )
-    verbose: bool = option("-v --verbose", "Counts, times, z3 and coverage too.", default=False, again=False)
+    verbose: bool = option("-v --verbose", "Add docstrings, z3 details and coverage.", default=False, again=False)
     quiet: bool = quiet()
 
     @property

@@ -7,6 +7,7 @@ from pathlib import PurePath
 
 from markupsafe import Markup
 
+from quorate.data.errors import listed
 from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import Note, in_words
 from quorate.data.results import CheckResult, PropertyResult
@@ -17,15 +18,16 @@ from quorate_reports.pages.environment import embedded_json, render
 from quorate_reports.pages.traces import trace_views
 from quorate_reports.questions.check.plots import level_plot, share_bar
 from quorate_reports.text.coverage import suspicious
-from quorate_reports.text.details import reached_at, remark
+from quorate_reports.text.details import full_verdict, remark
+from quorate_reports.text.properties import grouped, summary_of
 from quorate_reports.text.result import headline, violations
+from quorate_reports.text.scope import statistics
 from quorate_reports.text.values import printable, show
 from quorate_reports.text.wording import (
     TONES,
     cut_place,
     duration,
     memory,
-    only_names,
     proof_style,
     rate,
     style_of,
@@ -77,7 +79,10 @@ def report_html(result: CheckResult, *, reproduce: str, notes: Sequence[Note] = 
     traces = _traces(result)
     views = trace_views(traces, model)
     named = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}
-    rows = [_property(item, result, named) for item in result.properties]
+    groups = [
+        (group, [_property(item, result, named) for item in group.properties]) for group in grouped(result.properties)
+    ]
+    rows = [row for _, some in groups for row in some]
     return render(
         "report.html",
         script="report.js",
@@ -88,11 +93,11 @@ def report_html(result: CheckResult, *, reproduce: str, notes: Sequence[Note] = 
         sign={"good": "✓", "bad": "✗"}.get(TONES[style_of(result.verdict)], "?"),
         tone=TONES[style_of(result.verdict)],
         is_violated=isinstance(result.verdict, Violated),
-        searched=f"{result.states.distinct:,} states in {duration(result.seconds.total)}",
+        searched=statistics(result),
         notes=[printable(in_words(note)) for note in notes],
         warnings=[printable(warning) for warning in result.warnings],
         facts=_facts(result),
-        properties=rows,
+        groups=groups,
         # of a single property that is violated all is said
         has_table=len(rows) > 1 or any(not row.trace or row.z3 or row.remarks for row in rows),
         has_z3=any(item.proof for item in result.properties),
@@ -117,12 +122,13 @@ def _traces(result: CheckResult) -> list[Trace]:
 
 def _property(item: PropertyResult, result: CheckResult, named: dict[int, str]) -> PropertyRow:
     shown = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
+    verdict, style = full_verdict(item)
     return PropertyRow(
         name=printable(item.name),
         kind=item.kind.replace("_", " "),
-        doc=printable(" ".join(item.doc.partition("\n\n")[0].split())),
-        verdict=f"{item.verdict.name}{reached_at(item)}",
-        tone=TONES[style_of(item.verdict)],
+        doc=summary_of(item),
+        verdict=verdict,
+        tone=TONES[style],
         z3="" if item.proof is None else z3_word(item.proof),
         z3_tone="" if item.proof is None else TONES[proof_style(item.proof)],
         remarks=_remarks(item, result),
@@ -158,7 +164,8 @@ def _facts(result: CheckResult) -> list[tuple[str, str, str]]:
         ("memory", memory(result.memory_bytes), speed),
     ]
     if result.symmetry is not None and result.symmetry.nodes:
-        facts.append(("states looked at", f"{result.symmetry.kept:,}", only_names(result.symmetry)))
+        nodes = printable(listed(result.symmetry.nodes))
+        facts.append(("states stored", f"{result.symmetry.kept:,}", f"symmetry reduction over {nodes}"))
     audit = result.audit
     if audit is not None:
         which = "all" if audit.all else "a sample"

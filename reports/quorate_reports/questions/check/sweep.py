@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, worst
+from quorate_reports.text.properties import is_proved, verdict_word
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import NEW, QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
@@ -50,7 +51,7 @@ def _headline(results: Sequence[CheckResult], points: int) -> Part:
     elif unknown:
         said = f"Nothing fails, and in {unknown} of {count(points, 'case')} not all is known"
     else:
-        said = f"All properties hold in {'the only case' if points == 1 else f'all {points} cases'}"
+        said = f"All checks pass in {'the only case' if points == 1 else f'all {points} cases'}"
     return f"{MARKS[style_of(verdict) if failing else style]} {said}", style_of(verdict) if failing else style
 
 
@@ -67,14 +68,15 @@ def _row(values: Sequence[str], result: CheckResult | str, names: Sequence[str],
 
 
 def _cell(item: PropertyResult | None) -> Part:
-    """What came of a property at a point: `✓`, `✗ 5 steps` or `?`."""
+    """What came of a property at a point: `✓`, `✗ 5 steps`, `?`, `reached` or `cannot fail`."""
     if item is None:
         return "", QUIET
     style = style_of(item.verdict)
     if isinstance(item.verdict, Violated):
         return f"{MARKS[style]} {count(len(item.verdict.trace) - 1, 'step')}", style
-    is_proved = item.proof is not None and item.proof.status == "inductive"
-    return f"{MARKS[style]} z3" if is_proved else MARKS[style], style
+    if item.cannot_fail is not None or (item.kind == "reachable" and not isinstance(item.verdict, Inconclusive)):
+        return verdict_word(item)
+    return f"{MARKS[style]} z3" if is_proved(item) else MARKS[style], style
 
 
 def _write_missing(page: TextPage, swept: Sequence[str], rows: Sequence[Row]) -> None:

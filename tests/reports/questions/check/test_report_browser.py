@@ -158,7 +158,7 @@ def test_without_a_script_all_of_it_can_be_read(visit, report, trace):
     assert page.locator(".step:visible").count() == len(trace.steps)
     assert page.locator(".controls:visible, .tools:visible").count() == 0
     assert page.locator(".drawing [data-row]").count() == len(trace.steps)
-    assert page.locator(".properties tbody tr:visible").count() == 3
+    assert page.locator(".properties tbody tr:not(.group):visible").count() == 3
 
 
 @pytest.mark.parametrize("result", ["violated", "beside", "stopped", "bounded"])

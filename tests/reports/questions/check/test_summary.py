@@ -1,0 +1,150 @@
+"""The default output of `check`: grouped properties, statistics, vacuous invariants and the closing hints."""
+
+import json
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from quorate.data.errors import Exit
+
+MODEL = '''
+from quorate import *
+
+class Steps(Model):
+    x = Int(0, 2, init=0)
+
+    @action()
+    def up(self):
+        require(self.x < 2)
+        self.x += 1
+
+class Counter(Model):
+    top = Param(2)
+    x = Int(0, top, init=0)
+
+    @action()
+    def up(self):
+        require(self.x < 2)
+        self.x += 1
+
+    @reachable
+    def full(self):
+        return self.x == 2
+
+    @invariant
+    def small(self):
+        return self.x <= 2
+
+    @step_invariant
+    def grows(self, new):
+        """The counter only ever grows, whatever else happens, for as long as anybody cares to watch it do so."""
+        return new.x >= self.x
+
+class Live(Counter):
+    fairness = [weak("up")]
+
+    @eventually
+    def fills(self):
+        return self.x == 2
+
+    @recoverable
+    def can_fill(self):
+        return self.x == 2
+
+    counts = refines(Steps)
+
+class Wrong(Counter):
+    @invariant
+    def low(self):
+        return self.x < 2
+
+    @reachable
+    def negative(self):
+        return self.x < 0
+'''
+
+
+@pytest.fixture(autouse=True)
+def _model(_apart):
+    Path("counter.py").write_text(MODEL)
+
+
+def groups_in(text):
+    """Return `{first word of a heading: {property: verdict}}`."""
+    blocks = re.findall(r"^([A-Z][a-z]+).*\n((?:  .*\n)+)", text, re.MULTILINE)
+    return {title: dict(re.split(r"  +", row.strip())[:2] for row in rows.splitlines()) for title, rows in blocks}
+
+
+def test_each_kind_of_property_is_in_its_group_on_one_line(quorate):
+    out = quorate("check", "counter.py:Live", "--no-z3").out
+    assert groups_in(out) == {
+        "Invariants": {"small": "holds", "grows": "holds"},
+        "Refinement": {"counts": "holds"},
+        "Liveness": {"fills": "holds"},
+        "Reachability": {"full": "reached", "can_fill": "recoverable"},
+    }
+    assert out.startswith("✓ 2 invariants, 1 refinement and 1 liveness property hold ")
+    assert "up is weakly fair" in out
+    assert max(map(len, out.splitlines())) <= 80
+    assert "watch it" not in out
+    assert "watch it" in " ".join(quorate("check", "counter.py:Live", "--no-z3", "-v").out.split())
+
+
+def test_deadlock_freedom_is_an_invariant(quorate):
+    out = quorate("check", "heartbeats", "--deadlock", "--no-z3").out
+    assert groups_in(out)["Invariants"]["no deadlock"] == "holds"
+
+
+@pytest.mark.parametrize(("name", "code", "word"), [("full", 0, "reached"), ("negative", Exit.VACUOUS, "not reached")])
+def test_a_reachability_check_never_holds(quorate, name, code, word):
+    ended = quorate("check", "counter.py:Wrong", "--only", name)
+    assert (ended.code, groups_in(ended.out)) == (code, {"Reachability": {name: word}})
+    assert "hold" not in ended.out
+
+
+@pytest.mark.parametrize(
+    "words", [["counter.py:Counter"], ["counter.py:Wrong"], ["counter.py:Counter", "--max-states", "2"]], ids=" ".join
+)
+def test_the_statistics_are_those_of_the_json(quorate, words):
+    states = json.loads(quorate("check", *words, "--no-z3", "--format", "json").out)["states"]
+    queued = f", {states['left_on_queue']} queued" if states["left_on_queue"] else ""
+    line = f"{states['distinct']} distinct states, {states['generated']} generated{queued}, depth {states['depth']}, "
+    assert re.search(f"^  {line}<?[0-9.]+ m?s$", quorate("check", *words, "--no-z3").out, re.MULTILINE)
+
+
+def test_a_vacuous_invariant_is_flagged_until_the_hint_is_followed(quorate):
+    ended = quorate("check", "counter.py:Counter", "--report", "report.html")
+    assert (ended.code, groups_in(ended.out)["Invariants"]["small"]) == (0, "cannot fail")
+    assert "cannot fail" in Path("report.html").read_text()
+    properties = json.loads(quorate("check", "counter.py:Counter", "--format", "json").out)["properties"]
+    flags = {prop["name"]: prop["cannot_fail"] for prop in properties}
+    assert flags == {"full": None, "small": {"unless": {"top": 3}}, "grows": None}
+    command = shlex.split(ended.out.rpartition("quorate ")[2])
+    assert "top=3" in command
+    assert "cannot fail" not in quorate(*command).out
+    assert "cannot fail" not in quorate("check", "counter.py:Counter", "--no-z3").out
+
+
+def commands_in(text):
+    return re.findall(r"  quorate (.*)", text)
+
+
+def test_a_model_without_liveness_points_to_the_subclass_that_has_it(quorate):
+    assert "check counter.py:Live" in commands_in(quorate("check", "counter.py:Counter", "--no-z3").out)
+    assert len(commands_in(quorate("check", "counter.py:Live", "--no-z3").out)) == 1
+
+
+def test_gossip_does_not_pass_reachability_off_as_convergence(quorate):
+    out = quorate("check", "gossip", "--no-z3").out
+    assert groups_in(out)["Reachability"] == {"converged": "reached"}
+    assert commands_in(out) == ["check gossip:Convergence", "test gossip"]
+
+
+def test_only_a_protocol_with_a_suite_of_its_own_points_to_it(quorate):
+    assert commands_in(quorate("check", "paxos", "--no-z3").out)[-1] == "test paxos"
+    assert "quorate test" not in quorate("check", "two-phase-commit", "--no-z3").out
+    # a file of the user's own comes before the shipped name
+    Path("paxos.py").write_text(MODEL)
+    assert "quorate test" not in quorate("check", "paxos.py:Counter", "--no-z3").out
