@@ -121,7 +121,7 @@ def _caveat(prop: PropertyResult) -> str:
     """Return what a reader must know about a verdict: the fairness that it assumes, or why it is vacuous."""
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
-        return f"here; try {hint}" if hint else "the types alone imply it"
+        return f"here; try {hint}" if hint else "with these types and parameters"
     if isinstance(prop.verdict, Vacuous) and prop.kind != "reachable":
         return printable(prop.verdict.reason)
     return if_fair(prop.fairness)
