@@ -1,45 +1,37 @@
-"""Promises that the types alone keep, such as `charges <= 2` of a number from 0 to 2: no step could ever break them."""
+"""Properties that the types alone imply, such as `charges <= 2` for a number from 0 to 2."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable
+from contextlib import suppress
 
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError
 from quorate.language.properties import Property
+from quorate.questions.check.vacuity.compiled import CompiledInvariant, conditions_of
+from quorate.questions.check.vacuity.vacuity import INVARIANTS
+from quorate.questions.check.vacuity.validity import validity
 
-SECONDS = 5.0
-"""How long z3 may think about one promise."""
 
+def true_by_definition(build: Build, interrupted: Callable[[], bool]) -> list[str]:
+    """Return the names of the properties whose condition is true in every type-correct state.
 
-def true_by_definition(build: Build) -> Iterator[str]:
-    """The names of these promises, among those that have a formula."""
-    # a check that fails has no need of it
-    import z3
-
-    from quorate.formulas.encoding import Encoding
-    from quorate.formulas.terms import not_, truth
-
+    Raises KeyboardInterrupt once `interrupted`, because a partial answer would let a receipt claim too much.
+    """
+    conditions: dict[str, CompiledInvariant] = {}
     for prop in build.model.model_properties():
-        if prop.kind in ("temporal", "refines"):
-            # no single condition makes it true
-            continue
-        asked = _condition(prop)
-        try:
-            encoding = Encoding(build, [asked], with_steps=False)
-        except LoadError:
-            continue
-        new, old = encoding.first, encoding.state("before")
-        holds = encoding.holds(0, *((new.values, old.values) if asked.kind == "step_invariant" else (new.values,)))
-        solver = z3.SolverFor("QF_FD")
-        solver.set("timeout", int(SECONDS * 1000))
-        solver.add(truth(new.typed), truth(old.typed), truth(not_(holds)))
-        if solver.check() == z3.unsat:
-            yield prop.name
+        # no single condition makes a formula or a refinement true
+        if prop.kind not in ("temporal", "refines"):
+            with suppress(LoadError):
+                [conditions[prop.name]] = conditions_of(build.model, [_condition(prop)])
+    answers = validity(list(conditions.values()), build.cache_dir, interrupted)
+    if interrupted():
+        raise KeyboardInterrupt
+    return [name for name, is_valid in zip(conditions, answers, strict=True) if is_valid]
 
 
 def _condition(prop: Property) -> Property:
-    """What a property says of a state: of one of runs, the condition that is to come true."""
-    if prop.kind in ("invariant", "step_invariant"):
+    """Return an invariant unchanged; of any other property, the condition that is to come true."""
+    if prop.kind in INVARIANTS:
         return prop
     return Property("invariant", prop.predicate if prop.goal is None else prop.goal)

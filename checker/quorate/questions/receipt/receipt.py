@@ -123,11 +123,12 @@ class _Made:
 
     def look_further(self, build: Build, interrupted: Callable[[], bool]) -> None:
         """Look for what the values and bounds of the model hide."""
-        self.empty = list(true_by_definition(build))
+        self.empty = true_by_definition(build, interrupted)
         if self.empty:
             # with one value a list is always in order: it may be the parameters that leave nothing to break
             others = [
-                set(true_by_definition(build.at(values))) for values in (*larger(build.model), *turned(build.model))
+                set(true_by_definition(build.at(values), interrupted))
+                for values in (*larger(build.model), *turned(build.model))
             ]
             always = [name for name in self.empty if all(name in names for names in others)]
             if always:
