@@ -41,7 +41,8 @@ def test_the_text_is_that_of_the_command(model, quorate):
     """Only what speaks of files and of other commands is left out."""
     _, text = ask("checked", model)
     shown = quorate("check", "model.py", "--no-z3")
-    assert (shown.out + shown.err).startswith(text)
+    time = re.compile(r"<?[0-9.]+ m?s$", re.MULTILINE)
+    assert time.sub("", shown.out + shown.err).startswith(time.sub("", text))
 
 
 def test_a_failure_has_a_drawing_and_a_mistake_its_line():
