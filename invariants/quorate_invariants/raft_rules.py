@@ -51,6 +51,18 @@ def match_index_accurate(m: Any) -> bool:
     )
 
 
+@step_invariant
+def commits_own_term(old: Any, new: Any) -> bool:
+    """A leader advances its commit index only to an entry of its own term (figure 2; section 5.4.2)."""
+    return all(
+        new.log[i][k].term == new.term[i]
+        for i in new.Server
+        if new.role[i] == new.Role.LEADER and new.commit_index[i] > old.commit_index[i]
+        for k in range(len(new.log[i]))
+        if k + 1 == new.commit_index[i]
+    )
+
+
 @invariant
 def higher_terms_adopted(m: Any) -> bool:
     """A server adopts the higher term of any request or response that it receives (figure 2, all servers)."""

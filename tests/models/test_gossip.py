@@ -6,7 +6,7 @@ import pytest
 
 from quorate import with_faults
 from quorate_models.anti_entropy import AntiEntropy
-from quorate_models.gossip import Gossip
+from quorate_models.gossip import Convergence, Gossip
 
 
 def second_text(nodes, highest, mode):
@@ -81,3 +81,14 @@ def test_a_partition_delays_an_update_and_a_node_that_stays_down_keeps_its_own(v
     """A partition heals. A crashed node need not come back, and yet all can still be told."""
     assert violated_by_runs(with_faults(AntiEntropy, partition=1)()) == set()
     assert violated_by_runs(with_faults(AntiEntropy, crash=1)()) == {"all_informed"}
+
+
+@pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
+def test_every_fair_run_converges_despite_lost_exchanges(mode, violated_by_runs):
+    assert violated_by_runs(Convergence(nodes=3, max_version=1, mode=mode)) == set()
+
+
+def test_a_lost_reply_leaves_a_push(brute_force):
+    """Push-pull with lost replies reaches exactly as many states as push; without losses, as many as push-pull."""
+    assert brute_force(Convergence(max_version=1)).distinct == second_text(3, 1, "push")[0]
+    assert brute_force(Convergence(max_version=1, lossy=False)).distinct == second_text(3, 1, "push-pull")[0]

@@ -7,6 +7,7 @@ from __future__ import annotations
 from quorate import Bool
 from quorate_invariants.raft_rules import (
     candidates_yield,
+    commits_own_term,
     followers_commit,
     higher_terms_adopted,
     log_terms_ordered,
@@ -41,6 +42,7 @@ class Figure2(Raft):
         log_terms_ordered,
         match_index_accurate,
         match_index_reset,
+        commits_own_term,
         higher_terms_adopted,
         candidates_yield,
         followers_commit,

@@ -1,0 +1,36 @@
+"""The shipped suites check the correct model wherever they show a broken variant."""
+
+import tomllib
+from importlib.resources import files
+
+import pytest
+
+from quorate import check
+from quorate.language.finder import find_model
+from quorate_models.raft import Figure2, Raft
+
+
+def parameters_of(entry):
+    """Return the numeric parameters of an entry, with the defaults of its model."""
+    given = {name: value for name, value in entry["parameters"].items() if isinstance(value, int)}
+    values = find_model(entry["model"])(**given).parameter_values
+    return {name: value for name, value in values.items() if isinstance(value, int)}
+
+
+@pytest.mark.parametrize("name", ["raft", "paxos", "gossip"])
+def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
+    entries = tomllib.loads(files("quorate_models").joinpath(f"suites/{name}.toml").read_text())["check"]
+    correct = [parameters_of(entry) for entry in entries if entry["verdict"].startswith("holds")]
+    broken = [entry for entry in entries if entry["verdict"] == "violated"]
+    assert broken
+    for entry in broken:
+        needed = parameters_of(entry)
+        covered = any(all(needed.get(key, 0) <= bound for key, bound in bounds.items()) for bounds in correct)
+        assert covered, entry["model"]
+
+
+def test_the_flags_of_figure2_add_no_states():
+    parameters = {"servers": 2, "max_term": 2, "crashes": 1, "in_flight": 1}
+    monitored, plain = (check(model(**parameters)) for model in (Figure2, Raft))
+    assert monitored.verdict.name == "holds within bounds"
+    assert monitored.states == plain.states
