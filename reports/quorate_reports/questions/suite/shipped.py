@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -26,7 +27,7 @@ def resolve_suite(argument: str) -> Suite:
         raise UsageError(
             f"{argument} is a model, not a suite", hint=f"quorate test {place}, or quorate check {argument}"
         )
-    if not path.exists() and argument.replace("-", "_").isidentifier():
+    if not path.exists() and re.fullmatch(r"\w[\w-]*", argument):
         hint = nearest(argument, shipped_names()) or "`quorate examples` lists the shipped protocols"
         raise UsageError(f"there is no suite or shipped protocol named {argument}", hint=hint)
     return read_suite(find_suite(path))

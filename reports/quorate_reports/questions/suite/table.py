@@ -72,8 +72,8 @@ def _property_cells(outcome: Outcome, outcomes: Sequence[Outcome]) -> Iterator[t
         if len(items) == 1:
             yield printable(items[0].name), verdict, _z3(items[0], outcome, outcomes)
         else:
-            is_reachability = items[0].kind == "reachable" and _plain(verdict) != "inconclusive"
-            yield f"{len(items)} {'scenarios' if is_reachability else 'more properties'}", verdict, ""
+            kind = "reachability checks" if all(item.kind == "reachable" for item in items) else "other properties"
+            yield f"{len(items)} {kind}", verdict, ""
 
 
 def _verdict(item: PropertyResult) -> Part:

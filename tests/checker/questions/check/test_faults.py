@@ -166,7 +166,8 @@ def test_a_fault_has_its_trace_its_line_and_its_values(model):
     body = model.fail.__code__
     assert body.co_firstlineno < trace.fault.span.line <= body.co_firstlineno + 4
     assert trace.fault.values
-    assert ("write require(" in trace.fault.message) == (CASES[model] != "assert")
+    hint = "larger capacity=" if model in (FullNetwork, FullQueue) else "write require("
+    assert (hint in trace.fault.message) == (CASES[model] != "assert")
 
 
 COUNTING = """\
