@@ -25,10 +25,6 @@ unexport PYTHONDONTWRITEBYTECODE
 # On both cores; the one that is done first takes over from the other.
 PYTEST := $(BIN)/python -m pytest -n 2 --dist worksteal
 
-# What the demonstration writes, and the failure that it finds.
-MODEL  := quorate-out/jobs.py
-FOUND  := quorate-out/jobs/charged_once
-
 # Python for browsers, from npm, and the packages from PyPI that are compiled for it.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
@@ -37,7 +33,7 @@ FOR_IT  := build/packages-for-pyodide
 .NOTPARALLEL:
 
 help:
-	@echo "make demo        find the bug in a job queue, and draw it"
+	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
 	@echo "make test        the fast tests"
 	@echo "make test-full   all tests, with new random examples each time"
 	@echo "make test-newest the fast tests, with the newest release of everything that we use"
@@ -55,21 +51,7 @@ help:
 	@echo "make clean       remove everything that these commands made in this folder"
 
 demo: $(RUNTIME)
-	@mkdir -p quorate-out; rm -rf $(MODEL) $(dir $(FOUND))
-	@echo '$$ quorate new $(MODEL)'
-	@$(BIN)/quorate new $(MODEL)
-	@echo
-	@echo '$$ quorate check $(MODEL)'
-	@code=0; $(BIN)/quorate check $(MODEL) || code=$$?; \
-	if [ $$code -ne 12 ]; then \
-		echo "make demo: the bug must be found, with exit code 12, not $$code" >&2; exit 1; \
-	fi
-	@if command -v dot >/dev/null; then dot -Tsvg $(FOUND).dot -o $(FOUND).states.svg; fi
-	@echo
-	@echo "The failure as a picture:"
-	@ls $(FOUND)*.svg | sed 's/^/    /'
-	@echo "Your turn:"
-	@echo "    $(BIN)/quorate new my_queue.py"
+	$(BIN)/quorate test raft paxos gossip
 
 test: $(DEV)
 	@$(PYTEST) $(TESTS)

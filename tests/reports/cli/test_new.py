@@ -107,14 +107,14 @@ def test_a_name_that_would_not_work_is_refused(quorate, name):
 
 
 def test_the_readme_does_what_it_says(quorate, repository):
-    """Its model is the one that its commands write; they end with the bug, and leave the picture at its top."""
+    """Its model is the one that its commands write; they end with the bug, and leave the picture below it."""
     readme = (repository / "README.md").read_text()
     *_, new, check = re.findall(r"^\$ (.*?) *(?:#.*)?$", readme, re.MULTILINE)
     assert quorate(*shlex.split(new)[1:]).code == 0
     assert f"```python\n{Path('jobs.py').read_text()}```" in readme
     assert quorate(*shlex.split(check)[1:]).code == Exit.SAFETY
     drawn = Path("quorate-out/jobs/charged_once.svg").read_text()
-    picture = repository / re.search(r"^!\[.*\]\((.*)\)$", readme, re.MULTILINE)[1]
+    picture = repository / re.findall(r"^!\[.*\]\((.*)\)$", readme, re.MULTILINE)[-1]
     if os.environ.get("QUORATE_UPDATE_GOLDEN"):
         picture.write_text(drawn)
     assert drawn == picture.read_text()

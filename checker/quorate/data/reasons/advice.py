@@ -186,7 +186,7 @@ def in_words(note: Note) -> str:
         case NotInBaseline(checks):
             return f"{_checks(checks)} not in the baseline yet; `quorate test --update` puts them there"
         case BaselineDiffers():
-            return "`quorate test --update` keeps the new counts, if the change is meant"
+            return "every verdict is as expected, but the behavior changed; `quorate test --update` accepts that"
         case NeverCalled(remark):
             return f"{remark.message}: {remark.hint}"
         case BigLeftOut(checks):
