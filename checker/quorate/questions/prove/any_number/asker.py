@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
+import itertools
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
@@ -36,6 +37,9 @@ It takes a million in about a second on a machine with nothing else to do.
 A limit in steps does not depend on how busy the machine is, so what is proved once is proved each time."""
 MOST_SECONDS = 20.0
 """What z3 shows at all for any number of nodes, it shows in a few seconds."""
+BUDGETS = (0.2, 1.0)
+"""The fractions of the step limit for successive rounds of all strategies. One strategy often succeeds at once where
+another uses up its whole limit, so each gets a short try first."""
 AGAIN: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
     (True, 1.0, {}),
     (False, 0.25, {"relevancy": 0, "case_split": 1}),
@@ -175,20 +179,24 @@ class AnyAsker:
                 return follows
         taken = self.step(query.action)
         broken = not_(self.holds(query.goal, taken.after, self.before if is_step_invariant else None))
-        for way in query.ways:
-            answer = self._insisting([taken.enabled, broken], assumed, dataclasses.replace(query, ways=(way,)), began)
+        has_full_budget = min(query.seconds, self.most_seconds) >= MOST_SECONDS
+        for budget, way in itertools.product(BUDGETS if has_full_budget else (1.0,), query.ways):
+            one_way = dataclasses.replace(query, ways=(way,))
+            answer = self._insisting([taken.enabled, broken], assumed, one_way, began, budget)
             if answer.status == "yes":
                 break
         return answer
 
-    def _insisting(self, claims: list[Truth], assumed: Mapping[int, Truth], query: Query, began: float) -> QueryAnswer:
+    def _insisting(
+        self, claims: list[Truth], assumed: Mapping[int, Truth], query: Query, began: float, budget: float
+    ) -> QueryAnswer:
         """Ask about a step. Where z3 goes astray, and there is a proof at the model's own numbers, ask `AGAIN`."""
-        answer = self._ask(claims, assumed, query, began)
+        answer = self._ask(claims, assumed, query, began, share=budget)
         is_astray = isinstance(answer.why, QueryTimedOut)
         if is_astray and (few := self.few.needed(query.goal, query.action, query.hypotheses)) is not None:
             for is_few, share, options in AGAIN:
                 told = {number: assumed[number] for number in few} if is_few else assumed
-                again = self._ask(claims, told, query, began, share=share, options=options)
+                again = self._ask(claims, told, query, began, share=budget * share, options=options)
                 if again.status == "yes":
                     return again
         return dataclasses.replace(answer, seconds=time.perf_counter() - began)
