@@ -32,7 +32,10 @@ therefore no fault of a model. `python benchmarks/mutation.py` measures the tabl
 | model | score | mutants | parameters |
 |---|---:|---|---|"""
 TEACHING = """
-## Survivors that teach something"""
+## Survivors that teach something
+
+For `raft`, `paxos` and `gossip`, all mutants were run against the checks of their shipped suites, and every survivor is
+listed. The explanations are model-written arguments, not proofs."""
 SAMPLE = 15
 
 
@@ -59,11 +62,14 @@ def row(score: Score, known: Survivors) -> str:
 
 
 def explained(name: str, known: Survivors) -> list[str]:
-    """The survivors of a model that are explained, each with its change."""
-    return [
-        f"`{name}`, {method}:\n\n```diff\n- {was}\n+ {now}\n```\n\n{why}"
-        for (method, was, now), why in known.reasons.items()
-    ]
+    """Return one section for each explanation of a model's survivors, with the changes that it covers."""
+    sections = []
+    for why in dict.fromkeys(known.reasons.values()):
+        changes = [change for change, reason in known.reasons.items() if reason == why]
+        methods = ", ".join(dict.fromkeys(method for method, _, _ in changes))
+        diff = "\n".join(f"- {was}\n+ {now}" for _, was, now in changes)
+        sections.append(f"`{name}`, {methods}:\n\n```diff\n{diff}\n```\n\n{why}")
+    return sections
 
 
 def main(names: list[str]) -> None:

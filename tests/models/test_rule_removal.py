@@ -149,7 +149,7 @@ RAFT_EDITS = [
         "self.log[i][0].term",
         "leader_completeness",
     ),
-    Edit("the consistency check", REPLICATION, "success = self.consistent(m)", "success = True", "log_matching"),
+    Edit("the consistency check", REPLICATION, "success = self.consistent(m)", "success = True", "leader_completeness"),
     Edit("the prevLogIndex check", REPLICATION, "self.has_prev_index(m) and ", "", "leader_completeness"),
     Edit("the prevLogTerm check", REPLICATION, " and not self.prev_term_differs(m)", "", "log_matching"),
     Edit(
