@@ -47,7 +47,9 @@ def test_the_guide_to_regression_testing(quorate, repository, monkeypatch):
             file = Path("raft/replication.py")
             assert file.read_text().count(old) == 1
             file.write_text(file.read_text().replace(old, new))
-        for command, shown in re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", body if language == "console" else "", re.M):
+        for command, shown in re.findall(
+            r"^\$ (.*)\n((?:[^$].*\n)*)", body if language == "console" else "", re.MULTILINE
+        ):
             program, *words = shlex.split(command)
             if program == "cd":
                 monkeypatch.chdir(words[0])

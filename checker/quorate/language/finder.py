@@ -260,6 +260,10 @@ def _choose(module: ModuleType, name: str, place: str) -> type[Model]:
         listing = f"its models are {', '.join(names)}" if names else "it defines no model"
         raise LoadError(f"{place} has no model {name}", hint=nearest(name, names) or listing)
     mains = [model for model in own if model.expected is None] or own
+    if len(mains) > 1:
+        # a module with a model that is installed by name means that model
+        named = [entry.attribute for entry in _entry_points().values() if entry.module == module.__name__]
+        mains = [model for model in mains if [model.__name__] == named] or mains
     if len(mains) == 1:
         return mains[0]
     if not mains:

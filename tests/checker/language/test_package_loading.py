@@ -65,3 +65,7 @@ def test_a_misspelled_model_is_compared_with_imported_models_too(spec):
     with pytest.raises(LoadError) as caught:
         find_model(spec)
     assert "DoubleVote" in caught.value.hint
+
+
+def test_a_shipped_module_with_subclasses_still_means_its_named_model():
+    assert find_model("quorate_models.gossip") is find_model("gossip")
