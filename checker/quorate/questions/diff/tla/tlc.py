@@ -33,6 +33,9 @@ USUAL = (
 """The usual folders below the home folder, that of the extension for Visual Studio Code among them."""
 STATE = re.compile(rb"^-?\d+ \[", re.MULTILINE)
 """The beginning of a state in a graph, not of a step."""
+TOKEN = re.compile(r'"(?:[^"\\\n]|\\.)*"|\\\*[^\n]*|\(\*|\w+|.', re.DOTALL)
+"""A token of a TLC configuration: a string, a line comment, the start of a block comment, a word or a character."""
+IN_COMMENT = re.compile(r"\(\*|\*\)|.", re.DOTALL)
 MEANT = ("SPECIFICATION", "INIT", "NEXT", "CONSTANTS?", "CONSTRAINTS?", "ACTION_CONSTRAINTS?")
 LEFT = (
     "INVARIANTS?",
@@ -89,10 +92,21 @@ def find_states(
 
 def steps_of(configuration: str) -> str:
     """The part of a configuration that is about the steps: no properties, symmetry or views."""
-    text = re.sub(r"\\\*[^\n]*|\(\*.*?\*\)", " ", configuration, flags=re.DOTALL)
-    parts = re.split(rf"(?<!\w)({'|'.join((*MEANT, *LEFT))})(?!\w)", text)
-    pairs = zip(parts[1::2], parts[2::2], strict=True)
-    return "".join(f"{word}{rest}" for word, rest in pairs if any(re.fullmatch(one, word) for one in MEANT))
+    kept, is_kept, comments = list[str](), False, 0
+    position = 0
+    while position < len(configuration):
+        token = (IN_COMMENT if comments else TOKEN).match(configuration, position)
+        assert token is not None
+        text, position = token[0], token.end()
+        if text == "(*" or comments or text.startswith("\\*"):
+            # block comments nest
+            comments += {"(*": 1, "*)": -1}.get(text, 0)
+            text = "" if comments else " "
+        elif re.fullmatch("|".join((*MEANT, *LEFT)), text):
+            is_kept = re.fullmatch("|".join(MEANT), text) is not None
+        if is_kept:
+            kept.append(text)
+    return "".join(kept)
 
 
 def _java(jar: Path | None) -> Iterator[str]:

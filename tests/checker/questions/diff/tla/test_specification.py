@@ -190,3 +190,13 @@ def test_the_port_in_the_documentation_has_the_states_of_its_specification(repos
     port.write_text(re.search(r"```python\n(.*?)```", page, re.DOTALL)[1])
     # the count is TLC's, for MCDieHarder.cfg
     assert check(find_model(str(port)), keep_going=True, z3_time=0).states.distinct == 16
+
+
+@pytest.mark.parametrize(
+    "value", ['{"VIEW", "COMMIT"}', '"INVARIANT x"', r'"a \" VIEW"', r'"\* no comment"', '"(* nor this"', "VIEWS"]
+)
+def test_a_keyword_or_a_comment_inside_a_string_is_neither(value):
+    """Everything from the string "VIEW" to the next keyword was dropped from the configuration."""
+    kept = f"CONSTANTS Kinds = {value} N = 3 SPECIFICATION Spec"
+    text = f'(* a (* nested *) VIEW " *) {kept} \\* INVARIANT "\nVIEW vars INVARIANT Safe'
+    assert steps_of(text).split() == kept.split()
