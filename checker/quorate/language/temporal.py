@@ -6,12 +6,13 @@ There is no `next`: whether a run rests for a while makes no difference to any f
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, TypeAlias, assert_never
 
 from quorate.data.frozen import frozen
 
 Condition: TypeAlias = Callable[..., bool]
-Operator: TypeAlias = Literal["is", "not", "and", "or", "implies", "until", "always", "eventually"]
+Connective: TypeAlias = Literal["not", "and", "or", "implies"]
+Operator: TypeAlias = Literal["is", Connective, "until", "always", "eventually"]
 Truth: TypeAlias = "bool | None"
 """None if it is not known."""
 
@@ -75,7 +76,8 @@ class TruthAlongRun:
                 return [any(parts[0][min(position, self.loop) :]) for position in range(self.size)]
             case "until":
                 return self._until(*parts)
-        return _at_each_position(formula.operator, parts)
+            case connective:
+                return _at_each_position(connective, parts)
 
     def _until(self, waiting: list[Truth], comes: list[Truth]) -> list[Truth]:
         found: list[Truth] = [False] * self.size
@@ -127,22 +129,25 @@ def _known(formula: Formula, true: Mapping[Condition, Sequence[bool]], size: int
     if formula.operator == "is":
         return [bool(value) for value in true[formula.parts[0]]]
     parts = [_known(part, true, size) for part in formula.parts]
-    if formula.operator not in ("always", "eventually", "until"):
-        return _at_each_position(formula.operator, parts)
+    operator = formula.operator
+    if operator != "always" and operator != "eventually" and operator != "until":
+        return _at_each_position(operator, parts)
     found: list[Truth] = [None]
     for position in reversed(range(size)):
         now, later = parts[0][position], found[-1]
-        match formula.operator:
+        match operator:
             case "always":
                 found.append(_all((now, later)))
             case "eventually":
                 found.append(_any((now, later)))
-            case _:
+            case "until":
                 found.append(_any((parts[1][position], _all((now, later)))))
+            case _:
+                assert_never(operator)
     return found[:0:-1]
 
 
-def _at_each_position(operator: Operator, parts: Sequence[list[Truth]]) -> list[Truth]:
+def _at_each_position(operator: Connective, parts: Sequence[list[Truth]]) -> list[Truth]:
     """The truth of what an operator makes of its parts in the same state: "not", "and", "or" or "implies"."""
     together = zip(*parts, strict=True)
     match operator:
@@ -152,7 +157,10 @@ def _at_each_position(operator: Operator, parts: Sequence[list[Truth]]) -> list[
             return [_all(values) for values in together]
         case "implies":
             return [_any((_opposite(one), other)) for one, other in together]
-    return [_any(values) for values in together]
+        case "or":
+            return [_any(values) for values in together]
+        case _:
+            assert_never(operator)
 
 
 def _opposite(value: Truth) -> Truth:

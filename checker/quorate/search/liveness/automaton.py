@@ -7,8 +7,9 @@ Wolper, Simple on-the-fly automatic verification of linear temporal logic, 1995)
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias, assert_never
 
+from quorate.data.errors import InternalError
 from quorate.data.frozen import frozen
 from quorate.language.temporal import Formula
 
@@ -72,10 +73,13 @@ class _TermMaker:
                 return _joined(operator if value else DUAL[operator], [self.of(part, value) for part in parts])
             case "until":
                 return ("until" if value else "release", self.of(parts[0], value), self.of(parts[1], value))
-        has_to_come = (formula.operator == "eventually") is value
-        return (
-            ("until", TRUE, self.of(parts[0], value)) if has_to_come else ("release", FALSE, self.of(parts[0], value))
-        )
+            case "always" | "eventually" as operator:
+                part = self.of(parts[0], value)
+                return ("until", TRUE, part) if (operator == "eventually") is value else ("release", FALSE, part)
+            case "is":
+                raise InternalError("a condition was not recognized as a state formula")
+            case _:
+                assert_never(formula.operator)
 
 
 def _joined(operator: str, terms: Sequence[Term]) -> Term:
@@ -131,6 +135,11 @@ def _ways(owed: frozenset[Term]) -> frozenset[_Way]:
             case ("release", ends, stays):
                 todo.append(((ends, stays, *rest), done, way))
                 todo.append(((*_only_if_not(ends), stays, *rest), done, way._replace(owed=way.owed | {one})))
+            case ("false",):
+                # this branch of the tableau is unsatisfiable
+                pass
+            case _:
+                raise InternalError(f"unknown term in a temporal formula: {one!r}")
     return frozenset(one for one in found if not any(other != one and _covers(other, one) for other in found))
 
 
