@@ -61,6 +61,8 @@ def written(choose):
 
     bodies = [[statement() for _ in range(choose.randint(1, 3))] for _ in range(3)]
     bodies.append([f"{choose.choice(GIVEN)} = self.Ver.new()"])
+    # a step that only skips a version was once taken for one that changes nothing
+    bodies += [["skipped = self.Ver.new()"]] * (choose.random() < 0.5)
     conditions = [f"{value()} {choose.choice(('<', '=='))} {value()} < {value()}" for _ in range(6)]
     return bodies, conditions
 

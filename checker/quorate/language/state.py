@@ -10,8 +10,8 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.data.frozen import frozen
 from quorate.data.trace import Fault
-from quorate.language.types import Compound, GivenType, Type
-from quorate.language.types.versions import grows, ranked
+from quorate.language.types import Compound, Type
+from quorate.language.types.versions import grows, is_unobservable, ranked
 
 
 class State(Mapping[str, Any]):
@@ -50,7 +50,7 @@ class State(Mapping[str, Any]):
         if not self._grows:
             return self._values == other._values
         kinds = zip(self._types.values(), self._values, other._values, strict=True)
-        return all(one == two for kind, one, two in kinds if not isinstance(kind, GivenType))
+        return all(one == two for kind, one, two in kinds if not is_unobservable(kind))
 
     def __getitem__(self, name: str) -> Any:
         for known, value in zip(self._types, self._values, strict=True):

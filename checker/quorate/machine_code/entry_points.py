@@ -16,7 +16,8 @@ from functools import partial
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
-from quorate.language.types import GivenType, MapType, SetType
+from quorate.language.types import MapType, SetType
+from quorate.language.types.versions import is_unobservable
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.cell_pairs import only_key
 from quorate.machine_code.constraints import unless_allowed
@@ -355,9 +356,9 @@ class ActionBody(Body):
             self.b.call(self.ranks, [self.b.at(self.buffer, self.b.mul(place, i64(self.layout.words)))])
 
     def changed(self) -> Value:
-        """True if the new state is not the old one. That a version was made and forgotten is no difference."""
+        """Test whether the new state differs from the old one in more than counters that no model can observe."""
         b, different = self.b, i64(0)
-        counters = [self.layout.bits(name, kind) for name, kind in self.system.variables if isinstance(kind, GivenType)]
+        counters = [self.layout.bits(name, kind) for name, kind in self.system.variables if is_unobservable(kind)]
         for word in range(self.layout.words):
             here = b.xor(b.load_at(self.new, word), b.load_at(self.old, word))
             for bits in counters:

@@ -96,6 +96,11 @@ class GivenType(IntType):
         return int(value)
 
 
+def is_unobservable(kind: Type) -> bool:
+    """Return True for the counter of versions without sums. With sums, a model can notice that one was skipped."""
+    return isinstance(kind, GivenType) and not kind.of.plus
+
+
 @functools.cache
 def versions_in(kind: Type) -> frozenset[VersionType]:
     """The types of versions that a value of a type may hold."""
