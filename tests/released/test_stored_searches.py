@@ -12,9 +12,11 @@ import pytest
 
 import quorate
 from quorate.compiler.compile import compile_model
+from quorate.compiler.fingerprint import Fingerprints
 from quorate.language.finder import find_model
 from quorate.questions.store.folder import FORMAT
 from quorate.questions.store.format_1 import FirstFormat
+from quorate.questions.store.format_2 import Format2Fingerprints
 from quorate.questions.store.identity import difference, identity
 
 SEARCHES = Path(__file__).with_name("searches")
@@ -60,10 +62,9 @@ def test_only_the_search_of_the_same_model_goes_on(stored, edit, tmp_path):
     (tmp_path / "post_office.py").write_text(text.replace(old, new))
     model = find_model(str(tmp_path / "post_office.py"))()
     system = compile_model(model)
-    wanted, about = (
-        identity(model, system, model.model_properties(), OPTIONS),
-        json.loads((stored / "search.json").read_text()),
-    )
+    about = json.loads((stored / "search.json").read_text())
+    method = Format2Fingerprints if about.get("format") == 2 else Fingerprints
+    wanted = identity(model, system, model.model_properties(), OPTIONS, method)
     if "format" in about:
         why = difference(about, {**about, **wanted})
     else:

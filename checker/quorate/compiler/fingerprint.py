@@ -9,19 +9,23 @@ from __future__ import annotations
 import ast
 import enum
 import hashlib
+import itertools
 import os
 from collections.abc import Callable, Iterator
+from dataclasses import field
 from pathlib import Path
-from types import FunctionType
+from types import BuiltinFunctionType, FunctionType
 from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
+from quorate.data.frozen import changeable
 from quorate.language.actions import ActionDeclaration
+from quorate.language.declarations import Declaration
 from quorate.language.model import Model, own_classes
 from quorate.language.params import Expression
 from quorate.language.properties import Property
-from quorate.language.types import Type
+from quorate.language.types import Compound, EnumType, NodeValue, Type
 
 _SILENT = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}
 """The fields of a syntax tree that do not change what a function does."""
@@ -43,6 +47,15 @@ def spelled(kind: Any) -> str:
     return repr(kind)
 
 
+@changeable
+class Reach:
+    """What one digest has reached so far: functions, objects that have attributes, and the attribute names in use."""
+
+    functions: list[Any]
+    objects: list[Any] = field(default_factory=list)
+    attributes: dict[str, None] = field(default_factory=dict)
+
+
 class Fingerprints:
     """The digests of functions of a model, each with everything that its text refers to."""
 
@@ -52,18 +65,43 @@ class Fingerprints:
 
     def of(self, *functions: Callable[..., Any], types: tuple[Type, ...] = ()) -> str:
         """The digest of functions, and of `types` that they are called with."""
-        said = [spelled(types)]
-        todo: list[Any] = list(functions)
-        for function in todo:  # which grows
-            try:
-                source = self.sources.function(function)
-            except LoadError:
-                # the compiler had no use for it, or the model would not have compiled
-                continue
-            said.append(_shape(source.tree))
-            for name, value in self._meant(source):
-                said.append(f"{name} = {self._value(value, todo)}")
-        return hashlib.sha256("\n".join(said).encode()).hexdigest()[:32]
+        said, reach = [spelled(types), *self._enum_values()], Reach(list(functions))
+        done, read = 0, set[tuple[int, str]]()
+        while True:
+            for function in itertools.islice(reach.functions, done, None):  # which grows
+                said += self._function(function, reach)
+            done = len(reach.functions)
+            # a model can reach into a module, a class or another object only by an attribute name in its source
+            pairs = [
+                pair for pair in itertools.product(range(len(reach.objects)), reach.attributes) if pair not in read
+            ]
+            if not pairs:
+                return hashlib.sha256("\n".join(said).encode()).hexdigest()[:32]
+            read.update(pairs)
+            for number, name in pairs:
+                if hasattr(reach.objects[number], name):
+                    said.append(f"{number}.{name} = {self._value(getattr(reach.objects[number], name), reach)}")
+
+    def _function(self, function: FunctionType, reach: Reach) -> list[str]:
+        """Describe a function's source, and the value of each name that it uses."""
+        try:
+            source = self.sources.function(function)
+        except LoadError:
+            # the compiler had no use for it, or the model would not have compiled
+            return []
+        reach.attributes |= dict.fromkeys(node.attr for node in source.nodes if isinstance(node, ast.Attribute))
+        names = [*self._meant(source), *self._defaults(function)]
+        return [_shape(source.tree), *(f"{name} = {self._value(value, reach)}" for name, value in names)]
+
+    def _defaults(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
+        return (("default", value) for value in function.__defaults__ or ())
+
+    def _enum_values(self) -> list[str]:
+        """Describe the integer enums in the model's types, whose values decide how their members compare."""
+        kinds = [*self.model.types.values(), *(kind for one in self.model.actions for kind in one.kinds.values())]
+        for kind in kinds:  # which grows
+            kinds += kind.parts
+        return sorted({_values_of(kind.enum) for kind in kinds if isinstance(kind, EnumType)} - {""})
 
     def _meant(self, source: SourceFunction) -> Iterator[tuple[str, Any]]:
         """What the names in a text stand for: those from around the function, and attributes of the model."""
@@ -92,8 +130,12 @@ class Fingerprints:
             if name in vars(base):
                 yield name, vars(base)[name]
 
-    def _value(self, value: Any, todo: list[Any]) -> str:
-        """A value that a model can read, as text. What a function says is added to what there is to do."""
+    def _value(self, value: Any, reach: Reach) -> str:
+        """Describe a value that a model can read. Functions and objects are added to `reach`."""
+        return self._summary(value, reach) + self._detail(value, reach)
+
+    def _summary(self, value: Any, reach: Reach) -> str:
+        """Describe numbers, enums, types and tables, and note the functions that a value stands for."""
         match value:
             case enum.Enum():
                 return f"{type(value).__name__}.{value.name}"
@@ -102,17 +144,48 @@ class Fingerprints:
             case Type() | enum.EnumMeta():
                 return spelled(value)
             case Expression():
-                return self._value(value.resolve(self.model.parameters_in_use), todo)
+                return self._value(value.resolve(self.model.parameters_in_use), reach)
             case tuple() | list() | set() | frozenset() | dict() if value:
-                texts = [self._value(one, todo) for one in (value.items() if isinstance(value, dict) else value)]
+                texts = [self._value(one, reach) for one in (value.items() if isinstance(value, dict) else value)]
                 if isinstance(value, set | frozenset):
                     texts.sort()
                 return f"{type(value).__name__}({', '.join(texts)})"
         for function in _functions(value):
-            # the language itself is no part of what a model says
-            if function not in todo and not function.__code__.co_filename.startswith(_LANGUAGE):
-                todo.append(function)
+            if function not in reach.functions and not _is_language(function):
+                reach.functions.append(function)
         return ""
+
+    def _detail(self, value: Any, reach: Reach) -> str:
+        """Describe all that `_summary` leaves out. Every value has a description: none is skipped as unknown."""
+        if isinstance(value, enum.Enum | enum.EnumMeta):
+            return _values_of(value if isinstance(value, enum.EnumMeta) else type(value))
+        if value is None or isinstance(value, int | Type | Expression):
+            return ""
+        if type(value) in (tuple, list, set, frozenset, dict):
+            return "" if value else repr(value)
+        if functions := _functions(value):
+            known = reach.functions
+            return " ".join(one.__name__ if _is_language(one) else f"#{known.index(one)}" for one in functions)
+        if isinstance(value, str | bytes | float | range | NodeValue | Compound):
+            return repr(value)
+        if isinstance(value, Declaration | BuiltinFunctionType):
+            return str(getattr(value, "__name__", None) or getattr(value, "name", None))
+        if not any(value is one for one in reach.objects):
+            reach.objects.append(value)
+        number = next(number for number, one in enumerate(reach.objects) if one is value)
+        # a model can also compare two objects. One with a default repr gets a new digest in each process
+        compares_by_value = type(value).__eq__ is not object.__eq__
+        return f"object {number}{f' {value!r}' if compares_by_value else ''}"
+
+
+def _is_language(function: Any) -> bool:
+    """Return True for a function of Quorate itself, such as `require`, which is identified by its name."""
+    return bool(function.__code__.co_filename.startswith(_LANGUAGE))
+
+
+def _values_of(members: Any) -> str:
+    """Describe the values of an enum whose members are also integers or strings; those of others cannot be read."""
+    return f"{members.__name__} = {[one.value for one in members]}" if issubclass(members, int | str) else ""
 
 
 def _static(node: ast.expr, around: dict[str, Any]) -> Any:

@@ -1,9 +1,11 @@
 """What an action says has one digest, however it is written, and another as soon as anything that it reads changes."""
 
 import itertools
+import re
 
 import pytest
 
+from quorate.compiler.compile import compile_model
 from quorate.compiler.fingerprint import Fingerprints
 from quorate.language.finder import find_model
 
@@ -101,3 +103,65 @@ def test_what_changes_it(digest, edit):
 def test_it_is_the_same_on_another_day(digest):
     """It is kept in files, for other versions of Python too."""
     assert digest(TEXT) == digest("\n" + TEXT)
+
+
+READER = """
+from dataclasses import dataclass
+from enum import IntEnum
+
+from quorate import Int, Model, Var, action, require, within
+
+{module}
+
+
+class Reader(Model):
+    n = Int(0, 9, init=0)
+    {attribute}
+
+    def helper(self{parameter}):
+        return {read}
+
+    @action
+    def go(self):
+        {guard}(self.n == 0)
+        self.n = self.helper()
+
+
+class Crossing(Reader):
+    pass
+"""
+# where a model can read a constant from; N is 1 before the edit, and 2 after it
+SOURCES = {
+    "a range": {"module": "SIZES = range(N)", "read": "max(k for k in SIZES)"},
+    "a range in a dict": {"module": "SIZES = {0: range(N)}", "read": "len(SIZES[0])"},
+    "a string": {"module": "MODE = 'mode N'", "read": "1 if MODE == 'mode 1' else 2"},
+    "a nested class": {"attribute": "class Limits: top = N", "read": "self.Limits.top"},
+    "an object in the class": {
+        "module": "@dataclass\nclass Limits:\n    top: int",
+        "attribute": "limits = Limits(N)",
+        "read": "self.limits.top",
+    },
+    "a class as an argument": {"module": "class Limits: top = N\ndef top(of): return of.top", "read": "top(Limits)"},
+    "a default from the class body": {"attribute": "top = N", "parameter": ", top=top", "read": "top"},
+    "a default that is an object": {"module": "class Limits: top = N", "parameter": ", of=Limits", "read": "of.top"},
+    "the values of an IntEnum": {
+        "module": "class Level(IntEnum): LOW = N",
+        "attribute": "level = Var(Level, init=Level.LOW)",
+        "read": "self.level + 0",
+    },
+    "which function an alias is": {"module": "guard = (require, within)[N - 1]", "guard": "guard", "read": "1"},
+    "a closure": {"module": "def make(k):\n    def top(): return k\n    return top\ntop = make(N)", "read": "top()"},
+}
+
+
+@pytest.mark.parametrize("source", SOURCES)
+def test_an_edit_that_changes_the_compiled_model_changes_it(source, digest, tmp_path):
+    """A value of an unknown type had an empty fingerprint, so `--resume` kept a stale "holds". The oracle is the IR."""
+    parts = {"module": "", "attribute": "", "parameter": "", "guard": "require"} | SOURCES[source]
+    texts = [re.sub(r"\bN\b", number, READER.format(**parts)) for number in "12"]
+    compiled = []
+    for number, text in enumerate(texts):
+        (tmp_path / f"reader{number}.py").write_text(text)
+        compiled.append(repr(compile_model(find_model(f"{tmp_path}/reader{number}.py:Reader")()).actions))
+    assert compiled[0] != compiled[1]
+    assert digest(texts[0]) == digest(texts[0] + "# a comment") != digest(texts[1])

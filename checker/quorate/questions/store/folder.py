@@ -10,17 +10,20 @@ import errno
 import json
 import os
 import shutil
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import Any, Self
+from typing import Any, Self, TypeAlias
 
+from quorate.compiler.fingerprint import Fingerprints
 from quorate.data.errors import QuorateError, UsageError
 from quorate.questions.store.checkpoint import Checkpoint, CountedPlaces
+from quorate.questions.store.format_2 import Format2Fingerprints
 from quorate.questions.store.identity import difference
 from quorate.questions.store.lock import LOCK, FolderLock
 
-FORMAT = 2
-"""The format of the files. A reader for the first one, which had no number, is in `format_1`."""
+FORMAT = 3
+"""The format of the files. Earlier ones are read by `format_1` (which had no number) and `format_2`."""
+Identify: TypeAlias = Callable[[type[Fingerprints]], dict[str, Any]]
 ABOUT, KNOWN = "search.json", "levels.json"
 _OURS = ("level-", "run-", "old-", "model-")
 """How the names of files begin that a search makes and removes."""
@@ -31,12 +34,13 @@ LEAST_FREE = 1 << 30
 class Folder:
     """A folder that belongs to one search, as long as it is open to one process."""
 
-    def __init__(self, path: Path, wanted: dict[str, Any], places: CountedPlaces, *, resume: bool) -> None:
-        """Open the folder, or make it. `wanted` is the identity of the search.
+    def __init__(self, path: Path, identify: Identify, places: CountedPlaces, *, resume: bool) -> None:
+        """Open the folder, or make it. `identify` computes the identity of the search with a fingerprint method.
 
         Raises UsageError if the folder is in use, or has anything but the same search to `resume`.
         """
-        self.path, self.wanted, self.places = path.resolve(), wanted, places
+        self.path, self.identify, self.places = path.resolve(), identify, places
+        self.wanted = identify(Fingerprints)
         try:
             if self.path.exists() and not self.path.is_dir():
                 raise UsageError(f"--store {path}: this is no folder", hint="name a new folder")
@@ -82,6 +86,10 @@ class Folder:
             about = {"format": FORMAT, **self.wanted, "symmetric": first.symmetric()}
             self.write(ABOUT, about)
             first.remove()
+        if number == 2:
+            self._refuse(difference(about, {**about, **self.identify(Format2Fingerprints)}), resume)
+            about = {**about, **self.wanted, "format": FORMAT}
+            self.write(ABOUT, about)
         self._refuse(difference(about, {**about, **self.wanted}), resume)
         return about
 

@@ -18,10 +18,16 @@ from quorate.language.properties import Property
 from quorate.machine_code.layout import state_layout
 
 
-def identity(model: Model, system: ir.System, chosen: Sequence[Property], options: dict[str, bool]) -> dict[str, Any]:
+def identity(
+    model: Model,
+    system: ir.System,
+    chosen: Sequence[Property],
+    options: dict[str, bool],
+    method: type[Fingerprints] = Fingerprints,
+) -> dict[str, Any]:
     """What a search of the `chosen` properties of a compiled model is of, as plain data. The numbers of actions and
     properties in a `Checkpoint` are their positions here."""
-    prints, layout = Fingerprints(model), state_layout(system.variables)
+    prints, layout = method(model), state_layout(system.variables)
     declared = {action.name: action for action in model.actions}
 
     def said(name: str) -> str:

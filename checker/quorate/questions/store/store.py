@@ -6,6 +6,7 @@ import errno
 import time
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import Self
 
@@ -89,8 +90,8 @@ class StoredExploration:
         why_not = None if other is None or other.is_open else other.why_not
         self.finder = SymmetryFinder(system, run.cache_dir, why_not, None if other is None else other.look)
         options = {"deadlock": run.deadlock, "keep_going": search.keep_going, "symmetry": self.finder.is_open}
-        wanted = identity(run.model, system, run.chosen, options)
-        return Folder(self.path, wanted, CountedPlaces(system, run.kernel.plans), resume=resume)
+        identify = partial(identity, run.model, system, run.chosen, options)
+        return Folder(self.path, identify, CountedPlaces(system, run.kernel.plans), resume=resume)
 
     def _levels(self, work: Work, executor: Executor) -> LevelSearch:
         """The search, from where it ended. Raises UsageError if it began with other states."""
