@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from quorate.language.actions import action, init, receive, require, within
 from quorate.language.chances import chance, expected
 from quorate.language.collections import Bag, Map, Seq, Set
+from quorate.language.contents import elements
 from quorate.language.declarations import Bool, Int, Message, Node, Option, Party, Record, Var
 from quorate.language.fairness import strong, weak
 from quorate.language.fault_mixins import with_faults
@@ -133,6 +134,15 @@ _EARLIER = {"prove_invariants": "prove"}
 """Names of earlier releases, and those of today."""
 
 
+def _compiles(model: Model, action: Any) -> bool:
+    from quorate.compiler.compile import compiles
+
+    return compiles(model, action)
+
+
+Model._compiles = _compiles
+
+
 def __getattr__(name: str) -> Any:
     # the engines and their dependencies are loaded when they are first used
     name = _EARLIER.get(name, name)
@@ -172,6 +182,7 @@ __all__ = [
     "chance",
     "check",
     "constraint",
+    "elements",
     "eventually",
     "eventually_always",
     "expected",

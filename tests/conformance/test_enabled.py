@@ -9,7 +9,7 @@ import random
 import pytest
 
 from quorate.data.errors import LoadError
-from quorate.language.enabled import EnabledError, question
+from quorate.language.enabled import EnabledError, guard_of
 
 SERVERS = {"i": "n.Server", "r": "n.Rank"}
 
@@ -22,7 +22,7 @@ def asking(text, probe, folder):
         if action.kind != "action" or not action.arguments.keys() <= SERVERS.keys():
             continue
         try:
-            question(type(model), action.body)
+            guard_of(model, action.body)
         except EnabledError:
             continue
         asked.append(action.name)

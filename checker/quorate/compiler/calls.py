@@ -20,7 +20,7 @@ from quorate.compiler.tables import is_dict
 from quorate.data.errors import nearest
 from quorate.language.actions import require, within
 from quorate.language.declarations import Declaration
-from quorate.language.enabled import EnabledError, question
+from quorate.language.enabled import EnabledError, guard_of
 from quorate.language.misdeclared import fields_of
 from quorate.language.properties import Property
 from quorate.language.types import (
@@ -88,13 +88,17 @@ class CallLowerer(ExtremeLowerer):
             raise self.mistake("Q616", "enabled needs a step", node, cure)
         asked = ast.copy_location(ast.Call(node.args[0], node.args[1:], node.keywords), node)
         step = self.callee(asked) if isinstance(node.args[0], ast.Attribute) else None
-        if not isinstance(step, Method):
+        if not isinstance(step, Method) or step.owner is None:
             raise self.mistake("Q616", f"{ast.unparse(node.args[0])} is no step", node.args[0], cure)
         taken = {id(one.body): one for one in self.model.actions}.get(id(step.function))
-        for argument, kind in zip(asked.args, () if taken is None else taken.kinds.values(), strict=False):
-            self.converted(argument, kind)
+        kinds = {} if taken is None else taken.kinds
+        given = dict(zip(taken.names if taken else (), asked.args, strict=False))
+        for name, argument in (given | {str(one.arg): one.value for one in asked.keywords}).items():
+            if name in kinds:
+                # reports an argument of the wrong type
+                self.converted(argument, kinds[name])
         try:
-            return self.helper(Method(question(type(self.model), step.function), owner), asked)
+            return self.helper(Method(guard_of(self.model, step.function), owner), asked)
         except EnabledError as error:
             raise self.mistake("Q616", error.message, node, error.hint) from None
 

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import enum
+
 from quorate.compiler.natives import combined, made_like
 from quorate.language.types import (
     WIDE,
     BagType,
     BoolType,
+    EnumType,
     IntType,
     MapType,
     MessageType,
@@ -113,6 +116,12 @@ def names_of(kind: RecordType | UnionType) -> frozenset[str | None]:
 def in_words(kind: Type, constant: object = None) -> str:
     """A value of a type in a message, or a number that is known."""
     return f"the number {constant}" if isinstance(kind, IntType) and isinstance(constant, int) else kind.in_words()
+
+
+def is_int_enum(kind: Type) -> bool:
+    """Return True for an IntEnum, also for an optional one."""
+    kind = kind.of if isinstance(kind, OptionType) else kind
+    return isinstance(kind, EnumType) and issubclass(kind.enum, enum.IntEnum)
 
 
 def bounds(kind: Type) -> tuple[int, int]:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from quorate.compiler import desugar, ir
-from quorate.compiler.coerce import BOOL, MOST_BITS, NOTHING, hold, in_words, join, set_made
+from quorate.compiler.coerce import BOOL, MOST_BITS, NOTHING, hold, in_words, join, names_of, set_made
 from quorate.compiler.expressions import BETWEEN, ExpressionLowerer, negated
 from quorate.compiler.natives import hashable, made_as, made_like, never_equal
 from quorate.compiler.scope import Static
@@ -59,6 +59,8 @@ class CollectionLowerer(ExpressionLowerer):
         same = self.same_static(left, right)
         if same is not None and isinstance(op, ast.Eq | ast.Is | ast.NotEq | ast.IsNot):
             return ir.Const(BOOL, same == isinstance(op, ast.Eq | ast.Is))
+        if isinstance(op, ast.Lt | ast.LtE | ast.Gt | ast.GtE) and (pairs := _paired(left, right)):
+            return self.lexicographic(pairs, op, node)
         networks = self.same_network(left, right)
         first, second = networks or self.operands(left, right, None)
         if isinstance(op, ast.Is | ast.IsNot) and not (_identical(first) or _identical(second)):
@@ -69,6 +71,24 @@ class CollectionLowerer(ExpressionLowerer):
             return negated(self.equal(first, second, node))
         if networks is None and isinstance(first.type, SetType) and isinstance(second.type, SetType):
             return self.subset(first, op, second, node)
+        return self.ordered_values(first, op, second, node)
+
+    def lexicographic(self, pairs: list[tuple[ast.expr, ast.expr]], op: ast.cmpop, node: ast.AST) -> ir.Expr:
+        """Compare two tuples that are written out: the first pair of unequal parts decides."""
+        before: list[ir.Assign] = []
+        lefts, rights = ([self.held(self.value(part), before) for part in side] for side in zip(*pairs, strict=True))
+        result: ir.Expr = ir.Const(BOOL, isinstance(op, ast.LtE | ast.GtE))
+        for first, second in reversed(list(zip(lefts, rights, strict=True))):
+            numbers = (self.operate("int", (one,), node) if one.type == BOOL else one for one in (first, second))
+            differ = self.ordered_values(next(numbers), op, next(numbers), node)
+            result = ir.Choose(BOOL, self.equal(first, second, node), result, differ)
+        return ir.Do(BOOL, tuple(before), result) if before else result
+
+    def ordered_values(self, first: ir.Expr, op: ast.cmpop, second: ir.Expr, node: ast.AST) -> ir.Expr:
+        """Compare two numbers, or two nodes of an ordered type."""
+        if isinstance(first.type, SeqType) and isinstance(second.type, SeqType):
+            cure = "write out both tuples with the same length, as in (a[0], a[1]) <= (b[0], b[1])"
+            raise self.mistake("Q305", "sequences cannot be ordered", node, cure)
         first, second = self.known_node(first, node), self.known_node(second, node)
         if isinstance(first.type, NodeType) and first.type == second.type:
             if first.type.symmetric:
@@ -221,8 +241,12 @@ class CollectionLowerer(ExpressionLowerer):
             above = self.operate("ge", (value, low), node)
             below = self.operate("le", (value, high), node)
             return ir.Lazy(BOOL, "and", (above, below))
-        if own.is_scalar or kind.is_scalar or isinstance(kind, RecordType):
+        if own.is_scalar or kind.is_scalar:
             return ir.Const(BOOL, False)
+        if isinstance(own, RecordType | UnionType) and isinstance(kind, RecordType | UnionType):
+            return self.is_of(value, names_of(kind), node)
+        if self.always_fits(own, kind) and not own.is_open and not kind.is_open:
+            return ir.Const(BOOL, True)
         raise self.mistake("Q304", f"whether {own.describe()} is one of {kind.describe()} is not known", node)
 
     def contains(self, whole: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
@@ -361,3 +385,12 @@ def _total(value: ir.Expr) -> bool:
         case ir.Make(_, fields):
             return all(_total(field) for field in fields)
     return False
+
+
+def _paired(left: ast.expr, right: ast.expr) -> list[tuple[ast.expr, ast.expr]]:
+    """Pair the parts of two tuples, or two lists, that are written out with the same length; else return none."""
+    if not isinstance(left, ast.Tuple | ast.List) or not isinstance(right, ast.Tuple | ast.List):
+        return []
+    is_plain = not any(isinstance(part, ast.Starred) for part in (*left.elts, *right.elts))
+    is_alike = type(left) is type(right) and len(left.elts) == len(right.elts)
+    return list(zip(left.elts, right.elts, strict=True)) if is_plain and is_alike else []

@@ -84,7 +84,7 @@ class Compilation:
 
     @functools.cached_property
     def _actions(self) -> _Part:
-        return self._part(lambda: (*_actions(self._shared), *_losses(self.model)))
+        return self._part(lambda: (*_actions(self._shared, self.model.actions), *_losses(self.model)))
 
     def _property(self, declared: Property) -> _Part:
         if isinstance(declared, Refinement):
@@ -116,9 +116,19 @@ def compile_conditions(model: Model, chosen: Sequence[Property]) -> ir.System:
     return ir.System(type(model).__name__, packed_variables(model), (), compiled, (), tuple(shared.sites))
 
 
-def _actions(shared: SharedScope) -> Iterator[ir.ActionIR]:
+def compiles(model: Model, action: Action) -> bool:
+    """Return True if an action, which need not be one of the model's own, compiles without a mistake."""
+    shared = SharedScope(model, Sources())
+    try:
+        list(_actions(shared, [action]))
+    except LoadError:
+        return False
+    return not shared.diagnostics
+
+
+def _actions(shared: SharedScope, actions: Sequence[Action]) -> Iterator[ir.ActionIR]:
     """The actions, one that receives once for each network that carries its messages."""
-    for action in shared.model.actions:
+    for action in actions:
         if action.kind != "init":
             for network, message in _carriers(shared.model, action):
                 lowerer = BodyLowerer(shared, pure=False)

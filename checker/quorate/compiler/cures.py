@@ -73,7 +73,7 @@ def for_number(kind: Type) -> str | None:
         case BoolType():
             return "write int(...) to count a boolean as 0 or 1"
         case EnumType():
-            return "members have no numbers: `match` says what follows on each"
+            return "only the members of an IntEnum are ordered: derive the class from that, or use `match`"
         case NodeType(symmetric=True):
             return "nodes have no numbers; with symmetric=False they have an order and .index"
         case NodeType():

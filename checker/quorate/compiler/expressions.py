@@ -9,7 +9,19 @@ from collections.abc import Callable
 from typing import Any
 
 from quorate.compiler import cures, desugar, instead, ir
-from quorate.compiler.coerce import BOOL, NOTHING, bounds, fits, hold, in_words, integers, join, united, versions
+from quorate.compiler.coerce import (
+    BOOL,
+    NOTHING,
+    bounds,
+    fits,
+    hold,
+    in_words,
+    integers,
+    is_int_enum,
+    join,
+    united,
+    versions,
+)
 from quorate.compiler.conversion import conversion, is_none
 from quorate.compiler.mistakes import Mistake
 from quorate.compiler.names import Lowered, NameLowerer
@@ -358,6 +370,8 @@ class ExpressionLowerer(NameLowerer):
         wanted = {"int": WIDE, "bool": BOOL}
         parts = []
         for argument, kind in zip(arguments, row.operands, strict=True):
+            if kind == "int" and is_int_enum(argument.type):
+                argument = self.enum_value(argument, node)
             if kind == "int" and isinstance(argument.type, OptionType) and isinstance(argument.type.of, IntType):
                 argument = ir.Convert(argument.type.of, argument, self.site("none", node))
             if not isinstance(argument.type, IntType if kind == "int" else BoolType):
@@ -374,6 +388,18 @@ class ExpressionLowerer(NameLowerer):
         site = None if row.partial is None else self.site(row.partial, node)
         overflow = self.site("overflow", node) if kind_of_result == WIDE else None
         return ir.Operate(kind_of_result, name, tuple(parts), site, overflow)
+
+    def enum_value(self, member: ir.Expr, node: ast.AST) -> ir.Expr:
+        """Return the integer that a member of an IntEnum is. None is a fault."""
+        kind = member.type.of if isinstance(member.type, OptionType) else member.type
+        assert isinstance(kind, EnumType)
+        *values, last = (int(one.value) for one in kind.members)
+        numbers, held = integers(min([*values, last]), max([*values, last])), ir.Local(kind, self.slot(kind))
+        result: ir.Expr = ir.Const(numbers, last)
+        for rank, value in reversed(list(enumerate(values))):
+            is_it = ir.Operate(BOOL, "eq", (held, ir.Const(kind, rank)))
+            result = ir.Choose(numbers, is_it, ir.Const(numbers, value), result)
+        return ir.Do(numbers, (ir.Assign(held.slot, self.convert(member, kind, node, "none")),), result)
 
     def of_versions(self, row: Operator, parts: list[ir.Expr], node: ast.AST) -> ir.Expr:
         """Versions are compared with others of their type, and a number that is known may be added to one."""

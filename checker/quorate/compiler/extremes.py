@@ -6,7 +6,7 @@ import ast
 from typing import TypeVar
 
 from quorate.compiler import cures, ir
-from quorate.compiler.coerce import BOOL, integers, join
+from quorate.compiler.coerce import BOOL, integers, is_int_enum, join
 from quorate.compiler.domains import DomainLowerer
 from quorate.compiler.scope import Static
 from quorate.language.types import BoolType, IntType, MapType, NodeType, OptionType, Type, VersionType
@@ -50,7 +50,7 @@ class ExtremeLowerer(DomainLowerer):
             if isinstance(source, ast.SetComp):
                 # its order does not matter: no two nodes have one number
                 source = _at(source, ast.ListComp(source.elt, source.generators))
-            return self.by_key(kind, source, _number(source), default, node)
+            return self.by_key(kind, source, _number(source, element.type), default, node)
         if not isinstance(element.type, IntType):
             place = source.elt if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp) else source
             cure = cures.for_number(element.type)
@@ -82,9 +82,9 @@ class ExtremeLowerer(DomainLowerer):
         if len(node.args) == 1:
             return self.fold(kind, node, keywords.get("default"))
         values = [self.value(argument) for argument in node.args]
-        if all(_has_order(value.type) for value in values):
+        if any(is_int_enum(value.type) for value in values) or all(_has_order(value.type) for value in values):
             source = _at(node, ast.Tuple(node.args, ast.Load()))
-            return self.by_key(kind, source, _number(node), None, node)
+            return self.by_key(kind, source, _number(node, values[0].type), None, node)
         result = values[0]
         for value in values[1:]:
             result = self.operate(f"{kind}2", (result, value), node)
@@ -149,15 +149,17 @@ def _keys(key: ast.expr) -> list[tuple[str, ast.expr]]:
 
 
 def _has_order(kind: Type) -> bool:
-    """True of nodes with an order, also where there may be none."""
+    """Return True for ordered nodes and members of an IntEnum, also for optional ones."""
     kind = kind.of if isinstance(kind, OptionType) else kind
-    return isinstance(kind, NodeType) and not kind.symmetric
+    return is_int_enum(kind) or (isinstance(kind, NodeType) and not kind.symmetric)
 
 
-def _number(place: ast.AST) -> ast.expr:
-    """The key by which nodes with an order are compared: `lambda n: n.index`."""
+def _number(place: ast.AST, kind: Type) -> ast.expr:
+    """Build the sort key of ordered nodes (`lambda n: n.index`) or of an IntEnum (`lambda n: n + 0`)."""
     name = "a node"
-    number = _at(place, ast.Attribute(_at(place, ast.Name(name, ast.Load())), "index", ast.Load()))
+    value = _at(place, ast.Name(name, ast.Load()))
+    as_integer = ast.BinOp(value, ast.Add(), _at(place, ast.Constant(0)))
+    number = _at(place, as_integer if is_int_enum(kind) else ast.Attribute(value, "index", ast.Load()))
     arguments = ast.arguments([], [ast.arg(name)], None, [], [], None, [])
     return _at(place, ast.Lambda(arguments, number))
 

@@ -6,12 +6,15 @@ import ast
 import inspect
 from abc import abstractmethod
 from types import FunctionType
+from typing import Any
 
 from quorate.compiler import desugar, ir
 from quorate.compiler.calls import CallLowerer
 from quorate.compiler.mistakes import Consequence
+from quorate.compiler.names import Lowered
 from quorate.compiler.scope import Binding, Method, Scope, Self, Static
 from quorate.compiler.source import SourceFunction
+from quorate.compiler.tables import written_out
 from quorate.language.model import Model
 from quorate.language.processes.declared import Process
 
@@ -78,7 +81,7 @@ class FunctionLowerer(CallLowerer):
             if not parameters:
                 raise self.mistake("Q210", f"{function.name} has no parameter for self", node)
             scope.names[parameters.pop(0)] = method.owner
-        before = self.arguments(function.name, parameters, scope, node, function.tree)
+        before = self.arguments(function.name, parameters, scope, node)
         single = function.tree.body[-1]
         body = [s for s in function.tree.body if not (isinstance(s, ast.Expr) and isinstance(s.value, ast.Constant))]
         caller, self.scope = self.scope, scope
@@ -105,20 +108,21 @@ class FunctionLowerer(CallLowerer):
         processes = [(name, one) for name, one in declared if isinstance(one, Process)]
         return next((name for name, one in processes if one.steps.get(function.__name__) is function), None)
 
-    def arguments(
-        self, name: str, parameters: list[str], scope: Scope, node: ast.Call, tree: ast.FunctionDef
-    ) -> list[ir.Statement]:
+    def arguments(self, name: str, parameters: list[str], scope: Scope, node: ast.Call) -> list[ir.Statement]:
         """Bind the arguments of a call to the parameters of the inlined function."""
         given: dict[str, ast.expr] = dict(zip(parameters, node.args, strict=False))
+        twice = [keyword for keyword in node.keywords if keyword.arg in given]
         given |= {str(keyword.arg): keyword.value for keyword in node.keywords}
         unknown = [key for key in given if key not in parameters]
-        defaults = dict(zip(reversed(parameters), reversed(tree.args.defaults), strict=False))
+        # Python evaluated the defaults where the function was defined; the caller's names do not matter
+        values = reversed(scope.function.code.__defaults__ or ())
+        defaults = dict(zip(reversed(parameters), values, strict=False))
         missing = [parameter for parameter in parameters if parameter not in given and parameter not in defaults]
-        if unknown or missing or len(node.args) > len(parameters):
+        if unknown or twice or missing or len(node.args) > len(parameters):
             raise self.mistake("Q210", f"{name} takes the arguments ({', '.join(parameters)})", node)
         before: list[ir.Statement] = []
         for parameter in parameters:
-            lowered = self.lower(given[parameter] if parameter in given else defaults[parameter])
+            lowered = self.lower(given[parameter]) if parameter in given else self.default(defaults[parameter], node)
             binding: Binding
             if isinstance(lowered, Static):
                 lowered = self.constant(lowered.value) or lowered
@@ -132,6 +136,11 @@ class FunctionLowerer(CallLowerer):
                 scope.assigned.add(parameter)
             scope.names[parameter] = binding
         return before
+
+    def default(self, value: Any, node: ast.Call) -> Lowered:
+        """Lower the default value of a parameter."""
+        table = written_out(value, node)
+        return Static(value) if table is None else self.lower(table)
 
     def set_name(self, name: str, slot: int, value: ir.Expr, node: ast.AST) -> ir.Statement:
         """Give a name, which stands for that local from here on, a value."""

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from quorate.data.errors import DeclarationError
@@ -11,6 +12,7 @@ from quorate.data.frozen import frozen
 from quorate.language.actions import ActionDeclaration
 from quorate.language.params import Expression
 from quorate.language.properties import Property
+from quorate.language.temporal import Condition
 
 
 @frozen
@@ -24,6 +26,16 @@ class Question(Property):
 
     reward: str | Callable[..., bool] | None = None
     within: int | Expression | None = None
+
+    @property
+    def functions(self) -> tuple[Callable[..., Any], ...]:
+        """The condition, and the reward if that is one too."""
+        return (*self.conditions, *([self.reward] if callable(self.reward) else []))
+
+    def with_conditions(self, others: Mapping[Condition, Condition]) -> Property:
+        """Return the question with some conditions replaced, its reward among them."""
+        reward = others.get(self.reward, self.reward) if callable(self.reward) else self.reward
+        return replace(self, predicate=others.get(self.predicate, self.predicate), reward=reward)
 
     @property
     def counted(self) -> str:

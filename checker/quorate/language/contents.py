@@ -23,6 +23,16 @@ class Contents:
 
     variable: Declaration
     keys: tuple[str, ...] = ()
+    is_implicit: bool = False
+    """True for a bare variable, which had another meaning in earlier releases: see `argument_ranges`."""
+
+    @property
+    def type_text(self) -> str:
+        """The variable's type as a model would write it, with `...` for what has no name."""
+        kind = _plain(self.variable)
+        if not kind.is_variable and kind.name:
+            return str(kind.name)
+        return f"{type(kind).__name__}({kind.element.name or '...'}{'' if isinstance(kind, Set) else ', ...'})"
 
     @property
     def name(self) -> str:
@@ -99,6 +109,8 @@ def _type_of(constants: Collection[Any]) -> Declaration:
 
 def contents_meant(kind: Any, *, has_state: bool = True) -> Contents | Constants | None:
     """What an argument ranges over, if that is listed: a collection of the state, if there is one yet, or a table."""
+    if isinstance(kind, Contents) and not has_state:
+        raise DeclarationError("Q003", "a variable has no elements yet in an @init method", "give the argument a type")
     if isinstance(kind, Contents | Constants):
         return kind
     if type(kind) in TABLES and kind:
@@ -106,7 +118,19 @@ def contents_meant(kind: Any, *, has_state: bool = True) -> Contents | Constants
     if not has_state:
         return None
     is_variable = isinstance(kind, Declaration) and kind.is_variable
-    return Contents(kind) if is_variable and isinstance(_plain(kind), COLLECTIONS) else None
+    return Contents(kind, is_implicit=True) if is_variable and isinstance(_plain(kind), COLLECTIONS) else None
+
+
+def elements(variable: Any) -> Contents:
+    """Make an argument range over the current elements of a Set, Seq or Bag: `@action(job=elements(queue))`.
+
+    Raises DeclarationError for anything but a state variable of such a type.
+    """
+    found = contents_meant(variable)
+    if not isinstance(found, Contents):
+        cure = "write elements(queue), with a state variable that is a Set, Seq or Bag"
+        raise DeclarationError("Q003", "elements takes a collection in the state", cure)
+    return Contents(found.variable)
 
 
 def _plain(kind: Any) -> Any:

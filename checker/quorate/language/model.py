@@ -9,21 +9,23 @@ import enum
 import functools
 import inspect
 import itertools
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, UsageError
 from quorate.data.trace import Fault
 from quorate.language.actions import Action, ActionDeclaration, CutOff, Disabled
+from quorate.language.argument_ranges import with_intended_ranges
 from quorate.language.beginnings import with_first_value
 from quorate.language.chances import Question
 from quorate.language.contents import Constants, Contents
 from quorate.language.declarations import Declaration, Resolver, constant
-from quorate.language.enabled import can_be_taken
+from quorate.language.enabled import bound_guard
 from quorate.language.exceptions import fault_of, place_of
 from quorate.language.fairness import with_fairness
 from quorate.language.misdeclared import variable_for
+from quorate.language.overrides import bound_fairness, bound_property
 from quorate.language.params import Constant, NodeCount, Param, constant_data, unknown_parameter
 from quorate.language.properties import Property, Violates
 from quorate.language.random_arguments import ChanceError
@@ -74,6 +76,8 @@ class Model:
     _has_database: ClassVar[bool] = False
     # the same for a process
     _has_processes: ClassVar[bool] = False
+    # whether an action type-checks; the package sets it, since the compiler is built on this module
+    _compiles: ClassVar[Callable[[Any, Action], bool]]
     expected: ClassVar[Violates | None] = None
     # under which the list of examples has it
     idea: ClassVar[str] = ""
@@ -160,7 +164,10 @@ class Model:
         put(self, "variables", {name: variables[name] for name in ordered})
         if (wrong := without_name(self.variables)) is not None:
             raise refused(type(self), "Q015", f"{wrong[0]} has versions without a name", *wrong)
+        put(self, "_guards", {})
         put(self, "actions", self._resolve_actions(resolver))
+        put(self, "actions", tuple(with_intended_ranges(self, one, Model._compiles) for one in self.actions))
+        self._guards.clear()
         if any(prop.each for prop in type(self).model_properties()):
             put(self, "model_properties", functools.partial(self._promised, resolver))
 
@@ -170,6 +177,7 @@ class Model:
     types: Mapping[str, Type]
     variables: Mapping[str, Type]
     actions: tuple[Action, ...]
+    _guards: dict[Any, Any]
     _working: dict[str, Any] | None
     _frozen: bool
     _sent: list[Any]
@@ -209,13 +217,13 @@ class Model:
 
         Raises LoadError for a list that holds anything else.
         """
-        own = [p for p in cls._declarations(Property).values() if p.kind != "constraint"]
+        own = [p for p in cls._own_properties() if p.kind != "constraint"]
         return tuple(p for p in dict.fromkeys([*own, *cls._listed("properties")]) if not isinstance(p, Question))
 
     @classmethod
     def _chance_questions(cls) -> tuple[Question, ...]:
         """What is asked under `@chance` and `@expected`, in the class body or in `properties`."""
-        asked = [*cls._declarations(Property).values(), *cls._listed("properties")]
+        asked = [*cls._own_properties(), *cls._listed("properties")]
         return tuple(p for p in dict.fromkeys(asked) if isinstance(p, Question))
 
     @classmethod
@@ -237,12 +245,17 @@ class Model:
                 what = "property" if where == "properties" else "invariant"
                 message = f"{cls.__name__}.{where} lists {shown}, which is no {what}"
                 raise refused(cls, "Q008", message, where, f"list functions under {decorators}")
-        return listed
+        return [bound_property(cls, prop) for prop in listed]
+
+    @classmethod
+    def _own_properties(cls) -> list[Property]:
+        """List the properties that are class attributes."""
+        return [bound_property(cls, prop) for prop in cls._declarations(Property).values()]
 
     @classmethod
     def constraints(cls) -> tuple[Property, ...]:
         """The `@constraint` methods."""
-        return tuple(p for p in cls._declarations(Property).values() if p.kind == "constraint")
+        return tuple(p for p in cls._own_properties() if p.kind == "constraint")
 
     def _first_variable(self) -> str:
         """What would give the model a state variable."""
@@ -296,12 +309,13 @@ class Model:
             except ChanceError as error:
                 raise self._unfit("Q017", error, name) from None
         try:
-            found = with_fairness(actions, getattr(type(self), "fairness", ()))
+            found = with_fairness(actions, bound_fairness(type(self), getattr(type(self), "fairness", ())))
         except DeclarationError as error:
             raise refused(type(self), error.code, str(error), "fairness", error.hint or "") from None
         for action in found:
             if (wrong := misused(action)) is not None:
-                raise refused(type(self), "Q011", wrong[0], action.name, wrong[1])
+                is_listed = action.fair_as and (action.fair_per or action.fair_where)
+                raise refused(type(self), "Q011", wrong[0], "fairness" if is_listed else action.name, wrong[1])
         return found
 
     def _unfit(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
@@ -325,13 +339,13 @@ class Model:
         vars(model).update(vars(self), _working=working, _frozen=frozen, _sent=[], _before=state, _arguments={})
         return model
 
-    def _enabled(self, step: Any, *arguments: Any) -> bool:
+    def _enabled(self, step: Any, /, *arguments: Any, **named: Any) -> bool:
         """True if a step can be taken now: `self.enabled(self.enter, i)`, in properties and conditions.
 
         A bound does not count: without it the step would be possible. Raises EnabledError for a step of which that can
         only be said once it has changed something.
         """
-        return can_be_taken(self, step, *arguments)
+        return bool(bound_guard(self, step)(*arguments, **named))
 
     if TYPE_CHECKING:
         enabled = _enabled

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from typing import Any
 
+from quorate.data.errors import DeclarationError
 from quorate.data.frozen import frozen
 from quorate.data.trace import TEMPORAL
 from quorate.language.temporal import Condition, Formula, Operator
@@ -38,6 +39,18 @@ class Property:
     """The types of the other arguments of the predicates: it is promised for each choice of them."""
     is_decorator: bool = field(default=False, compare=False)
     """True if it stands above the function. Formulas then mean the function by its name, not what is promised of it."""
+    goal: Condition | None = field(default=None, compare=False, repr=False)
+    """The last condition of the formula. Given instead of a formula, it makes `predicate ~> goal`."""
+
+    def __post_init__(self) -> None:
+        # release b837b05 had the goal as the third argument
+        third: Any = self.formula
+        formula, goal = (None, third) if callable(third) else (self.formula, self.goal)
+        if formula is None and goal is not None:
+            eventually = Formula("eventually", (Formula("is", (goal,)),))
+            formula = Formula("always", (Formula("implies", (Formula("is", (self.predicate,)), eventually)),))
+        object.__setattr__(self, "formula", formula)
+        object.__setattr__(self, "goal", None if formula is None else formula.conditions[-1])
 
     @property
     def name(self) -> str:
@@ -69,11 +82,6 @@ class Property:
     def functions(self) -> tuple[Callable[..., Any], ...]:
         """The functions of its text."""
         return self.conditions
-
-    @property
-    def goal(self) -> Condition | None:
-        """The last condition of a formula; None without one."""
-        return None if self.formula is None else self.conditions[-1]
 
     @functools.cached_property
     def of_runs(self) -> Formula:
@@ -108,8 +116,14 @@ class Property:
         return replace(self, predicate=others.get(self.predicate, self.predicate), formula=formula)
 
     def overridden_by(self, predicate: Callable[..., bool]) -> Property:
-        """The same kind of property with the predicate that a subclass gives it."""
-        return replace(self, predicate=predicate)
+        """Return the same kind of property with the predicate that a subclass gives it.
+
+        Raises DeclarationError for a formula of several conditions: no one of them is the one that is overridden.
+        """
+        if len(self.conditions) > 1:
+            what = f"{self.name} is a formula of several conditions, and cannot be overridden by a method"
+            raise DeclarationError("Q021", what, f"override one of its conditions, or assign {self.name} anew")
+        return self.with_conditions({self.predicate: predicate})
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
         # declared in a class body it can still be called as a method by other properties
@@ -153,7 +167,7 @@ def reachable(predicate: Callable[[Any], bool]) -> Property:
 
 
 def constraint(predicate: Callable[[Any], bool]) -> Property:
-    """Limits the search, with TLC's meaning: a state that violates it is generated and dropped, counted as cut."""
+    """Limits the search: a state that violates it is dropped and counted as cut. No property is checked in it."""
     return Property("constraint", predicate)
 
 

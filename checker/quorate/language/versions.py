@@ -25,7 +25,8 @@ class Version(Declaration):
     a value greater than all before it. At most so many are in use at once, with those that the step makes: a step that
     needs more is cut, as by `within`. What no variable holds any more is not in use.
 
-    With `plus=1` one may be added to a version. What holds such a sum is a `Ver + 1`.
+    With `plus=1` one may be added to a version. What holds such a sum is a `Ver + 1`. Versions are then consecutive:
+    `new()` returns exactly the last version plus one.
     """
 
     def __init__(self, slots: int | Expression, *, plus: int = 0) -> None:
@@ -107,7 +108,7 @@ def misused(action: Action) -> tuple[str, str] | None:
                 return what, f"say it of all steps of {action.name}"
             if name in action.fair_per:
                 what = f"fairness for each {own} would ask for one after another without an end"
-                return what, f"leave {name} out of fair_per"
+                return what, f"leave {name} out of {'per=' if action.fair_as else 'fair_per'}"
     return None
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import linecache
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field
 
@@ -34,6 +35,8 @@ class ExplainedText:
 
     def of(self, node: ast.expr) -> str:
         """The source of an expression, on one line."""
+        if getattr(node, "is_sourceless", False):
+            return re.sub(r"(?<![\w.])\w+", lambda name: self.names.get(name[0], name[0]), ast.unparse(node))
         lines = [linecache.getline(self.path, number).encode() for number in range(node.lineno, _end(node)[0] + 1)]
         pieces, (line, column) = [], (node.lineno, node.col_offset)
         for part, text in sorted(self._replaced(node), key=lambda found: (found[0].lineno, found[0].col_offset)):

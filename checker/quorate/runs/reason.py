@@ -20,7 +20,7 @@ from quorate.data.errors import LoadError
 from quorate.data.frozen import frozen
 from quorate.data.trace import VIOLATED, Place, Trace
 from quorate.language.actions import ActionDeclaration
-from quorate.language.enabled import asked
+from quorate.language.enabled import bound_guard
 from quorate.language.exceptions import fault_of
 from quorate.language.model import Model
 from quorate.language.properties import Property
@@ -346,8 +346,8 @@ class Explainer:
         """What decided the value of a helper of the model or of its module."""
         called = self.value(node.func, space)
         if getattr(called, "__func__", None) is Model._enabled:
-            called = asked(called.__self__, self.value(node.args[0], space))
-            node = ast.copy_location(ast.Call(node.func, node.args[1:], []), node)
+            called = bound_guard(called.__self__, self.value(node.args[0], space))
+            node = ast.copy_location(ast.Call(node.func, node.args[1:], node.keywords), node)
         failing = next((one for one in node.args if isinstance(self.value(one, space), FailedPart)), None)
         if failing is not None:
             return self.reason(failing, space, texts)
