@@ -2,7 +2,7 @@
 2014).
 
 The model has what `quorate_invariants.raft` asks for, `match_index`, and flags that it sets when a handler breaks a
-rule: `ignored_term`, `ignored_leader`, `wrong_commit` and `used_stale_response`.
+rule: `ignored_term`, `ignored_leader`, `wrong_commit`, `used_stale_response` and `misjudged_prefix`.
 """
 
 from __future__ import annotations
@@ -85,3 +85,9 @@ def followers_commit(m: Any) -> bool:
 def stale_responses_ignored(m: Any) -> bool:
     """A response to a call of an earlier term does not count as an acknowledgement (section 5.1)."""
     return not m.used_stale_response
+
+
+@invariant
+def consistency_check_exact(m: Any) -> bool:
+    """A follower accepts a call exactly if it has the leader's log up to prevLogIndex (section 5.3)."""
+    return not m.misjudged_prefix

@@ -28,6 +28,20 @@ PAXOS = "paxos.py"
 GOSSIP = "gossip.py"
 
 RAFT_EDITS = [
+    Edit(
+        "prevLogTerm is that of the previous entry",
+        REPLICATION,
+        "log[i][prev - 1].term",
+        "log[i][prev - 2].term",
+        "consistency_check_exact",
+    ),
+    Edit(
+        "prevLogTerm is compared at prevLogIndex",
+        REPLICATION,
+        "log[m.prev_index - 1].term !=",
+        "log[m.prev_index - 2].term !=",
+        "consistency_check_exact",
+    ),
     Edit("one vote per term", ELECTIONS, " and self.voted_for[j] in (None, i)", "", "one_vote_per_term"),
     Edit("a granted vote is recorded", ELECTIONS, "self.voted_for[j] = i", "pass", "election_safety"),
     Edit("a candidate votes for itself", ELECTIONS, "self.voted_for[i] = i", "pass", "votes_are_current"),

@@ -8,6 +8,7 @@ from quorate import Bool
 from quorate_invariants.raft_rules import (
     candidates_yield,
     commits_own_term,
+    consistency_check_exact,
     followers_commit,
     higher_terms_adopted,
     log_terms_ordered,
@@ -31,6 +32,7 @@ class Figure2(Raft):
     ignored_leader = Bool(init=False)
     wrong_commit = Bool(init=False)
     used_stale_response = Bool(init=False)
+    misjudged_prefix = Bool(init=False)
 
     durable_term = Raft.term.durable
     durable_vote = Raft.voted_for.durable
@@ -47,6 +49,7 @@ class Figure2(Raft):
         candidates_yield,
         followers_commit,
         stale_responses_ignored,
+        consistency_check_exact,
     ]
 
     def request_vote(self, i, j, answered):
@@ -56,10 +59,14 @@ class Figure2(Raft):
             self.ignored_term = True
 
     def on_append_entries(self, m, answered):
-        """Handle the call, and check the terms, the receiver's role and its commit index afterwards."""
+        """Handle the call, and check the consistency check, the terms, the receiver's role and its commit index."""
         j = m.dst
         current = m.term >= self.term[j]
         acceptable = current and self.consistent(m)
+        if current and self.role[m.src] == self.Role.LEADER and self.term[m.src] == m.term:
+            shares_prefix = self.log[j][: m.prev_index] == self.log[m.src][: m.prev_index]
+            if acceptable != shares_prefix:
+                self.misjudged_prefix = True
         limit = max(self.commit_index[j], m.prev_index + len(m.entries))
         super().on_append_entries(m, answered)
         if self.term[j] < m.term or (answered and self.term[m.src] < self.term[j]):

@@ -79,7 +79,7 @@ class TextReport:
         return variants
 
     def _write_failures(self, failures: Sequence[Outcome]) -> None:
-        """Write the shortest counterexample first. A model's further violations are listed without their traces."""
+        """Write the most important failure first. A model's further violations are listed without their traces."""
         shown: set[str] = set()
         for outcome in sorted(failures, key=_urgency):
             entry, trace = outcome.entry, outcome.counterexample if outcome.problems else None
@@ -122,10 +122,11 @@ def _expected_violation(outcome: Outcome) -> Trace | None:
 
 
 def _urgency(outcome: Outcome) -> tuple[int, int]:
-    """Sort counterexamples first, by length, then other problems, then differences from the baseline."""
-    if outcome.problems and outcome.counterexample is not None:
-        return 0, len(outcome.counterexample)
-    return (1 if outcome.problems else 2), 0
+    """Sort by: counterexamples to highlighted properties, other counterexamples, other problems, baseline changes."""
+    trace = outcome.counterexample
+    if outcome.problems and trace is not None:
+        return (0 if trace.property in outcome.entry.highlight else 1), len(trace)
+    return (2 if outcome.problems else 3), 0
 
 
 def _diff_command(entry: SuiteEntry) -> str | None:
