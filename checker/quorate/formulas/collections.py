@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 from quorate.formulas.kinds import literals, terms_of
 from quorate.formulas.terms import Number, Truth, and_, bits, if_, less, narrowed, not_, operate, or_, pick, same
-from quorate.formulas.values import BoundedSequence, Maybe, Tagged, Value, merge
+from quorate.formulas.values import BoundedSequence, CannotEncode, Maybe, Tagged, Value, merge
 from quorate.language.types import BagType, MapType, MessageType, RecordType, SeqType, SetType, Type, UnionType
 
 AtRank: TypeAlias = Callable[[int, int], Truth]
@@ -46,7 +46,7 @@ def elements(kind: Type, whole: Value, option: int | None = None) -> Iterator[tu
             for slot in whole:
                 yield from _of_option(kind.element, slot.present, slot.value, option)
         case _:
-            raise TypeError(kind)
+            raise CannotEncode(f"unsupported iteration over {kind.describe()}")
 
 
 def _of_option(kind: Type, there: Truth, item: Value, option: int | None) -> Iterator[tuple[Truth, Value]]:
@@ -207,11 +207,14 @@ def length(kind: Type, whole: Value) -> Number:
             return total
         case SetType(capacity=None):
             return count(list(whole))
-    total = 0
-    for place, slot in enumerate(whole, 1):
-        # those that are there come first
-        total = pick(slot.present, place, total)
-    return total
+        case SetType() | BagType():
+            total = 0
+            for place, slot in enumerate(whole, 1):
+                # the occupied slots come first
+                total = pick(slot.present, place, total)
+            return total
+        case _:
+            raise CannotEncode(f"unsupported len() of {kind.describe()}")
 
 
 def subset(kind: SetType, left: Value, right: Value) -> Truth:
@@ -359,6 +362,8 @@ def _links(kind: Type) -> Iterator[tuple[int, RecordType]]:
             yield from ((kind.offsets[link.name], link) for link in kind.options)
         case RecordType():
             yield 0, kind
+        case _:
+            raise CannotEncode(f"unsupported link type {kind.describe()}")
 
 
 def link_rank(kind: MapType, message: Tagged, union: UnionType) -> Number:

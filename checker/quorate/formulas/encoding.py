@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Any
 
 from quorate.compiler import ir
@@ -16,8 +16,10 @@ from quorate.formulas.statements import SymbolicStep, condition, execute
 from quorate.formulas.terms import Truth, and_, implies, not_, or_, same
 from quorate.formulas.values import CannotEncode, Value
 from quorate.language.model import Model
+from quorate.language.places import declaration
 from quorate.language.properties import Property
 from quorate.language.state import State
+from quorate.language.titles import hidden_variables
 from quorate.language.types import MapType, NetworkType, UnionType
 
 
@@ -44,7 +46,8 @@ class Encoding:
         try:
             self.first = self.state("s0")
         except CannotEncode as refusal:
-            raise LoadError(f"{type(self.model).__name__} has states without a formula: {refusal}") from None
+            message = f"{type(self.model).__name__} has states without a formula: {refusal}"
+            raise LoadError(message, diagnostics=tuple(self._unsupported_variables())) from None
         self.first_steps: list[SymbolicStep] = []
         self.first_holds: list[Truth] = []
         self._begin(with_steps=with_steps)
@@ -101,6 +104,15 @@ class Encoding:
         return or_(*(fails for site, fails in step.faults if self.system.sites[site].kind == "overflow"))
 
     # -- the first of all
+
+    def _unsupported_variables(self) -> Iterator[Diagnostic]:
+        for name, kind in self.system.variables:
+            try:
+                if name in self.model._declared and name not in hidden_variables(self.model):
+                    Unknowns("s0").value(kind, name)
+            except CannotEncode as refusal:
+                place = declaration(type(self.model), name)
+                yield Diagnostic("Q801", f"{name} has no formula: {refusal}", None if place is None else place.span())
 
     def _begin(self, *, with_steps: bool) -> None:
         """Encode everything once. Raises LoadError with all that has no formula."""

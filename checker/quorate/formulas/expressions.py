@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.ops import OPERATORS
@@ -16,13 +16,16 @@ from quorate.host.patience import go_on
 from quorate.language.types import (
     WIDE,
     BoolType,
+    EnumType,
     IntType,
     MapType,
     MessageType,
+    NodeType,
     NothingType,
     OptionType,
     RecordType,
     SeqType,
+    SetType,
     Type,
     UnionType,
 )
@@ -111,6 +114,8 @@ class Evaluator:
                 case ir.Do(_, body, result):
                     self.run(body)
                     return self.value(result)
+                case _:
+                    assert_never(node)
         except CannotEncode as refusal:
             if refusal.site is None:
                 refusal.site = getattr(node, "site", None)
@@ -121,14 +126,21 @@ class Evaluator:
         raise NotImplementedError
 
     def constant(self, node: ir.Const) -> Value:
-        match node.type:
-            case OptionType():
+        match node.type, node.value:
+            case OptionType(), None:
                 return Maybe(False, None)
-            case BoolType():
+            case NothingType(), None:
+                return None
+            case BoolType(), int():
                 return bool(node.value)
-        return node.value
+            case IntType() | EnumType() | NodeType(), int():
+                return node.value
+            case _:
+                raise CannotEncode(f"unsupported constant of {node.type.describe()}")
 
     def lazy(self, operator: str, arguments: tuple[ir.Expr, ...]) -> Truth:
+        if operator not in ("and", "or"):
+            raise CannotEncode(f"unsupported operator `{operator}`")
         parts: list[Truth] = []
         depth = len(self.path)
         for argument in arguments:
@@ -173,7 +185,7 @@ class Evaluator:
         values = [self.value(argument) for argument in node.arguments]
         kind: Any = node.arguments[0].type if node.arguments else node.type
         match node.operator:
-            case "rank":
+            case "rank" if isinstance(kind, NodeType | EnumType):
                 return values[0]
             case "tag":
                 return values[0].tag
@@ -191,10 +203,12 @@ class Evaluator:
                 return coll.everything(kind)
             case "concat":
                 return self.concatenated(node, *values)
-            case name:
-                result, full = coll.combined(name, kind, *values)
+            case "union" | "intersection" | "difference" | "symmetric_difference" if isinstance(kind, SetType):
+                result, full = coll.combined(node.operator, kind, *values)
                 self.fail_if(full, node.site or 0)
                 return result
+            case _:
+                raise CannotEncode(f"unsupported operator `{node.operator}` on {kind.describe()}")
 
     def arithmetic(self, node: ir.Operate) -> Value:
         row = OPERATORS[node.operator]
@@ -251,7 +265,7 @@ class Evaluator:
                 self.fail_if(not_(same(value.tag, position)), site)
                 found = value.options[position]
                 return terms_of(target).zero() if found is None else found
-        raise TypeError(f"{source!r} to {target!r}")
+        raise CannotEncode(f"unsupported conversion of {source.describe()} to {target.describe()}")
 
     def _to_option(self, value: Value, source: Type, target: OptionType, site: int) -> Maybe:
         if not isinstance(source, OptionType):
@@ -310,6 +324,8 @@ class Evaluator:
                 return self._range(start, stop)
             case ir.Elements(_, container, option):
                 return coll.elements(container.type, self.value(container), option)
+            case _:
+                assert_never(domain)
 
     def _range(self, start: ir.Expr, stop: ir.Expr) -> Iterator[tuple[Truth, Value]]:
         first, last = self.value(start), self.value(stop)
@@ -352,7 +368,12 @@ class Evaluator:
                 return self.total(node)
             case "min" | "max":
                 return self.extreme(node)
-        return self.comprehension(node)
+            case "set" | "seq":
+                return self.comprehension(node)
+            case "map":
+                return self.map_comprehension(node)
+            case _:
+                raise CannotEncode(f"unsupported comprehension `{node.kind}`")
 
     def quantifier(self, node: ir.Fold) -> Truth:
         parts: list[Truth] = []
@@ -407,16 +428,19 @@ class Evaluator:
             default = self.value(node.default)
         return default if value is None else fitted(node.type, pick(found, value, default))
 
+    def map_comprehension(self, node: ir.Fold) -> Value:
+        match node.type, node.loops:
+            case MapType() as kind, [ir.Loop(_, ir.AllOf(keys), _, [])] if (
+                keys.cardinality == kind.key_type.cardinality
+            ):
+                cells = []
+                self.nested(node.loops, lambda _: cells.append(self.value(node.element)))
+                return tuple(cells)
+            case _:
+                raise CannotEncode("a map comprehension must have one loop over all keys, and no condition")
+
     def comprehension(self, node: ir.Fold) -> Value:
         kind: Any = node.type
-        if isinstance(kind, MapType):
-            cells = []
-            for key in literals(kind.key_type):
-                self.locals[node.loops[0].slot] = key
-                for let in node.loops[0].lets:
-                    self.locals[let.slot] = self.value(let.value)
-                cells.append(self.value(node.element))
-            return tuple(cells)
         result = [terms_of(kind).zero()]
 
         def turn(there: Truth) -> None:

@@ -102,21 +102,25 @@ class Terms:
     def __init__(self, kind: Any) -> None:
         self.kind = kind
 
+    def unsupported(self) -> CannotEncode:
+        """Return the error for an operation that has no formula on this type."""
+        return CannotEncode(f"unsupported use of {self.kind.describe()}")
+
     def literal(self, value: Any) -> Value:
         """A native value."""
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
     def zero(self) -> Value:
         """Some value: the least."""
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
     def unknown(self, unknowns: Unknowns, label: str) -> Value:
         """An unknown value."""
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
     def native(self, value: Value, solution: Any) -> Any:
         """The native value that a solver's model gives."""
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
     def equal(self, left: Value, right: Value) -> Truth:
         """Whether two values are the same."""
@@ -127,10 +131,10 @@ class Terms:
         return False if left is None or right is None else self._precedes(left, right)
 
     def _equal(self, left: Value, right: Value) -> Truth:
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
     def _precedes(self, left: Value, right: Value) -> Truth:
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
 
 class NothingTerms(Terms):
@@ -335,7 +339,7 @@ class SlotTerms(TupleTerms):
         )
 
     def _precedes(self, left: Value, right: Value) -> Truth:
-        raise TypeError(self.kind)
+        raise self.unsupported()
 
 
 class SequenceTerms(Terms):
@@ -436,6 +440,8 @@ OF_KIND: dict[type[Type], Callable[[Any], Terms]] = {
 def terms_of(kind: Type) -> Terms:
     """The terms that values of a type are told in."""
     refuse_versions(kind)
+    if type(kind) not in OF_KIND:
+        raise CannotEncode(f"unsupported type {kind.describe()}")
     return OF_KIND[type(kind)](kind)
 
 

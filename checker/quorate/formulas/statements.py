@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, assert_never
 
 from quorate.compiler import ir
 from quorate.formulas import collections as coll
 from quorate.formulas.expressions import Evaluator
 from quorate.formulas.kinds import Unknowns, inject, terms_of
 from quorate.formulas.terms import Truth, and_, not_, or_, same
-from quorate.formulas.values import BoundedSequence, Value, merge
-from quorate.language.types import BagType, MapType, SeqType, UnionType
+from quorate.formulas.values import BoundedSequence, CannotEncode, Value, merge
+from quorate.language.types import BagType, MapType, SeqType, SetType, UnionType
 
 
 @dataclass
@@ -40,7 +40,6 @@ class Executor(Evaluator):
     def __init__(self, system: ir.System, states: Sequence[list[Value]]) -> None:
         super().__init__(system, states)
         self.exits: dict[int, Truth] = {}
-        self.enabled: Truth = True
         self.cut: Truth = False
 
     def run(self, body: tuple[ir.Statement, ...]) -> None:
@@ -69,11 +68,15 @@ class Executor(Evaluator):
                 self.path.append(False)
             case ir.Guard(kind, condition, site):
                 self.guard(kind, self.value(condition), site)
+            case _:
+                assert_never(node)
 
     def guard(self, kind: str, holds: Truth, site: int) -> None:
         if kind == "assert":
             self.fail_if(not_(holds), site)
             return
+        if kind not in ("require", "within"):
+            raise CannotEncode(f"unsupported guard `{kind}`")
         stops = and_(self.live(), not_(holds))
         if kind == "within":
             self.cut = or_(self.cut, and_(self.sound, stops))
@@ -166,17 +169,19 @@ class Executor(Evaluator):
     def updated(self, node: ir.Update, old: Value, arguments: list[Value]) -> Value:
         """A collection after it was changed in place."""
         kind: Any = node.target.type
-        match node.operator:
-            case "add":
-                return self.collected(kind, old, arguments[0], node.site)
-            case "append":
-                return self.collected(kind, old, arguments[0], node.site)
-            case "discard":
-                return coll.discarded(kind, old, arguments[0])
-            case "pop":
-                return coll.popped(old, self.position(old, arguments[0], node.site))
+        match node.operator, kind, arguments:
+            case ("add", SetType() | BagType(), [item]) | ("append", SeqType(), [item]):
+                return self.collected(kind, old, item, node.site)
+            case "discard", SetType() | BagType(), [item]:
+                return coll.discarded(kind, old, item)
+            case "pop", SeqType(), [index]:
+                return coll.popped(old, self.position(old, index, node.site))
+            case "clear", SeqType(), []:
+                return BoundedSequence(0, old.items)
+            case "clear", SetType() | BagType() | MapType(), []:
+                return terms_of(kind).zero()
             case _:
-                return BoundedSequence(0, old.items) if isinstance(kind, SeqType) else terms_of(kind).zero()
+                raise CannotEncode(f"unsupported update `{node.operator}` of {kind.describe()}")
 
 
 # -- actions
@@ -197,9 +202,8 @@ def execute(system: ir.System, number: int, before: list[Value], name: str) -> S
         choices.append(value)
         if place == 0 and action.receives is not None:
             possible.append(_receive(executor, action, value))
-        elif isinstance(choice.domain, ir.Elements):
-            whole = choice.domain.container
-            possible.append(coll.contains(whole.type, executor.value(whole), value))
+        else:
+            possible.append(_is_in_domain(executor, choice, value))
     executor.run(action.body)
     kept: Truth = True
     for constraint in system.constraints:
@@ -216,6 +220,19 @@ def execute(system: ir.System, number: int, before: list[Value], name: str) -> S
         and_(guard, executor.cut),
         choices,
     )
+
+
+def _is_in_domain(executor: Executor, choice: ir.Choice, value: Value) -> Truth:
+    """Return the condition that a value of an argument's type is in the argument's domain."""
+    match choice.domain:
+        case ir.AllOf():
+            return True
+        case ir.Elements(_, container, None):
+            return coll.contains(container.type, executor.value(container), value)
+        case ir.Elements() | ir.Range():
+            raise CannotEncode(f"unsupported domain of the argument {choice.name}")
+        case _:
+            assert_never(choice.domain)
 
 
 def condition(

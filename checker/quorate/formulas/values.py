@@ -6,7 +6,7 @@ from typing import Any
 
 import z3
 
-from quorate.data.errors import QuorateError
+from quorate.data.errors import Exit, QuorateError
 from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth, if_, pick, truth
 
@@ -16,6 +16,7 @@ Value = Any
 class CannotEncode(QuorateError):  # noqa: N818 - it says what is so
     """A part of a model that has no formula. `site` is the smallest part of the text with a site that it is in."""
 
+    exit_code = Exit.LOAD
     site: int | None = None
 
 

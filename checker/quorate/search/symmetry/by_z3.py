@@ -121,7 +121,8 @@ def exchanged(kind: Type, value: Value, node: NodeType, first: int) -> Value:
                     more, _ = added(kind, whole, inner(kind.element, slot.value))
                     whole = merge(slot.present, more, whole)
             return whole
-    raise TypeError(kind)
+        case _:
+            raise CannotEncode(f"unsupported renaming of nodes in {kind.describe()}")
 
 
 def _moved(ranks: Sequence[int], items: Sequence[Any]) -> tuple[Any, ...]:
