@@ -18,6 +18,7 @@ from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.types import BagType, EnumType, MapType, MessageType, NetworkType, SetType, Type
 from quorate.questions.prove.lemmas.bound import all_parts, numbers_of
+from quorate.questions.prove.lemmas.helper_calls import helper_applications, is_condition
 from quorate.questions.prove.lemmas.inlining import Helpers
 from quorate.questions.prove.lemmas.ranges import with_declared_types
 from quorate.questions.prove.lemmas.vocabulary import Phrase
@@ -36,7 +37,7 @@ Free = Mapping[str, Type]
 def phrases_of(model: Model) -> list[Phrase]:
     """What the guards and invariants of a model say, each phrase once."""
     reader = _Reader(with_declared_types(model)[0])
-    found = dict.fromkeys([*reader.of_actions(), *reader.of_properties()])
+    found = dict.fromkeys([*reader.of_actions(), *reader.of_properties(), *reader.of_helpers()])
     return [one for one in found if len(one.text) <= LONGEST]
 
 
@@ -134,6 +135,15 @@ class _Reader:
         if node.attr in self.model.variables:
             return kind.element if isinstance(kind, SetType | BagType) else None
         return kind
+
+    # -- helpers
+
+    def of_helpers(self) -> Iterator[Phrase]:
+        """Yield the model's boolean helpers, such as `majority`, applied to all state of a fitting type."""
+        for call, free in helper_applications(self.model):
+            condition = self.helpers.said(call, "m")
+            if is_condition(condition) and (text := self._text(condition, "m", free)) is not None:
+                yield _phrase(text, free, WEIGHT)
 
     # -- texts
 
