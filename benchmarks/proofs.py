@@ -1,8 +1,18 @@
-"""Measures how long proofs take: `python benchmarks/proofs.py`. Seconds of wall clock on this machine, in one run."""
+"""Measure how long proofs take, in seconds of wall clock: `python benchmarks/proofs.py`.
+
+With `--against OTHER/bin/quorate [MODEL ...]` it compares the CPU time of `quorate prove` with another installation's.
+"""
 
 from __future__ import annotations
 
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
 import time
+from collections.abc import Sequence
+from pathlib import Path
 
 from rich.console import Console
 from rich.table import Table
@@ -31,10 +41,34 @@ VARIANTS = [
     "paxos:EarliestVote",
     "raft-tla:DoubleVote",
 ]
+COMPARED = ["two-phase-commit", "paxos", "raft-election", "raft-tla", "gossip", "lock-server", "dijkstra", "zookeeper"]
 
 
-def main() -> None:
-    """Measure, and print one table."""
+def cpu_seconds(command: str, model: str) -> tuple[float, int]:
+    """Run `quorate prove` with an empty cache. Return its CPU time, workers included, and its exit code."""
+    with tempfile.TemporaryDirectory() as folder:
+        before = os.times()
+        environment = {**os.environ, "XDG_CACHE_HOME": folder}
+        arguments = [command, "prove", model, "--workers", "1", "-q"]
+        run = subprocess.run(arguments, cwd=folder, env=environment, capture_output=True, check=False)
+        after = os.times()
+    return after.children_user + after.children_system - before.children_user - before.children_system, run.returncode
+
+
+def compare(other: str, models: Sequence[str]) -> None:
+    """Print the CPU time of this installation and of another, side by side."""
+    table, totals = Table("model", "exit codes", "other", "this", "ratio"), [0.0, 0.0]
+    for model in models:
+        old, old_code = cpu_seconds(other, model)
+        new, new_code = cpu_seconds(str(Path(sys.executable).with_name("quorate")), model)
+        totals = [totals[0] + old, totals[1] + new]
+        table.add_row(model, f"{old_code}, {new_code}", f"{old:.1f}", f"{new:.1f}", f"{new / old:.2f}")
+    table.add_row("total", "", f"{totals[0]:.1f}", f"{totals[1]:.1f}", f"{totals[1] / totals[0]:.2f}")
+    Console(width=120).print(table)
+
+
+def measure() -> None:
+    """Measure the proofs and bounded searches, and print one table."""
     table = Table("what", "answer", "seconds")
     for name, values, unbounded, properties in PROOFS:
         began = time.perf_counter()
@@ -49,6 +83,18 @@ def main() -> None:
         length = len(found.verdict.trace.steps)
         table.add_row(f"bounded search, {name}", f"{length} states", f"{time.perf_counter() - began:.1f}")
     Console(width=120).print(table)
+
+
+def main() -> None:
+    """Run the benchmark that the arguments select."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--against", type=Path, metavar="QUORATE", help="the quorate command of another installation")
+    parser.add_argument("models", nargs="*", default=COMPARED, help="the models to compare")
+    arguments = parser.parse_args()
+    if arguments.against is None:
+        measure()
+    else:
+        compare(str(arguments.against.absolute()), arguments.models)
 
 
 if __name__ == "__main__":
