@@ -417,7 +417,7 @@ def beside(bounded, proving):
     beyond = replace(proved["election_safety"].cti, reachable=True)
     proofs = {
         "never_in_between": proved["election_safety"],
-        "always_the_same_everywhere": proved["one_vote"],
+        "always_the_same_everywhere": replace(proved["one_vote"], bounds=("few_messages",)),
         "log_matching": proved["terms_are_ordered"],
         "typed": proved["typed"],
         "small": replace(proved["election_safety"], cti=beyond),

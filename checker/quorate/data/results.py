@@ -313,6 +313,39 @@ class FoundLemma:
 
 
 @frozen
+class ProofBound:
+    """A bound that a proof rests on. `kind` is "within" or "constraint", and `condition` its source text or its name.
+
+    With `lifted_by` it is no restriction: it only sets limits by these parameters, and the proof holds for all their
+    values.
+    """
+
+    kind: str
+    condition: str
+    span: Span | None = None
+    lifted_by: tuple[str, ...] = ()
+
+
+@frozen
+class PossibleFailure:
+    """A failure of an action that a proof does not exclude. `kind` is as in `Fault`, or "unknown". `variable` names a
+    collection whose capacity the proof does not encode."""
+
+    action: str
+    kind: str
+    span: Span | None = None
+    variable: str | None = None
+
+
+@frozen
+class SkippedProperty:
+    """A property of a kind that `prove` does not decide: liveness, refinement or reachability."""
+
+    name: str
+    kind: str
+
+
+@frozen
 class ProofResult(Shown):
     """Everything that `prove` found. It is true if every property is proved.
 
@@ -322,7 +355,11 @@ class ProofResult(Shown):
     names these parameters, `refused` says what has no formula then, and `missing` where z3 has no proof.
     `is_smallest` says that the parameters are the smallest at which a search finds a property false. `failing` is the
     kind of nodes that may crash or be parted. `found` are the lemmas that a search found, and `why_no_lemmas` says what
-    stood in its way."""
+    stood in its way.
+
+    `bounds` are the `within` conditions and constraints that the proofs rest on. `possible_failures` has examples of
+    step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
+    only `check` decides. A failing step that a search finds is a violation, and the last of `properties`."""
 
     model: str
     parameters: Mapping[str, Data]
@@ -339,6 +376,9 @@ class ProofResult(Shown):
     failing: str | None = None
     found: tuple[FoundLemma, ...] = ()
     why_no_lemmas: WhyNoLemmas | None = None
+    bounds: tuple[ProofBound, ...] = ()
+    possible_failures: tuple[PossibleFailure, ...] = ()
+    skipped: tuple[SkippedProperty, ...] = ()
 
     @property
     def missing(self) -> tuple[str, ...]:

@@ -140,6 +140,9 @@ class Proof:
     states before a step the hypotheses speak of: 1 for plain induction. `lemmas` are the other invariants that the
     proof rests on, directly or by way of one another. `actions` has each action's part. `for_any` says that the proof
     is for any number of nodes.
+
+    A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
+    step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty.
     """
 
     status: str
@@ -150,6 +153,8 @@ class Proof:
     actions: tuple[Preservation, ...] = ()
     why: WhyUnknown | None = None
     for_any: bool = False
+    bounds: tuple[str, ...] = ()
+    possible_failures: tuple[str, ...] = ()
 
     @property
     def reason(self) -> str:

@@ -26,6 +26,28 @@ from quorate.search.results import Explored
 from quorate.search.search import Violation
 
 
+def step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
+    """Return the first native fault in a step by an action, or in a constraint or step invariant on such a step."""
+    for action in model.actions:
+        if action.name == name:
+            for arguments, before in model.choices(action, old):
+                fault = attempt(model, action, arguments, before).fault
+                if fault is not None:
+                    return fault
+    steps = [prop for prop in properties if prop.kind == "step_invariant"]
+    for step in model.transitions(old, only=name):
+        if step.state is None:
+            continue
+        new = model.at(step.state)
+        views = [(prop, (new,)) for prop in model.constraints()]
+        for prop, states in [*views, *((prop, (model.at(old), new)) for prop in steps)]:
+            try:
+                prop(*states)
+            except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
+                return dataclasses.replace(fault_of(error, prop.name, {}), values=values_at(error))
+    return None
+
+
 class Replay:
     """Builds replayed traces of what a search found."""
 
@@ -88,7 +110,7 @@ class Replay:
         if found.action is None:
             fault = self._property_fault(found, path[-1])
         else:
-            fault = self._step_fault(self.kernel.system.actions[found.action].name, path[-1])
+            fault = step_fault(self.model, self.kernel.system.actions[found.action].name, path[-1], self.properties)
         site = self.kernel.system.sites[found.site or 0]
         if fault is None and site.kind == "overflow":
             text = "a number here goes beyond 2**61, which Quorate's kernel cannot hold"
@@ -100,31 +122,6 @@ class Replay:
     def _where(self, found: Violation) -> str:
         """The name of the action or property that a fault happened in."""
         return self._property(found).name if found.action is None else self.kernel.system.actions[found.action].name
-
-    def _step_fault(self, name: str, state: State) -> Fault | None:
-        """The fault of the first step by an action that fails natively."""
-        for action in self.model.actions:
-            if action.name == name:
-                for arguments, before in self.model.choices(action, state):
-                    fault = attempt(self.model, action, arguments, before).fault
-                    if fault is not None:
-                        return fault
-        return self._condition_fault(name, state)
-
-    def _condition_fault(self, name: str, old: State) -> Fault | None:
-        """The fault of a constraint or step invariant on a step by an action."""
-        steps = [prop for prop in self.properties if prop.kind == "step_invariant"]
-        for step in self.model.transitions(old, only=name):
-            if step.state is None:
-                continue
-            new = self.model.at(step.state)
-            views = [(prop, (new,)) for prop in self.model.constraints()]
-            for prop, states in [*views, *((prop, (self.model.at(old), new)) for prop in steps)]:
-                try:
-                    prop(*states)
-                except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
-                    return dataclasses.replace(fault_of(error, prop.name, {}), values=values_at(error))
-        return None
 
     def _property_fault(self, found: Violation, state: State) -> Fault | None:
         prop = self._property(found)

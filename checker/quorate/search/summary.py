@@ -27,7 +27,7 @@ from quorate.data.reasons.vacuous import (
     WhyVacuous,
 )
 from quorate.data.results import ActionCoverage, CheckResult, Covered, PropertyResult, PropertyResults, Seconds, States
-from quorate.data.trace import TEMPORAL
+from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import (
     Cut,
     FairAction,
@@ -43,6 +43,7 @@ from quorate.language.chosen_properties import of_states
 from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.titles import hidden_variables
+from quorate.language.types.networks import FULL
 from quorate.machine_code.coverage import condition_sites, observed
 from quorate.machine_code.kernel import Kernel
 from quorate.search.growth import growth, unchanged
@@ -246,8 +247,7 @@ class Summary:
             elif found.kind == "deadlock":
                 extra.append(_no_deadlock(Violated(trace)))
             else:
-                name = "assertions" if trace.fault is not None and trace.fault.kind == "assert" else "no fault"
-                extra.append(PropertyResult(name, "fault", Violated(trace), "Every step that is taken is defined."))
+                extra.append(fault_result(trace))
         if deadlock and not any(result.kind == "deadlock" for result in extra):
             extra.append(_no_deadlock(self._unviolated()))
         safe = [self._property(number, prop, violations.get(number)) for number, prop in enumerate(self.safety)]
@@ -312,6 +312,17 @@ def _bare(text: str) -> str:
     """A condition without the parentheses that only hold it together."""
     outer = text.startswith("(") and text.endswith(")") and text[1:-1].count("(") == text[1:-1].count(")")
     return text[1:-1].strip() if outer and ")" not in text[1:-1].partition("(")[0] else text
+
+
+def fault_result(trace: Trace) -> PropertyResult:
+    """Return the violation of the implicit property that no step fails."""
+    name = "assertions" if trace.fault is not None and trace.fault.kind == "assert" else "no fault"
+    return PropertyResult(name, "fault", Violated(trace), "Every step that is taken is defined.")
+
+
+def is_network_full(trace: Trace) -> bool:
+    """Return True if a step fails because a network is full. That capacity limits the search, not the design."""
+    return trace.fault is not None and trace.fault.message.startswith(FULL)
 
 
 def _no_deadlock(verdict: Verdict) -> PropertyResult:

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from quorate.data.errors import Span
 from quorate.data.reasons.proofs import in_words
-from quorate.data.results import FoundLemma, ProofResult, PropertyResult
+from quorate.data.results import FoundLemma, ProofResult, PropertyResult, SkippedProperty
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
 from quorate_reports.formats.trace_file import trace_to_data
 
@@ -27,10 +28,35 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
         "lemmas": [_property(item) for item in result.lemmas],
         "found": [lemma_to_data(lemma) for lemma in result.found],
         "why_no_lemmas": None if result.why_no_lemmas is None else in_words(result.why_no_lemmas),
+        **assumptions_to_data(result),
+        "skipped": skipped_to_data(result.skipped),
         "seconds": result.seconds,
         "files": [str(path) for path in files],
         "reproduce": reproduce,
     }
+
+
+def assumptions_to_data(result: ProofResult) -> dict[str, Any]:
+    """Return the bounds that the proofs rest on, and the step failures that they do not exclude."""
+    return {
+        "bounds": [
+            {"kind": one.kind, "condition": one.condition, "place": _place(one.span), "lifted_by": list(one.lifted_by)}
+            for one in result.bounds
+        ],
+        "possible_failures": [
+            {"action": one.action, "kind": one.kind, "place": _place(one.span), "variable": one.variable}
+            for one in result.possible_failures
+        ],
+    }
+
+
+def skipped_to_data(skipped: Sequence[SkippedProperty]) -> list[dict[str, str]]:
+    """Return the properties that `prove` does not decide."""
+    return [{"name": one.name, "kind": one.kind} for one in skipped]
+
+
+def _place(span: Span | None) -> str | None:
+    return None if span is None else span.place()
 
 
 def lemma_to_data(lemma: FoundLemma) -> dict[str, str]:
@@ -51,6 +77,8 @@ def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
         "status": proof.status,
         "k": proof.k,
         "for_any": proof.for_any,
+        "bounds": list(proof.bounds),
+        "possible_failures": list(proof.possible_failures),
         "seconds": proof.seconds,
         "lemmas": list(proof.lemmas),
         "cti": None if proof.cti is None else _induction(proof.cti),

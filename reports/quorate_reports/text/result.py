@@ -75,12 +75,20 @@ def write_check(
 
 
 def write_bounded(
-    page: TextPage, result: CheckResult, *, reproduce: str, files: Sequence[Path] = (), quiet: bool = False
+    page: TextPage,
+    result: CheckResult,
+    remarks: Sequence[str] = (),
+    *,
+    reproduce: str,
+    files: Sequence[Path] = (),
+    quiet: bool = False,
 ) -> None:
     """Write the answer of a search by z3, which looks at runs of some length and counts no states."""
     write_headline(page, result)
     if quiet:
         return
+    for remark in remarks:
+        page.line(remark, indent=2, hang=2)
     for trace in violations(result):
         write_failure(page, trace)
     if files:

@@ -10,7 +10,7 @@ from quorate.data.verdict import Cut
 from quorate_reports.text.columns import columns_of
 from quorate_reports.text.properties import is_proved
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count, cut_place, duration, symmetry_reduction
+from quorate_reports.text.wording import assuming, count, cut_place, duration, symmetry_reduction
 
 
 def statistics(result: CheckResult) -> str:
@@ -43,9 +43,11 @@ def _proofs(result: CheckResult) -> str:
     proofs = [prop.proof for prop in result.properties if prop.proof and is_proved(prop)]
     if not proofs:
         return ""
-    if all(proof.for_any for proof in proofs):
-        return "Proved: by induction with z3, for any number of nodes"
-    return f"Proved: by induction with z3, for runs of any length{' within the bounds' if result.cuts else ''}"
+    scope = "any number of nodes" if all(proof.for_any for proof in proofs) else "runs of any length"
+    # a fixed-size proof has the bounds of the search, which have a line of their own
+    conditions = dict.fromkeys(bound for proof in proofs if proof.for_any or not result.cuts for bound in proof.bounds)
+    named = f" (bounds: {printable(listed(list(conditions)))})" if conditions else ""
+    return f"Proved: by induction with z3, for {scope}{assuming(proofs)}{named}"
 
 
 def _bounds(result: CheckResult, width: int) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import assert_never
 
 from quorate.data.errors import listed
@@ -89,8 +89,22 @@ def proof_word(proof: Proof) -> str:
     return "not proved" if proof.status == "not inductive" else proof.status
 
 
+def assuming(proofs: Iterable[Proof | None], *, briefly: bool = False) -> str:
+    """Return the words to append to "proved": ` within the bounds, assuming no step fails`."""
+    known = [proof for proof in proofs if proof is not None]
+    kinds = {kind for proof in known for kind in proof.possible_failures}
+    bounds = (", in bounds" if briefly else " within the bounds") if any(proof.bounds for proof in known) else ""
+    if kinds == {"capacity"}:
+        return bounds + (", in capacity" if briefly else ", assuming no capacity is exceeded")
+    return bounds + (f", {'if' if briefly else 'assuming'} no step fails" if kinds else "")
+
+
 def z3_word(proof: Proof) -> str:
-    """What z3 says of a property beside its check, in a few words."""
+    """Return z3's result for a property in a few words, with the assumptions of a proof."""
+    return _z3_status(proof) + assuming([proof], briefly=True)
+
+
+def _z3_status(proof: Proof) -> str:
     match proof.status:
         case "inductive" | "trivial" if proof.for_any:
             return "for any number"

@@ -176,7 +176,8 @@ def in_words(doubt: Doubt) -> str:
             return f"{broken} fails right behind the bound {bound}"
         case BrokenAt(broken, parameters):
             at = listed([f"{name}={value}" for name, value in parameters.items()])
-            return f"{broken} fails with {at}"
+            subject = {"assertions": "an assertion", "no fault": "a step"}.get(broken, broken)
+            return f"{subject} fails with {at}"
         case TrueByDefinition(promises):
             verb = "is" if len(promises) == 1 else "are"
             return f"{listed(promises)} {verb} true by definition, whatever the steps do"

@@ -73,6 +73,11 @@ class FalseNearStart:
 
 
 @frozen
+class ReachableFailure:
+    """A reachable step fails, and the induction covers only steps that succeed."""
+
+
+@frozen
 class NotInductive:
     """A step by `action` breaks it, from a state that may not be reachable."""
 
@@ -107,6 +112,7 @@ WhyUnproved: TypeAlias = (
     | NotAsked
     | RestsOnUnproved
     | FalseNearStart
+    | ReachableFailure
     | NotInductive
     | ProvedForOne
     | LongerRuns
@@ -140,6 +146,8 @@ def in_words(why: WhyUnproved) -> str:
             return "it rests on what is not proved"
         case FalseNearStart():
             return "an initial state, or one near it, violates it"
+        case ReachableFailure():
+            return "a step fails"
         case NotInductive(action):
             return f"{action} breaks it in a state of which nothing says that it cannot be"
         case ProvedForOne(model, unbounded):

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.compiler.build import Build
 from quorate.data.errors import InternalError, QuorateError
-from quorate.data.reasons.unproved import NoFormula, NotDoneBeside
+from quorate.data.reasons.unproved import NoFormula, NotDoneBeside, ReachableFailure
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.processes import start
@@ -125,16 +125,21 @@ def _prove(build: Build, chosen: Sequence[Property], names: Sequence[str], pipe:
 
 def _proofs(build: Build, chosen: Sequence[Property], names: Sequence[str]) -> Iterator[tuple[str, Proof]]:
     """The proofs one after the other, each by the name of its property."""
+    from quorate.questions.prove.assumptions import unchecked_assumptions
     from quorate.questions.prove.induction import Prover
     from quorate.questions.prove.workers import Here
 
     lemmas = [lemma for lemma in build.model.model_lemmas() if lemma not in chosen]
     prover = Prover(build, [*chosen, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, spare=False)
-    pool = Here(prover.asker())
+    asker = prover.asker()
+    pool, assumptions = (
+        Here(asker),
+        unchecked_assumptions(build.model, asker.encoding.system, asker.encoding.first_steps),
+    )
     numbers = {prop.name: number for number, prop in enumerate(chosen)}
     for name in names:
         prover.run(pool, [numbers[name]], 1)
-        yield name, prover.proof_alone(numbers[name])
+        yield name, assumptions.qualify(prover.proof_alone(numbers[name]))
 
 
 # -- together with what the search found
@@ -143,8 +148,23 @@ def _proofs(build: Build, chosen: Sequence[Property], names: Sequence[str]) -> I
 def with_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: Explored) -> CheckResult:
     """The result of a search with what z3 said of each property. A counterexample to induction is looked up among the
     states of the search; what the search left open and z3 proved is *proved*."""
+    if any(prop.kind == "fault" and isinstance(prop.verdict, Violated) for prop in result.properties):
+        # every proof assumes that no step fails
+        proofs = {
+            name: Proof("unknown", why=ReachableFailure()) if one.status in PROVED else one
+            for name, one in proofs.items()
+        }
+    elif search.finished and not isinstance(result.verdict, Inconclusive):
+        proofs = {name: _discharged(proof, is_cut=bool(result.cuts)) for name, proof in proofs.items()}
     properties = (_with_proof(prop, proofs.get(prop.name), model, search) for prop in result.properties)
     return dataclasses.replace(result, properties=PropertyResults(properties))
+
+
+def _discharged(proof: Proof, *, is_cut: bool) -> Proof:
+    """Drop the assumptions of a fixed-size proof that a complete search has confirmed."""
+    if proof.for_any:
+        return proof
+    return dataclasses.replace(proof, bounds=proof.bounds if is_cut else (), possible_failures=())
 
 
 def _with_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: Explored) -> PropertyResult:

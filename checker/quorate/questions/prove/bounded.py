@@ -17,20 +17,21 @@ from typing import Any
 from quorate.compiler.build import Build
 from quorate.data.errors import REPORT, InternalError, QuorateError, UsageError
 from quorate.data.reasons.unknown import Interrupted, LimitReached, SolverStopped, StoppedAtViolation, WhyUnknown
-from quorate.data.reasons.unproved import LongerRuns, SolverDied, SolverSaid
+from quorate.data.reasons.unproved import LongerRuns, NumberMayOverflow, SolverDied, SolverSaid
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
-from quorate.data.verdict import Holds, Inconclusive, Proved, Verdict, Violated, worst
+from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst
 from quorate.formulas.terms import Truth, and_, not_, or_
 from quorate.host.interrupt import Interrupt
 from quorate.host.processes import start
 from quorate.language.chosen_properties import chosen_properties
 from quorate.language.model import Model, instance
 from quorate.language.properties import Property
+from quorate.questions.prove.assumptions import unchecked_assumptions
 from quorate.questions.prove.cti import replayed
 from quorate.questions.prove.induction import Prover
 from quorate.questions.prove.workers import Here
-from quorate.runs.attempt import attempt
+from quorate.search.replay import step_fault
 
 TIMED_OUT = ("timeout", "canceled")
 POLL_SECONDS = 0.1
@@ -91,7 +92,7 @@ class _BoundedRuns:
     """What a bounded search has found: of the runs of at most `depth` states all is known."""
 
     depth: int = 0
-    proved: dict[str, tuple[str, ...]] = field(default_factory=dict)  # with their lemmas
+    proved: dict[str, Proof] = field(default_factory=dict)
     traces: dict[str, Trace] = field(default_factory=dict)
     fault: Trace | None = None
     stopped: WhyUnknown | None = None
@@ -112,12 +113,13 @@ class _BoundedRuns:
             yield PropertyResult("assertions", "assertions", Violated(self.fault), doc)
 
     def _result(self, prop: Property, most: int) -> PropertyResult:
-        trace, lemmas = self.traces.get(prop.name), self.proved.get(prop.name)
-        verdict: Verdict = Inconclusive(self.why(most)) if lemmas is None else Proved(lemmas)
+        # every proof assumes that no step fails
+        trace, proof = self.traces.get(prop.name), self.proved.get(prop.name) if self.fault is None else None
+        verdict: Verdict = Inconclusive(self.why(most)) if proof is None else Proved(proof.lemmas)
         if trace is not None:
             verdict = Holds() if prop.kind == "reachable" else Violated(trace)
         reached = trace if prop.kind == "reachable" else None
-        return PropertyResult(prop.name, prop.kind, verdict, prop.doc, witness=reached)
+        return PropertyResult(prop.name, prop.kind, verdict, prop.doc, witness=reached, proof=proof)
 
 
 def _search(model: Model, chosen: Sequence[Property], most: int, seconds: float | None, pipe: Connection) -> None:
@@ -173,7 +175,9 @@ class _Unrolling:
         prover.run(Here(self.asker), (n for n in prover.numbers if everything[n].kind == "invariant"), 1)
         # what is proved of all reachable states is said of each: it spares the solver most of the work
         self.known = sorted(prover.proved())
-        self.found = _BoundedRuns(proved={everything[number].name: prover.lemmas(number) for number in self.known})
+        assumptions = unchecked_assumptions(model, self.asker.encoding.system, self.asker.encoding.first_steps)
+        proofs = {everything[number].name: assumptions.qualify(prover.proof_alone(number)) for number in self.known}
+        self.found = _BoundedRuns(proved=proofs)
 
     def _give_up_proving(self) -> bool:
         now = time.perf_counter()
@@ -225,6 +229,8 @@ class _Unrolling:
                         self.found.traces[prop.name] = replayed(self.model, prop, None, run)
                     if solution is not None or self.found.stopped:
                         return True
+            if self._ask(solver, asker.encoding.overflows(step)) is not None:
+                self.found.stopped = NumberMayOverflow()
             solution = self._ask(solver, or_(*(fails for _, fails in step.faults)))
             if solution is not None:
                 self.found.fault = self._failing(step.action.name, asker.run(solution, depth))
@@ -254,15 +260,10 @@ class _Unrolling:
 
     def _failing(self, name: str, run: Sequence[Any]) -> Trace:
         """The trace to a state in which a step by an action fails natively."""
-        path = [self.model.state_from_data(dict(state)) for state in run]
-        trace = self._plain(run)
-        for action in self.model.actions:
-            if action.name == name:
-                for arguments, before in self.model.choices(action, path[-1]):
-                    fault = attempt(self.model, action, arguments, before).fault
-                    if fault is not None:
-                        return dataclasses.replace(trace, kind="fault", property=None, fault=fault)
-        raise InternalError("native Python takes the step at which z3 finds a fault", hint=REPORT)
+        fault = step_fault(self.model, name, self.model.state_from_data(dict(run[-1])))
+        if fault is None:
+            raise InternalError("native Python takes the step at which z3 finds a fault", hint=REPORT)
+        return dataclasses.replace(self._plain(run), kind="fault", property=None, fault=fault)
 
     def _plain(self, run: Sequence[Any]) -> Trace:
         never = Property("invariant", _never)

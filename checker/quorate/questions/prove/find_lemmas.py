@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
@@ -20,7 +21,7 @@ from quorate.language.model import Model
 from quorate.questions.prove.any_number.sizes import numbers_of_nodes
 from quorate.questions.prove.lemmas.effort import Effort
 from quorate.questions.prove.lemmas.looking import Looking
-from quorate.questions.prove.prove import prove
+from quorate.questions.prove.prove import prove, skipped_properties
 from quorate.questions.prove.reachable import Spaces
 
 
@@ -29,6 +30,7 @@ class LemmaSearch:
     """What a search for lemmas came to.
 
     `found` says that the properties are proved with `lemmas`, of which none can be spared; then `proof` is the proof.
+    If a step fails, `proof` has that violation.
     Of `candidates` that were tried, `survived` were true of all states looked at, and `inductive` together, after
     `rounds` of looking at a step that breaks something. `reason` says what stood in the way when nothing was found.
     """
@@ -83,7 +85,9 @@ def find_lemmas(
             build, properties=names, lemmas=looking.lemmas, without=others, for_any=for_any, max_time=left,
             explore_time=1.0, interrupted=asked,
         )  # fmt: skip
+    proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
     found = isinstance(proof.verdict, Proved)
+    has_failure = any(result.kind == "fault" for result in proof.properties)
     return LemmaSearch(
         found,
         looking.texts if found else (),
@@ -93,5 +97,5 @@ def find_lemmas(
         effort.tally.odd,
         time.perf_counter() - began,
         None if found else looking.why or LemmasUnconfirmed(),
-        proof if found else None,
+        proof if found or has_failure else None,
     )

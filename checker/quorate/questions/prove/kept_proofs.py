@@ -114,8 +114,8 @@ def _proof(data: dict[str, Any]) -> Proof:
             one["why"] = REASONS[name](**fields)
     actions = tuple(Preservation(**action) for action in data.pop("actions"))
     cti = data.pop("cti")
-    lemmas = tuple(data.pop("lemmas"))
-    return Proof(**data, lemmas=lemmas, actions=actions, cti=None if cti is None else _induction(cti))
+    data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures")}
+    return Proof(**data, actions=actions, cti=None if cti is None else _induction(cti))
 
 
 def _induction(data: dict[str, Any]) -> Induction:

@@ -21,7 +21,7 @@ from quorate.compiler.build import Build, build_of
 from quorate.compiler.never_enabled import switched_off
 from quorate.data.errors import LoadError, ParameterError, nearest
 from quorate.data.frozen import frozen
-from quorate.data.reasons.unproved import ProvedForOne
+from quorate.data.reasons.unproved import ProvedForOne, ReachableFailure
 from quorate.data.reasons.vacuous import (
     ActionsNeverTaken,
     NoInitialState,
@@ -30,8 +30,9 @@ from quorate.data.reasons.vacuous import (
     NothingChanges,
     WhyVacuous,
 )
-from quorate.data.results import FoundLemma, ProofResult, PropertyResult, PropertyResults
-from quorate.data.verdict import Inconclusive, Proved, Vacuous, Verdict, Violated, worst
+from quorate.data.results import FoundLemma, ProofResult, PropertyResult, PropertyResults, SkippedProperty
+from quorate.data.trace import Trace
+from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst
 from quorate.host.interrupt import Interrupt
 from quorate.host.patience import Patience
 from quorate.host.processes import default_workers
@@ -42,13 +43,17 @@ from quorate.language.properties import Property
 from quorate.language.state import State
 from quorate.questions.prove.any_number.any_number import ForAny, prove_for_any
 from quorate.questions.prove.any_number.sizes import numbers_of_nodes, numbers_without_bound
-from quorate.questions.prove.any_number.smallest import confirm, failing
+from quorate.questions.prove.any_number.smallest import MOST_STATES, confirm, failing
+from quorate.questions.prove.assumptions import Assumptions, bounds_of
+from quorate.questions.prove.failure_search import search_failure
 from quorate.questions.prove.induction import ProofExplainer, Prover, initial_within_constraints
 from quorate.questions.prove.kept_proofs import keep_proofs, kept_lemmas
 from quorate.questions.prove.lemmas.effort import Effort
 from quorate.questions.prove.lemmas.vocabulary import read_lemmas
 from quorate.questions.prove.reachable import Spaces
+from quorate.questions.prove.step_failures import FailureProof, prove_no_failure
 from quorate.questions.prove.workers import answering
+from quorate.search.summary import fault_result
 
 if TYPE_CHECKING:
     from quorate.questions.prove.lemmas.looking import Looking
@@ -87,6 +92,9 @@ def prove(
     one question to the solver and for all; `workers` processes ask them. A counterexample to induction is looked up
     among the reachable states, searched for at most `explore_time` seconds. For what is not proved and not violated,
     lemmas are looked for, with as much work as takes `lemma_time` seconds on a machine with nothing else to do.
+
+    The result lists the bounds that the proofs rest on. That no step fails is proved too; where it is not, the result
+    says so, and a failure that a search finds at the given or at nearby parameter values is a violation.
 
     Raises LoadError for a model that does not compile or has no formula, ParameterError for an unknown name,
     InternalError when z3 and native Python disagree.
@@ -128,8 +136,13 @@ def prove(
                 # with more to look at z3 may also prove less in its time
                 found = max(attempt(), found, key=lambda one: one.strength)
                 remembered += looking.texts
+        failure = proving.failure(build, found, explore_time)
+    skipped = skipped_properties(model, properties)
+    if failure is not None:
+        return dataclasses.replace(_failed(chosen, *failure), seconds=time.perf_counter() - began, skipped=skipped)
     proofs = {prop.name: proof for prop in chosen if (proof := found.known[prop.name].proof) is not None}
     used = {name for proof in proofs.values() for name in proof.lemmas}
+    used |= {lemma.name for lemma in found.along if isinstance(lemma.verdict, Proved)} if proofs else set()
     remembered = tuple(lemma for lemma in remembered if lemma.name in used)
     if is_kept:
         keep_proofs(found.build, proofs, remembered)
@@ -139,6 +152,32 @@ def prove(
         is_smallest=found.build is not build,
         found=remembered,
         why_no_lemmas=None if looking is None else looking.why,
+        skipped=skipped,
+    )
+
+
+def skipped_properties(model: Model, names: Sequence[str] | None) -> tuple[SkippedProperty, ...]:
+    """Return those of the named properties (all by default) that an induction does not decide."""
+    requested = chosen_properties(model, names)
+    return tuple(SkippedProperty(one.name, one.kind) for one in requested if one.is_temporal or one.kind == "reachable")
+
+
+def _failed(chosen: Sequence[Property], build: Build, trace: Trace) -> ProofResult:
+    """Return the result for a model in which a step fails: a violation, and no proof."""
+    unproved = Proof("unknown", why=ReachableFailure())
+    results = [
+        PropertyResult(one.name, one.kind, Inconclusive(ReachableFailure()), one.doc, proof=unproved) for one in chosen
+    ]
+    model = build.model
+    return ProofResult(
+        model=type(model).__name__,
+        parameters=model.parameter_values,
+        unbounded=(),
+        verdict=Violated(trace),
+        properties=PropertyResults((*results, fault_result(trace))),
+        lemmas=(),
+        seconds=0.0,
+        failing=model._failing,
     )
 
 
@@ -152,6 +191,7 @@ class ProofAttempt:
     known: Mapping[str, PropertyResult]
     along: tuple[PropertyResult, ...]
     verdict: Verdict
+    assumptions: Assumptions
 
     @property
     def strength(self) -> tuple[int, int]:
@@ -176,6 +216,8 @@ class ProofAttempt:
             refused=anywhere.refused,
             gaps=anywhere.gaps,
             failing=model._failing,
+            bounds=self.assumptions.bounds,
+            possible_failures=self.assumptions.failures,
         )
 
 
@@ -203,16 +245,32 @@ class Proving:
         known = {result.name: result for result in found.goals}
         left = [prop for prop in self.chosen if prop.name not in known]
         along, verdict = found.lemmas, _all_for_any(found, build, partial(self.stopped, self.deadline))
+        assumptions = found.assumptions
         if left or not known:
             if found.parameters and not found.refused:
                 build = self.worse(build, found.parameters, left) or build
-            results, lemmas, nothing = self.at_values(build, left, explore_time)
+            results, lemmas, fixed = self.at_values(build, left, explore_time)
+            assumptions |= fixed
+            stopped = partial(self.stopped, self.deadline)
+            nothing = _nothing(build.model, initial_within_constraints(build.model), stopped)
             known |= {result.name: result for result in results}
             along = tuple({result.name: result for result in (*lemmas, *along)}.values())
             verdict = _together([result.verdict for result in known.values()], nothing)
             if insisted and isinstance(verdict, Proved):
                 verdict = Inconclusive(ProvedForOne(str(build.model), tuple(insisted)))
-        return ProofAttempt(build, found, known, along, verdict)
+        return ProofAttempt(build, found, known, along, verdict, assumptions)
+
+    def failure(self, build: Build, found: ProofAttempt, explore_time: float) -> tuple[Build, Trace] | None:
+        """Search for a failing step, unless that is excluded or a property is already violated."""
+        suspects, has_proofs = found.assumptions.failures, found.strength[1] > 0
+        if not self.chosen or isinstance(found.verdict, Violated) or (has_proofs and not suspects):
+            return None
+        free = found.anywhere.parameters if found.anywhere.goals else ()
+        return search_failure(build, free, suspects, self.spaces, self.time_to_explore(explore_time))
+
+    def time_to_explore(self, explore_time: float) -> float:
+        """Return the seconds that a search may take from now."""
+        return explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
 
     def for_any(self, build: Build, insisted: Sequence[str], tried: Sequence[str]) -> ForAny:
         """What is proved for every value of all these parameters, or else of those on which somebody insists."""
@@ -271,24 +329,39 @@ class Proving:
 
     def at_values(
         self, build: Build, goals: Sequence[Property], explore_time: float
-    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], WhyVacuous | None]:
-        """Proofs at the values of the model: of the goals, of what they rest on, and why they say nothing, if so."""
+    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], Assumptions]:
+        """Prove the goals at the model's parameter values. Return their results, the lemmas' and the assumptions."""
         stopped = partial(self.stopped, self.deadline)
         prover = Prover(build, self.everything, self.query_time, stopped, self.told)
+        system = build.system(self.everything)
         wanted = [number for number in prover.numbers if self.everything[number] in goals]
         with answering(prover.asker, self.workers) as pool:
             prover.run(pool, wanted, self.k)
-        left = explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
+            has_proofs = bool(prover.proved() & set(wanted))
+            no_failure = prove_no_failure(prover, pool, system) if has_proofs else FailureProof()
+        left = self.time_to_explore(explore_time)
         others = list(dict.fromkeys([*self.everything, *build.model.model_lemmas()]))
         explainer = ProofExplainer(prover, others, self.spaces.of(build, left) if left > 0 else None)
         results = tuple(prover.result(goal, explainer) for goal in wanted)
         used = {name for result in results if result.proof is not None for name in result.proof.lemmas}
+        used |= no_failure.lemmas
         done = all(isinstance(result.verdict, Proved) for result in results)
         # where all is proved, what did not help is of no interest; else what was tried is
         shown = [goal for goal in prover.numbers if self.everything[goal] not in self.chosen]
         shown = [g for g in shown if self.everything[g].name in used or (g in prover.first and not done)]
         tried = tuple(prover.result(goal, explainer) for goal in shown)
-        return results, tried, _nothing(prover.model, initial_within_constraints(prover.model), stopped)
+        failures = () if no_failure.open and self.never_fails(build, explore_time) else no_failure.open
+        assumptions = Assumptions(bounds_of(build.model, system), failures) if has_proofs else Assumptions()
+        return assumptions.qualify_all(results), assumptions.qualify_all(tried), assumptions
+
+    def never_fails(self, build: Build, explore_time: float) -> bool:
+        """Return True if a search visits all reachable states and no step fails."""
+        if (seconds := self.time_to_explore(explore_time)) <= 0:
+            return False
+        try:
+            return self.spaces.of(build, seconds, MOST_STATES).never_fails
+        except LoadError:
+            return False
 
 
 def _all_for_any(found: ForAny, build: Build, stopped: Callable[[], bool]) -> Verdict:

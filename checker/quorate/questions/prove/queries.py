@@ -7,24 +7,26 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Protocol
+from typing import Any, Literal, Protocol, assert_never
 
 import z3
 
 from quorate.compiler.build import Build
 from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import Interrupted, WhyUnknown
-from quorate.data.reasons.unproved import NumberMayOverflow, QueryTimedOut, SolverSaid
+from quorate.data.reasons.unproved import NotAsked, NumberMayOverflow, QueryTimedOut, SolverSaid
 from quorate.formulas.encoding import Encoding, Symbolic
 from quorate.formulas.kinds import Terms, TupleTerms, terms_of
 from quorate.formulas.statements import SymbolicStep
-from quorate.formulas.terms import Truth, and_, not_, or_, truth
-from quorate.formulas.values import Value
+from quorate.formulas.terms import Truth, and_, implies, not_, or_, truth
+from quorate.formulas.values import Value, decided
 from quorate.language.properties import Property
 from quorate.language.state import State
 
 MINIMISING_SECONDS = 2.0
 INITIAL_BATCH = 256
+FAILURE_STEPS = 3_000_000
+"""z3's `rlimit` for showing that one action cannot fail. It counts solver steps, so it is deterministic."""
 
 
 @frozen
@@ -33,11 +35,13 @@ class Query:
 
     `kind` is "trivial" (is it true of every state of the types?), "first" (of the first `k` states of every run?) or
     "step" (after every step by action number `action`, if those of `hypotheses` hold in the `k` states before it?).
+    Without a goal, "no failure" asks whether the action cannot fail where the hypotheses and constraints hold, and
+    "idle" whether it is never enabled.
     With `spare`, a "yes" rests on no hypothesis that it can spare, which takes more questions. Of a question about any
     number, `ways` says how z3 is asked, one way after the other: by matching patterns alone, or with all that it knows.
     """
 
-    kind: str
+    kind: Literal["trivial", "first", "step", "no failure", "idle"]
     goal: int
     action: int = -1
     hypotheses: tuple[int, ...] = ()
@@ -50,13 +54,16 @@ class Query:
 @frozen
 class QueryAnswer:
     """`status` is "yes", "no" or "unknown". `core` are the hypotheses that a "yes" rests on; `states`, in data form, a
-    shortest run of states that shows a "no"; `why` is there for an "unknown"."""
+    shortest run of states that shows a "no"; `why` is there for an "unknown".
+
+    For "no failure", `site` is where the action may fail, and `~n` in the core stands for constraint clause `n`."""
 
     status: str
     seconds: float
     core: tuple[int, ...] = ()
     states: tuple[Mapping[str, Any], ...] = ()
     why: WhyUnknown | None = None
+    site: int | None = None
 
 
 class Answers(Protocol):
@@ -131,8 +138,14 @@ class Asker:
                     return self._trivial(query, began)
                 case "first":
                     return self._first(query, began)
-                case _:
+                case "step":
                     return self._step(query, began)
+                case "no failure":
+                    return self._no_failure(query, began)
+                case "idle":
+                    return QueryAnswer("unknown", 0.0, why=NotAsked())
+                case _:
+                    assert_never(query.kind)
         except z3.Z3Exception as error:
             return QueryAnswer("unknown", time.perf_counter() - began, why=SolverSaid(str(error)))
 
@@ -206,6 +219,21 @@ class Asker:
         solution = self._minimised(solver, solution)
         states = (*self.run(solution, last), self.data(step.after, solution))
         return QueryAnswer("no", time.perf_counter() - began, states=states)
+
+    def _no_failure(self, query: Query, began: float) -> QueryAnswer:
+        state, faults = self.state(0), self.step(query.action, 0).faults
+        fails = or_(*(condition for _, condition in faults))
+        if fails is False:
+            return QueryAnswer("yes", 0.0)
+        labels = {number: z3.Bool(f"hypothesis{number}") for number in query.hypotheses}
+        assumed = (implies(label, self.holds(number, 0)) for number, label in labels.items())
+        solver = self.solver(query)
+        solver.set("rlimit", FAILURE_STEPS)
+        self.add(solver, state.typed, self.encoding.kept(state.values), fails, *assumed)
+        status = word(solver.check(*labels.values()))
+        core = self._core(solver, labels, began) if status == "yes" else ()
+        site = next(site for site, fails in faults if decided(fails, solver.model())) if status == "no" else None
+        return QueryAnswer(status, time.perf_counter() - began, core, why=reason_of(solver, status), site=site)
 
     @staticmethod
     def _core(solver: Any, labels: Mapping[int, Any], deadline: float) -> tuple[int, ...]:

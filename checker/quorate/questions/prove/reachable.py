@@ -67,6 +67,21 @@ class Reachable:
         found = self._steps | _violations(self._to_the_end)
         return found[name]() if name in found else None
 
+    def failure(self) -> Trace | None:
+        """Return a shortest trace to a step that fails, if the search finds one."""
+        run = self._to_the_end
+        for found in run.search.tally.violations:
+            is_step_failure = found.kind == "fault" and found.action is not None and found.property is None
+            # a number beyond 2**61 is a limit of the kernel, not a failure of the model
+            if is_step_failure and run.kernel.system.sites[found.site or 0].kind != "overflow":
+                return Replay(run.model, run.kernel, run.search, run.chosen).violation(found)
+        return None
+
+    @property
+    def never_fails(self) -> bool:
+        """Whether the search visited all reachable states without a fault."""
+        return self.complete and not any(found.kind == "fault" for found in self.search.tally.violations)
+
     @cached_property
     def _to_the_first(self) -> Exploration:
         return self._explored(self.chosen, keep_going=False)

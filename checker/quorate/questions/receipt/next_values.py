@@ -11,6 +11,7 @@ from quorate.data.errors import QuorateError
 from quorate.data.frozen import frozen
 from quorate.data.reasons.doubts import BrokenAt
 from quorate.data.results import CheckResult
+from quorate.data.trace import Trace
 from quorate.data.verdict import Violated, exit_code
 from quorate.language.finder import variants
 from quorate.language.model import Model
@@ -18,6 +19,7 @@ from quorate.language.params import Constant
 from quorate.language.properties import Violates
 from quorate.questions.check.check import check
 from quorate.questions.check.vacuity.vacuity import larger
+from quorate.search.summary import fault_result, is_network_full
 
 MOST_STATES = 300_000
 SECONDS = 5.0
@@ -61,9 +63,9 @@ def at_next_values(build: Build, result: CheckResult, interrupted: Callable[[], 
             # it is another switch that they wait for
             continue
         match found.verdict:
-            case Violated(trace) if trace.fault is None:
-                one = BrokenAt(trace.property or trace.kind, values)
-                name = _said_by(type(build.model), one)
+            case Violated(trace) if not is_network_full(trace):
+                one = broken_at(trace, values)
+                name = said_by(type(build.model), one)
                 if name is None:
                     broken.append(one)
                 else:
@@ -73,7 +75,12 @@ def at_next_values(build: Build, result: CheckResult, interrupted: Callable[[], 
     return NextValues(tuple(broken), tuple(known), tuple(holds), tuple(unknown), frozenset(alive))
 
 
-def _said_by(model: type[Model], found: BrokenAt) -> str | None:
+def broken_at(trace: Trace, values: Mapping[str, object]) -> BrokenAt:
+    """Return the doubt that a counterexample at other parameter values raises."""
+    return BrokenAt(trace.property or (trace.kind if trace.fault is None else fault_result(trace).name), values)
+
+
+def said_by(model: type[Model], found: BrokenAt) -> str | None:
     """The name under which a model, or a variant of it, tells of a failure: the same promise is broken, with the same
     values."""
     known = [(name, model, one) for name, one in inspect.getmembers_static(model) if isinstance(one, Violates)]

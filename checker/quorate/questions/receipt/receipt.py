@@ -53,7 +53,7 @@ from quorate.questions.receipt.by_definition import true_by_definition
 from quorate.questions.receipt.code import TestedCode, doubts_of_code
 from quorate.questions.receipt.data import Receipt, Teeth
 from quorate.questions.receipt.files import digests, files_of
-from quorate.questions.receipt.next_values import NextValues, at_next_values, turned
+from quorate.questions.receipt.next_values import NextValues, at_next_values, broken_at, said_by, turned
 from quorate.questions.receipt.teeth import teeth
 
 SECONDS = 60.0
@@ -98,6 +98,7 @@ def receipt(
                 )  # fmt: skip
             except QuorateError:
                 made.proof = None
+            made.note_failing_step(model)
         if tests and result.exit_code is Exit.HOLDS:
             told("running the tests of the code")
             made.tests = [file.resolve() for file in tests]
@@ -142,6 +143,15 @@ class _Made:
         off = [action.name for action in self.result.actions if action.is_off and action.name not in self.further.alive]
         self.doubts += [DeadActions(tuple(off))] if off else []
 
+    def note_failing_step(self, model: Model) -> None:
+        """Raise a doubt if the proof found a failing step, unless the model declares that limit."""
+        if self.proof is None or not isinstance(self.proof.verdict, Violated) or self.proof.verdict.trace.fault is None:
+            return
+        given = model.parameter_values
+        values = {name: value for name, value in self.proof.parameters.items() if given.get(name) != value}
+        doubt = broken_at(self.proof.verdict.trace, values)
+        self.doubts += [doubt] if said_by(type(model), doubt) is None else []
+
     def bite(self, build: Build, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:
         """Find out whether the promises notice mistakes."""
         names = [one.name for one in self.result.properties if one.kind != "reachable"]
@@ -170,7 +180,7 @@ class _Made:
         off = tuple(action.name for action in result.actions if action.is_off)
         self.unsaid += [SwitchedOff(off)] if off else []
         self.unsaid += [KnownLimit(one.broken, one.parameters, name) for name, one in self.further.known]
-        proved = () if self.proof is None else self.proof.unbounded
+        proved = () if self.proof is None or self.proof.possible_failures else self.proof.unbounded
         held = {name: value for values in self.further.holds for name, value in values.items() if name not in proved}
         if held:
             self.unsaid.append(Larger(held))

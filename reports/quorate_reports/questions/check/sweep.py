@@ -10,7 +10,7 @@ from quorate_reports.text.properties import is_proved, verdict_word
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import NEW, QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import MARKS, count, duration, style_of
+from quorate_reports.text.wording import MARKS, assuming, count, duration, style_of
 
 GAP = 2
 
@@ -88,7 +88,7 @@ def _write_missing(page: TextPage, swept: Sequence[str], rows: Sequence[Row]) ->
             page.line((f"{at}: ", NEW), printable(reason), indent=2)
     proofs = [item.proof for _, result in rows if isinstance(result, CheckResult) for item in result.properties]
     if any(proof is not None and proof.status == "inductive" for proof in proofs):
-        page.line("z3: also proved, for runs of any length", indent=2)
+        page.line(f"z3: also proved, for runs of any length{assuming(proofs)}", indent=2)
 
 
 def _plain(part: Part) -> str:

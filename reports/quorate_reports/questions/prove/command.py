@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import quorate
 from quorate.data.errors import Exit, ParameterError, UsageError, nearest
 from quorate.data.frozen import frozen
-from quorate.data.results import CheckResult, FoundLemma, ProofResult
+from quorate.data.results import CheckResult, FoundLemma, ProofResult, SkippedProperty
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
 from quorate.language.finder import find_invariant, split_spec
@@ -38,7 +38,8 @@ from quorate_reports.cli.quantities import parse_count, parse_seconds
 from quorate_reports.cli.saving import default_folder, save_or_tell
 from quorate_reports.cli.sources import source_of
 from quorate_reports.formats.check_json import check_to_data
-from quorate_reports.formats.proof_json import proof_result_to_data
+from quorate_reports.formats.proof_json import proof_result_to_data, skipped_to_data
+from quorate_reports.questions.prove.assumptions import skipped_lines
 from quorate_reports.questions.prove.lemmas import exit_code, search_to_data, write_search
 from quorate_reports.questions.prove.save import refuse_to_overwrite, save_lemmas
 from quorate_reports.questions.prove.text import write_proof, write_proof_in_short
@@ -63,7 +64,7 @@ class ProveOptions:
     the step that shows it is saved with its picture.
 
     Exit code: 0 proved, 10 there is nothing to prove, 12 violated, 20 not proved;
-    75, 14 a step fails (bmc), 150 it does not load, 151 bad parameter, 2 usage, 255 internal.
+    75, 14 a step fails, 150 it does not load, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL)
@@ -206,10 +207,15 @@ class ProveCommand:
             **{"max_depth": DEPTH, **self.numbers},
         )
         files = self._save(violations(result), reproduce, type(instance))
+        # a bounded search does look for reachable states
+        skipped = [] if self.options.invariants else [one for one in instance.model_properties() if one.is_temporal]
+        names = [SkippedProperty(one.name, one.kind) for one in skipped]
         if self.options.is_json:
-            self._write_json(check_to_data(result, reproduce=reproduce, files=files))
+            data = check_to_data(result, reproduce=reproduce, files=files)
+            self._write_json({**data, "skipped": skipped_to_data(names)})
         else:
-            write_bounded(self.page, result, reproduce=reproduce, files=files, quiet=self.options.quiet)
+            remarks = skipped_lines(names)
+            write_bounded(self.page, result, remarks, reproduce=reproduce, files=files, quiet=self.options.quiet)
         return result.exit_code
 
     def _find_lemmas(self, instance: Model, reproduce: str) -> int:

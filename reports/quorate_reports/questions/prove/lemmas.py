@@ -8,12 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
 from quorate_reports.formats.proof_json import lemma_to_data, proof_result_to_data
-from quorate_reports.questions.prove.text import write_proof_body
+from quorate_reports.questions.prove.assumptions import write_assumptions
+from quorate_reports.questions.prove.text import write_proof_body, write_proof_in_short
 from quorate_reports.text.result import write_files
 from quorate_reports.text.text_page import GOOD, QUIET, WARN, TextPage
 from quorate_reports.text.trace import write_subject
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count, duration
+from quorate_reports.text.wording import assuming, count, duration, setting
 
 if TYPE_CHECKING:
     from quorate import LemmaSearch
@@ -48,11 +49,17 @@ def write_search(
         write_files(page, files)
     page.blank()
     if found.found:
-        text = f"{count(len(found.lemmas), 'lemma')} with which the properties are proved"
+        caveat = assuming(item.proof for item in found.proof.properties) if found.proof is not None else ""
+        text = f"{count(len(found.lemmas), 'lemma')} with which the properties are proved{caveat}"
         page.line(("found", GOOD), f": {text}; {duration(found.seconds)}")
+    elif found.proof is not None:
+        write_proof_in_short(page, found.proof)
+        page.line(setting(found.proof.parameters, found.proof.failing), indent=2)
     else:
         page.line(("not found", WARN), f": {printable(found.reason)}; {duration(found.seconds)}")
     if not quiet:
+        if found.proof is not None:
+            write_assumptions(page, found.proof)
         page.verbatim(f"reproduce: {reproduce}")
 
 

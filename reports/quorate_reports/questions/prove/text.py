@@ -20,13 +20,24 @@ from quorate.data.verdict import (
     Vacuous,
     Violated,
 )
+from quorate_reports.questions.prove.assumptions import write_assumptions
 from quorate_reports.text.details import first_line
 from quorate_reports.text.result import write_files
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import BAD, NEW, QUIET, WARN, TextPage
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import MARKS, claim, count, duration, proof_style, proof_word, setting, style_of
+from quorate_reports.text.wording import (
+    MARKS,
+    assuming,
+    claim,
+    count,
+    duration,
+    proof_style,
+    proof_word,
+    setting,
+    style_of,
+)
 
 SKIPPED = Proof("skipped")
 SMALLEST = "; a search finds no failure with smaller numbers"
@@ -52,6 +63,7 @@ def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", fil
             page.line((f"proved {for_any(result)}: {listed(names_for_any(result))}", QUIET), indent=2, hang=2)
         if result.refused or result.why_no_lemmas is None:
             page.line((_not_for_any(result), QUIET), indent=2, hang=2)
+    write_assumptions(page, result)
     _write_found(page, result)
     write_proof_body(page, result)
     if files:
@@ -85,9 +97,11 @@ def proof_headline(result: ProofResult) -> str:
             names = [printable(item.name) for item in result.properties]
             what = f"{names[0]} is" if len(names) == 1 else f"{len(names)} properties are"
             some = names_for_any(result)
+            caveat = assuming(item.proof for item in result.properties)
             if not some or are_all_for_any(result):
-                return f"{what} proved {for_any(result) if some else 'for runs of any length'}"
-            return f"{what} proved, {listed(some) if len(some) < 3 else f'{len(some)} of them'} {for_any(result)}"
+                return f"{what} proved {for_any(result) if some else 'for runs of any length'}{caveat}"
+            which = listed(some) if len(some) < 3 else f"{len(some)} of them"
+            return f"{what} proved, {which} {for_any(result)}{caveat}"
 
 
 def names_for_any(result: ProofResult) -> list[str]:
@@ -158,6 +172,10 @@ def _advice(why: OnlyForValues | LemmasTimedOut | LemmasUnconfirmed) -> str:
 def write_proof_body(page: TextPage, result: ProofResult) -> None:
     """The table of proofs, and what stands against those that are missing."""
     items = [*result.properties, *result.lemmas]
+    if isinstance(result.verdict, Violated) and any(item.kind == "fault" for item in items):
+        page.blank()
+        write_trace(page, result.verdict.trace)
+        return
     if items:
         page.blank()
         _write_proofs(page, result)

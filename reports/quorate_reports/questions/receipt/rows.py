@@ -16,7 +16,7 @@ from quorate.questions.receipt.code import TestedCode
 from quorate.questions.receipt.data import Receipt, Teeth
 from quorate_reports.questions.prove.text import are_all_for_any, for_any, names_for_any
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import assuming, count
 
 Topic: TypeAlias = Literal["design", "teeth", "code"]
 OF_TEETH = (TrueByDefinition, NoticesNothing, NotAllTried)
@@ -76,10 +76,13 @@ def _design(receipt: Receipt) -> str:
 
 def _proved(proof: ProofResult) -> str:
     """What a proof adds to a search of all states."""
-    if isinstance(proof.verdict, Proved) and are_all_for_any(proof):
-        return f", and is proved {for_any(proof)}"
     some = names_for_any(proof)
-    return f"; {listed(some)} {'is' if len(some) == 1 else 'are'} proved {for_any(proof)}" if some else ""
+    proofs = [item.proof for item in proof.properties if item.proof is not None and item.proof.for_any]
+    bounds = list(dict.fromkeys(bound for one in proofs for bound in one.bounds))
+    scope = for_any(proof) + assuming(proofs) + (f" (bounds: {listed(bounds)})" if bounds else "")
+    if isinstance(proof.verdict, Proved) and are_all_for_any(proof):
+        return f", and is proved {scope}"
+    return f"; {listed(some)} {'is' if len(some) == 1 else 'are'} proved {scope}" if some else ""
 
 
 def _teeth(teeth: Teeth) -> str:

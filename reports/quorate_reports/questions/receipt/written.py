@@ -7,6 +7,7 @@ from typing import Any
 
 from quorate.data.reasons import doubts, unsaid
 from quorate.questions.receipt.data import Receipt
+from quorate_reports.formats.proof_json import assumptions_to_data
 from quorate_reports.questions.receipt.rows import Row, rows_of, topic_of
 from quorate_reports.text.text_page import BAD, GOOD, QUIET, TextPage
 from quorate_reports.text.values import printable, show_parameters
@@ -62,6 +63,7 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
             "verdict": check.verdict.name,
             "states": check.states.distinct,
             "proved_for_any": [] if proof is None else list(proof.unbounded),
+            "proof_assumptions": None if proof is None else assumptions_to_data(proof),
         },
         "teeth": None
         if teeth is None

@@ -14,7 +14,7 @@ from quorate_reports.text.columns import columns_of
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import BAD, GOOD, QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import duration, style_of, z3_word
+from quorate_reports.text.wording import assuming, duration, style_of, z3_word
 
 Row: TypeAlias = Sequence[Part]
 Group: TypeAlias = tuple[Row, Sequence[Row]]
@@ -93,12 +93,13 @@ def _z3(item: PropertyResult, outcome: Outcome, outcomes: Sequence[Outcome]) -> 
         return z3_word(item.proof)
     entry = outcome.entry
     proved = [
-        other.entry.model
+        f"{printable(other.entry.model)}{assuming([one.proof], briefly=True)}"
         for other in outcomes
         if other.entry.suite == entry.suite and item.name in entry.highlight
-        if any(one.name == item.name and isinstance(one.verdict, Proved) for one in other.properties)
+        for one in other.properties
+        if one.name == item.name and isinstance(one.verdict, Proved)
     ]
-    return f"proved on {printable(proved[0])}" if proved and style_of(item.verdict) == GOOD else ""
+    return f"proved on {proved[0]}" if proved and style_of(item.verdict) == GOOD else ""
 
 
 def _length(trace: Trace) -> str:

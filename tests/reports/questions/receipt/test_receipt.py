@@ -24,7 +24,12 @@ def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
     assert made.code == Exit.HOLDS
     data = json.loads(made.out)
     assert data["clean"]
-    assert data["design"] == {"verdict": "holds", "states": 10, "proved_for_any": ["Worker"]}
+    assert data["design"] == {
+        "verdict": "holds",
+        "states": 10,
+        "proved_for_any": ["Worker"],
+        "proof_assumptions": {"bounds": [], "possible_failures": []},
+    }
     assert [*data["files"]] == ["jobs.py"]
     assert json.loads((jobs.parent / "quorate-out/jobs/receipt.json").read_text()) == data
     assert quorate("receipt", "--verify").code == Exit.HOLDS

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import field
 from functools import partial
 
 from quorate.compiler.build import Build
@@ -18,9 +19,12 @@ from quorate.data.reasons.unproved import BrokenElsewhere
 from quorate.data.results import PropertyResult
 from quorate.language.properties import Property
 from quorate.questions.prove.any_number.asker import MOST_SECONDS, AnyAsker
+from quorate.questions.prove.any_number.capacities import capacity_failures
 from quorate.questions.prove.any_number.sizes import numbers_of_nodes, opened
+from quorate.questions.prove.assumptions import Assumptions, bounds_of, constraint_clauses
 from quorate.questions.prove.induction import Pool, ProofExplainer, Prover
 from quorate.questions.prove.queries import Query, QueryAnswer
+from quorate.questions.prove.step_failures import FailureProof, prove_no_failure
 from quorate.questions.prove.workers import answering
 
 NOT_ASKED = QueryAnswer("unknown", 0.0, why=BrokenElsewhere())
@@ -38,6 +42,7 @@ class ForAny:
     refused: tuple[Diagnostic, ...] = ()
     idle: tuple[str, ...] = ()
     gaps: tuple[Gap, ...] = ()
+    assumptions: Assumptions = field(default_factory=Assumptions)
 
 
 class AnyProver(Prover):
@@ -152,9 +157,23 @@ def _attempted(
         prover.run(pool, wanted, 1)
         done = [number for number in wanted if number in prover.proved()]
         idle = prover.idle(pool) if done else ()
-    gaps = tuple(prover.gap(goal) for goal in wanted if goal not in done)
+        gaps = tuple(prover.gap(goal) for goal in wanted if goal not in done)
+        no_failure = prove_no_failure(prover, pool, fit.system) if done else FailureProof()
+    assumptions = _assumptions(build, fit, names, done, no_failure) if done else Assumptions()
     explainer = ProofExplainer(prover, ())
-    proved = tuple(prover.result(goal, explainer) for goal in done)
+    proved = assumptions.qualify_all(prover.result(goal, explainer) for goal in done)
     used = {name for result in proved if result.proof is not None for name in result.proof.lemmas}
+    used |= no_failure.lemmas
     along = [goal for goal in prover.numbers if kept[goal].name in used and goal not in done]
-    return ForAny(names, proved, tuple(prover.result(goal, explainer) for goal in along), refused, idle, gaps)
+    helpers = assumptions.qualify_all(prover.result(goal, explainer) for goal in along)
+    return ForAny(names, proved, helpers, refused, idle, gaps, assumptions)
+
+
+def _assumptions(
+    build: Build, asker: AnyAsker, free: Sequence[str], goals: Sequence[int], no_failure: FailureProof
+) -> Assumptions:
+    """Return the assumptions of a parameterized proof. Only its obligation that no step fails uses constraints."""
+    system = asker.system
+    clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in no_failure.clauses]
+    bounds = bounds_of(asker.model, system, free, [system.properties[goal] for goal in goals], clauses)
+    return Assumptions(bounds, (*no_failure.open, *capacity_failures(build, system)))

@@ -9,7 +9,7 @@ import itertools
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, assert_never
 
 import z3
 
@@ -18,7 +18,7 @@ from quorate.compiler.compile import compile_inits
 from quorate.data.errors import Diagnostic
 from quorate.data.reasons.unproved import MayBeBroken, NoFormula, QueryTimedOut, SolverSaid
 from quorate.formulas.encoding import no_formula
-from quorate.formulas.terms import Truth, and_, not_, truth
+from quorate.formulas.terms import Truth, and_, not_, or_, truth
 from quorate.formulas.values import CannotEncode
 from quorate.language.properties import Property
 from quorate.questions.prove.any_number import leads
@@ -26,8 +26,9 @@ from quorate.questions.prove.any_number.expressions import AnyEvaluator
 from quorate.questions.prove.any_number.few import FewHypotheses
 from quorate.questions.prove.any_number.sizes import opened
 from quorate.questions.prove.any_number.statements import AnyStep, step
-from quorate.questions.prove.any_number.values import Value
+from quorate.questions.prove.any_number.values import Value, exists, open_variables
 from quorate.questions.prove.any_number.world import World
+from quorate.questions.prove.assumptions import constraint_clauses
 from quorate.questions.prove.queries import Query, QueryAnswer, reason_of, word
 
 STEPS = 150_000
@@ -40,6 +41,8 @@ MOST_SECONDS = 20.0
 BUDGETS = (0.2, 1.0)
 """The fractions of the step limit for successive rounds of all strategies. One strategy often succeeds at once where
 another uses up its whole limit, so each gets a short try first."""
+FAILURE_SHARE = 0.03
+"""The fraction of the step limit for showing that an action cannot fail."""
 AGAIN: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
     (True, 1.0, {}),
     (False, 0.25, {"relevancy": 0, "case_split": 1}),
@@ -146,8 +149,12 @@ class AnyAsker:
                     assumed = {number: self.assumed(number) for number in query.hypotheses}
                     enabled = self.step(query.action).enabled
                     return self._ask([enabled], assumed, query, began, briefly=True)
-                case _:
+                case "step":
                     return self._step(query, began)
+                case "no failure":
+                    return self._no_failure(query, began)
+                case _:
+                    assert_never(query.kind)
         except CannotEncode as refusal:
             return QueryAnswer("unknown", time.perf_counter() - began, why=NoFormula(str(refusal)))
         except z3.Z3Exception as error:
@@ -200,6 +207,40 @@ class AnyAsker:
                 if again.status == "yes":
                     return again
         return dataclasses.replace(answer, seconds=time.perf_counter() - began)
+
+    def _no_failure(self, query: Query, began: float) -> QueryAnswer:
+        """Ask whether an action cannot fail where the hypotheses and constraints hold; if it may, find the site."""
+        failures = self._failures(query.action)
+        if not failures:
+            return QueryAnswer("yes", 0.0)
+        assumed = {number: self.assumed(number) for number in query.hypotheses} | self._constraints
+        answer = self._ask([or_(*failures.values())], assumed, query, began, share=FAILURE_SHARE)
+        if answer.status == "yes" or len(failures) == 1:
+            return dataclasses.replace(answer, site=next(iter(failures)))
+        core = set[int]()
+        for site, fails in failures.items():
+            answer = self._ask([fails], assumed, query, began, share=FAILURE_SHARE)
+            if answer.status != "yes":
+                return dataclasses.replace(answer, site=site)
+            core.update(answer.core)
+        return dataclasses.replace(answer, core=tuple(sorted(core)))
+
+    def _failures(self, action: int) -> dict[int | None, Truth]:
+        """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""
+        taken, by_site = self.step(action), dict[int | None, Truth]()
+        evaluator = AnyEvaluator(self.world, self.system, [taken.after, taken.after])
+        for constraint in self.system.constraints:
+            evaluator.value(constraint.condition)
+        for site, fails in (*taken.failures, *((site, and_(taken.enabled, one)) for site, one in evaluator.faults)):
+            if fails is not False:
+                by_site[site] = or_(by_site.get(site, False), exists(open_variables(fails), fails))
+        return by_site
+
+    @functools.cached_property
+    def _constraints(self) -> dict[int, Truth]:
+        """The constraint clauses in the state before a step. Clause `n` has the key `~n`."""
+        evaluator = AnyEvaluator(self.world, self.system, [self.before, self.before])
+        return {~n: evaluator.value(clause.condition) for n, clause in enumerate(constraint_clauses(self.system))}
 
     def _follows(self, query: Query, later: Mapping[int, Truth]) -> QueryAnswer:
         """Whether a property is true wherever those listed after it are: then it is after each step, as they are.

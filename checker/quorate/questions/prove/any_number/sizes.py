@@ -15,7 +15,7 @@ import z3
 from quorate.compiler.build import Build
 from quorate.compiler.ops import OPERATORS
 from quorate.data.errors import Diagnostic, LoadError, ParameterError
-from quorate.formulas.kinds import ends
+from quorate.formulas.kinds import ends, refuse_versions
 from quorate.formulas.terms import Number, Truth, less, not_, operate, or_, truth
 from quorate.formulas.values import CannotEncode
 from quorate.language.actions import ActionDeclaration
@@ -240,7 +240,7 @@ def _without_formula(model: Model, sizes: Sizes) -> Iterator[Diagnostic]:
     for name, parts in kinds.items():
         try:
             for part in parts:
-                sizes.type(part)
+                refuse_versions(sizes.type(part))
         except (CannotEncode, ParameterError) as refusal:
             place = declaration(type(model), name)
             yield Diagnostic("Q801", f"{name} has no formula: {refusal}", None if place is None else place.span())

@@ -28,10 +28,14 @@ from quorate.questions.prove.any_number.world import World
 
 @frozen
 class AnyStep:
-    """What an action does: if it can be taken, `after` is the state it leads to."""
+    """What an action does: if it can be taken, `after` is the state it leads to.
+
+    `failures` has the conditions under which it may fail, by site (None if unknown). Loop variables are free in them.
+    """
 
     enabled: Truth
     after: list[Value]
+    failures: tuple[tuple[int | None, Truth], ...] = ()
 
 
 class AnyExecutor(AnyEvaluator):
@@ -42,9 +46,13 @@ class AnyExecutor(AnyEvaluator):
         self.name = name
         self.writes: list[Write] = []
         self.guesses = 0
+        self.failures: list[tuple[int | None, Truth]] = []
 
     def fail_if(self, condition: Truth, site: int) -> None:
-        """A step that fails leads nowhere. What fails in a loop may not be reached, and is not looked at."""
+        """Record a possible failure. A failing step has no successor; in a loop, which may end before the failure, the
+        step is kept."""
+        if condition is not False:
+            self.failures.append((site, and_(self.sound, self.live(), condition)))
         if not self.turning:
             self.sound = and_(self.sound, not_(and_(self.live(), condition)))
 
@@ -85,6 +93,8 @@ class AnyExecutor(AnyEvaluator):
                 return or_(*parts) if operator == "or" else and_(*parts)
             case ir.Operate(_, "not", (argument,)):
                 return not_(self.decided(argument))
+        # a condition without a formula may also fail
+        self.failures.append((None, and_(self.sound, self.live())))
         self.guesses += 1
         return z3.Bool(f"perhaps {self.name} {self.guesses}")
 
@@ -100,7 +110,7 @@ class AnyExecutor(AnyEvaluator):
         [(variables, there, item, _)] = turns
         refuse_order(node, self.locals)
         given, before, sound = dict(self.locals), list(self.states[0]), self.sound
-        depth, known = len(self.path), len(self.writes)
+        depth, known, earlier = len(self.path), len(self.writes), len(self.failures)
         self.locals[node.slot], self.sound = item, True
         self.turning += 1
         read = [(variable, self._keys(keys)) for variable, keys in accesses(node.body)]
@@ -109,6 +119,7 @@ class AnyExecutor(AnyEvaluator):
         self.turning -= 1
         del self.path[depth:]
         self.locals = given
+        self.failures[earlier:] = [(site, and_(sound, fails)) for site, fails in self.failures[earlier:]]
         self.sound = and_(sound, for_all(variables, self.sound))
         written = self.writes[known:]
         for changed in dict.fromkeys(one.variable for one in written):
@@ -228,4 +239,5 @@ def step(world: World, system: ir.System, number: int, before: list[Value]) -> A
             if place == 0 and action.receives is not None and isinstance(kind, BagType):
                 steps.states[0][action.receives] = steps.changed(kind, whole, sent, more=False)
     steps.run(action.body)
-    return AnyStep(and_(*possible, steps.sound), steps.states[0])
+    failures = tuple((site, and_(*possible, fails)) for site, fails in steps.failures)
+    return AnyStep(and_(*possible, steps.sound), steps.states[0], failures)
