@@ -1,35 +1,31 @@
 """Faults of the environment that any model can be given: crashes, partitions, lost and duplicated messages.
 
-`with_faults(Raft, crash=1)` is a subclass of Raft, written as text like any other model and compiled like it: its
-faults are actions, their budgets parameters, and what cannot happen to a node that is down, or between nodes that are
-parted, is a `require` in front of the model's own action.
+`with_faults(Raft, crash=1)` is a generated subclass of Raft. Its faults are actions, their budgets are parameters, and
+a guard in front of each of the model's actions disables it for nodes that are down or partitioned. The generated code
+is in `transform/fault_templates.py`.
 """
 
 from __future__ import annotations
 
-import enum
-from collections.abc import Iterator, Mapping, Sequence
+import ast
+from collections.abc import Iterator, Mapping
 from typing import Any
 
-from quorate.data.errors import ParameterError, UsageError, listed, nearest
-from quorate.host.digest import digest
+from quorate.data.errors import ParameterError, UsageError, nearest
+from quorate.data.frozen import frozen
 from quorate.language.actions import Action
+from quorate.language.collections import Map
+from quorate.language.declarations import Declaration
+from quorate.language.faults.guards import Guards, failing_nodes
+from quorate.language.faults.initial_values import InexpressibleError, InitialValues
 from quorate.language.model import Model
-from quorate.language.processes.declared import Process
-from quorate.language.source_text import run_text
-from quorate.language.types import (
-    BagType,
-    MapType,
-    MessageType,
-    NetworkType,
-    NodeType,
-    RecordType,
-    RecordValue,
-    SeqType,
-    SetType,
-    Type,
-    node_types,
-)
+from quorate.language.networks import Network
+from quorate.language.params import Expression, GrowingCapacity
+from quorate.language.timers import nested_declarations
+from quorate.language.transform import fault_templates as templates
+from quorate.language.transform.syntax import assign, fold, item, load, same_code
+from quorate.language.types import MapType, NetworkType
+from quorate.language.wrappers import Subclass, call_inherited, parameters_of
 
 FAULTS = {"crash": "crashes", "partition": "partitions", "loss": "losses", "duplication": "duplications"}
 """The faults, each with the parameter that is its budget."""
@@ -54,7 +50,7 @@ def with_faults(model: type[Model], **budgets: Any) -> type[Model]:
     Where there are several kinds of them, say which: `crash={"Server": 1}`, or `**{"crash(Server)": 1}`.
 
     Raises ParameterError for a fault or budget that there is not, UsageError for a model that does not say what the
-    fault means.
+    fault means. Where a parameter chooses the order of a network, creating an instance may raise that UsageError.
     """
     budgets, kinds = _with_kinds(budgets)
     for name, budget in budgets.items():
@@ -63,7 +59,7 @@ def with_faults(model: type[Model], **budgets: Any) -> type[Model]:
             raise ParameterError(f"there is no fault {name}", hint=hint)
         if not isinstance(budget, int) or not 1 <= budget <= MOST:
             raise ParameterError(f"{name}={budget}: the budget of a fault is 1..{MOST}")
-    return _FaultyModelText(model, budgets, kinds).build() if budgets else model
+    return _FaultyModel(model, budgets, kinds).build() if budgets else model
 
 
 def _with_kinds(budgets: Mapping[str, Any]) -> tuple[dict[str, Any], tuple[str, ...]]:
@@ -82,361 +78,251 @@ def _with_kinds(budgets: Mapping[str, Any]) -> tuple[dict[str, Any], tuple[str, 
     return found, tuple(dict.fromkeys(kinds))
 
 
-class _FaultyModelText:
-    """The source of the subclass, and what it refers to."""
+class _FaultyModel:
+    """Builds the subclass.
+
+    `example` is the model at its default parameters. It provides only structure that no parameter changes: names,
+    and which types are the same. Values, capacities and the order of a network are left to each instance.
+    """
 
     def __init__(self, model: type[Model], budgets: Mapping[str, int], kinds: tuple[str, ...]) -> None:
-        self.base, self.budgets, self.kinds = model, budgets, kinds
-        self.example = model()
-        self.scope: dict[str, Any] = {"Base": model}
-        self.node = self._node()
-        self.lines: list[str] = []
-        self.faults: dict[str, str] = {}
+        self.base, self.budgets, self.example = model, budgets, model()
+        self.node = failing_nodes(self.example, budgets, kinds)
+        self.guards = Guards(self.example, self.node, budgets)
+        self.subclass = Subclass(model, "with faults", templates.NAMES)
+        self.declared: set[str] = set()
+        self.fault_actions: dict[str, str] = {}
 
     def build(self) -> type[Model]:
-        """The class. Its source is known to `linecache`, for the compiler and for messages."""
-        for name in self.budgets:
-            getattr(self, f"_{name}")()
-        self._guards()
-        imports = "from quorate import Int, Param, Set, action, receive, require, within\n\n\n"
-        title = f'"""{self.base.__name__}, whose environment may fail: {", ".join(self.budgets)}."""'
-        faults = f"fault_actions = {self.faults!r}"
-        failing = f"_failing = {self.node.name!r}"
-        body = "\n".join(f"    {line}" if line else "" for line in [title, "", faults, failing, *self.lines])
-        text = f"{imports}class {self.base.__name__}(Base):\n{body}\n"
-        # the same faults of the same text are the same place
-        mark = digest(f"{self.base.__module__}.{self.base.__qualname__}\n{text}")[:8]
-        place = f"<{self.base.__name__} with faults {mark}>"
-        scope = {**self.scope, "__name__": self.base.__module__}
-        made: type[Model] = run_text(text, place, scope)[self.base.__name__]
-        return made
+        """Return the class."""
+        add = {"crash": self._crash, "partition": self._partition, "loss": self._loss, "duplication": self._duplication}
+        for fault in self.budgets:
+            add[fault]()
+        self._guard_actions()
+        self.subclass.members += [
+            assign("fault_actions", load(self.subclass.module.bind("fault_actions", self.fault_actions))),
+            assign("_failing", ast.Constant(self.node.name)),
+        ]
+        result = self.subclass.build()
+        result.__doc__ = f"{self.base.__name__}, whose environment may fail: {', '.join(self.budgets)}."
+        return result
 
-    # -- what the model says
-
-    def _node(self) -> NodeType:
-        """The type of the nodes that fail: the one that was named, or else the only one that can be meant."""
-        declared = {str(kind.name): kind for kind in node_types(self.example.types.values())}
-        types = {name: kind for name, kind in declared.items() if not kind.is_party}
-        if not {"crash", "partition"} & set(self.budgets):
-            return next(iter(types.values()), NodeType(1))
-        for name in self.kinds:
-            if name in declared and name not in types:
-                what = f"no variable of {self.base.__name__} belongs to {name}"
-                hint = f"declare {name.capitalize()} = Node(1), and its state as Map({name.capitalize()}, ...)"
-                raise ParameterError(what, hint=hint)
-            if name not in types:
-                hint = nearest(name, types) or f"it has {listed([*types]) or 'none'}"
-                raise ParameterError(f"{self.base.__name__} has no nodes {name}", hint=hint)
-        if not self.kinds and "crash" in self.budgets:
-            self._refuse_lone_processes(types)
-        possible = list(self.kinds) or self._who_may_fail(types)
-        if len(possible) != 1:
-            fault = next(fault for fault in ("crash", "partition") if fault in self.budgets)
-            whose = " or of ".join(types[name].in_words() for name in possible)
-            which = f"may be that of {whose}" if possible else "needs nodes"
-            hint = (
-                f"write {fault}({possible[0]})={self.budgets[fault]}" if possible else "declare some: Server = Node(2)"
+    def _guard_actions(self) -> None:
+        actions = [action for action in self.example.actions if action.kind != "init"]
+        guards, uses = {action.name: self.guards.of(action) for action in actions}, self.subclass.uses
+        for action in actions:
+            name, guard = action.name, guards[action.name]
+            if not guard:
+                continue
+            # a call is unaffected by the guard if the caller is a step that has just passed the same one
+            is_helper = any(
+                passed != action.names or caller in uses.called or not same_code(guards.get(caller, []), guard)
+                for caller, passed in uses.called.get(name, ())
             )
-            raise UsageError(f"a {fault} in {self.base.__name__} {which}", hint=hint)
-        return types[possible[0]]
+            if is_helper and name in uses.queried:
+                what = f"faults cannot guard {name}: it is both called as a helper and passed to enabled"
+                raise UsageError(what, hint=f"move the body of {name} into a helper method, and call that instead")
+            self.subclass.wrap(action, guard, is_helper=is_helper, doc="As in the model, where no fault is in the way.")
 
-    def _refuse_lone_processes(self, types: Mapping[str, NodeType]) -> None:
-        """Refuses a crash where the processes belong to no nodes: people want to crash the processes, not what they
-        work on."""
-        alone = {name: one for name, one in self.base._declarations(Process).items() if not one.arguments}
-        if alone and len(alone) == len(self.base._declarations(Process)):
-            others = f"; or name who crashes: crash({next(iter(types))})={self.budgets['crash']}" if types else ""
-            what = f"{listed([*alone])} cannot crash: {'it belongs' if len(alone) == 1 else 'they belong'} to no node"
-            raise UsageError(what, hint=f"declare Worker = Node(1), and write @process(w=Worker){others}")
+    # -- members
 
-    def _who_may_fail(self, types: Mapping[str, NodeType]) -> list[str]:
-        """The kinds of nodes that have a process; if there are none, those that take steps and have variables of their
-        own, or else those that take steps, or all."""
-        resolver, processes = self.example._resolver, self.base._declarations(Process).values()
-        running = [resolver.type(kind) for process in processes for kind in process.arguments.values()]
-        if running:
-            return [name for name, kind in types.items() if kind in running]
-        kept = {kind.key_type for kind in self.example.variables.values() if isinstance(kind, MapType)}
-        acting = {actor for action in self.example.actions if (actor := _actor(action)) is not None}
-        found = [name for name, kind in types.items() if kind in acting]
-        return [name for name in found if types[name] in kept] or found or list(types)
-
-    def _networks(self, fault: str) -> list[tuple[str, NetworkType]]:
-        """The networks that can lose or duplicate messages."""
-        found = [(name, kind) for name, kind in self.example.variables.items() if isinstance(kind, NetworkType)]
-        plain = [(name, kind) for name, kind in found if kind.form != "set"]
-        carried = [message.name for _, kind in plain for message in kind.messages]
-        why = ""
-        if not found:
-            why = "it has no network"
-        elif not plain:
-            why = "its network keeps every message: any may be lost, or come twice, already"
-        elif len(set(carried)) < len(carried):
-            why = "several of its networks carry the same messages"
-        if why:
-            raise UsageError(f"{fault} means nothing for {self.base.__name__}: {why}")
-        return plain
-
-    def _declare(self, name: str, *lines: str) -> None:
-        """Add the declaration or the method of a name; one that the model has already is refused."""
+    def _claim(self, name: str) -> None:
+        """Reserve the name of a member. Raises UsageError if it is taken."""
         if self.base.lookup(name) is not None:
             message = f"{self.base.__name__} has a {name} of its own, and its faults need that name"
             raise UsageError(message, hint="give it another name in the model")
-        self.lines += ["", *lines]
+        if name in self.declared:
+            message = f"the faults of {self.base.__name__} need two actions called {name}"
+            raise UsageError(message, hint="give each network its own actions, and each message a distinct name")
+        self.declared.add(name)
 
-    def _action(self, fault: str, name: str, *lines: str) -> None:
-        """The same for an action, which is this fault."""
-        self._declare(name, *lines)
-        self.faults[name] = fault
+    def _declare(self, name: str, value: ast.expr) -> None:
+        self._claim(name)
+        self.subclass.members.append(assign(name, value))
 
-    def _budget(self, fault: str, count: str) -> str:
-        """Declare a budget and its counter; the condition that some is left."""
-        parameter = FAULTS[fault]
+    def _add_actions(self, definitions: list[ast.stmt], fault: str | None = None) -> list[str]:
+        """Add actions and return their names. Each stands for `fault`, or else for the fault of its own name."""
+        names = [definition.name for definition in definitions if isinstance(definition, ast.FunctionDef)]
+        for name in names:
+            self._claim(name)
+            self.fault_actions[name] = fault or name
+        self.subclass.members += definitions
+        return names
+
+    def _budget(self, fault: str, counter: str) -> None:
         what = {"crash": "nodes crash", "partition": "the network is parted"}.get(fault, f"a message suffers {fault}")
-        most = f'maximum={MOST}, doc="how often {what} at most"'
-        self._declare(parameter, f"{parameter} = Param({self.budgets[fault]}, minimum=0, {most})")
-        self._declare(count, f"{count} = Int(0, {parameter}, init=0)")
-        return f"self.{count} < self.{parameter}"
+        doc = ast.Constant(f"how often {what} at most")
+        self._declare(FAULTS[fault], templates.budget.expression(DEFAULT=self.budgets[fault], MAXIMUM=MOST, DOC=doc))
+        self._declare(counter, templates.counter.expression(BUDGET=FAULTS[fault]))
 
-    # -- faults
+    # -- faults of nodes
 
     def _crash(self) -> None:
-        node, client = self.node.name, self._client()
-        left = self._budget("crash", "crashed")
-        self._declare("down", f"down = Set(Base.{node}, init=set())")
-        resets = [f"    self.{name}[i] = {text}" for name, text in self._volatile(self.node)]
-        if client not in ("", "i"):
-            # what the database remembers of clients of several types
-            kind = self.example._resolver.type(self.base.lookup("_Client"))
-            resets += [f"    self.{name}[{client}] = {text}" for name, text in self._volatile(kind) if name[0] == "_"]
-        self._action(
-            "crash",
-            "crash",
-            f"@action(i=Base.{node})",
-            "def crash(self, i):",
-            '    """A node goes down; what is not durable is lost."""',
-            f"    require(i not in self.down and {left})",
-            "    self.crashed += 1",
-            "    self.down.add(i)",
-            # its database sees that the connection is gone
-            *([f"    self._rollback({client})"] if client else []),
-            *resets,
-        )
-        self._action(
-            "restart",
-            "restart",
-            f"@action(i=Base.{node})",
-            "def restart(self, i):",
-            '    """A node that is down comes back."""',
-            "    require(i in self.down)",
-            "    self.down.discard(i)",
-        )
+        node, client = str(self.node.name), self._client()
+        self._budget("crash", "crashed")
+        self._declare("down", templates.node_set.expression(NODE=node))
+        maps = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, MapType)}
+        keys = {name: load("i") for name, kind in maps.items() if kind.key_type == self.node}
+        if client is not None:
+            # clients of several types are numbers, and other maps may have the same range of keys by coincidence
+            clients = self.base.lookup("_Client")
+            keys |= {name: client for name in maps if getattr(self.base.lookup(name), "key_type", None) is clients}
+        resets = [statement for name, key in keys.items() for statement in self._reset(name, maps[name], key)]
+        rollback = [] if client is None else templates.rollback.statements(CLIENT=client)
+        self._add_actions(templates.crash.statements(NODE=node, ROLLBACK=rollback, RESETS=resets))
+        self.subclass.rewrites.append(_RefuseStaleResets(self.base, tuple(keys)))
 
-    def _client(self) -> str:
-        """The client of a database that the node i is, as text; "" if it is none."""
+    def _client(self) -> ast.expr | None:
+        """Return the database client that node `i` is; None if it is none."""
         types = [self.example._resolver.type(kind) for kind in getattr(self.base, "_client_types", ())]
         if self.node not in types:
-            return ""
-        return "i" if len(types) == 1 else f"i.index + self._first_client{types.index(self.node)}"
+            return None
+        if len(types) == 1:
+            return load("i")
+        return templates.client_number.expression(FIRST=f"_first_client{types.index(self.node)}")
 
-    def _volatile(self, key: Type) -> Iterator[tuple[str, str]]:
-        """The variables that a crash of a node resets there, with the text of the value."""
-        for name, kind in self.example.variables.items():
-            declared = self.example._declared[name]
-            if not isinstance(kind, MapType) or kind.key_type != key or declared.durable:
-                continue
-            text = None
-            if declared.init is not ...:
-                text = self._same(self.example._declared_value(name).values(), kind.value_type)
-            if text is None:
-                hint = "give it an init= that is the same for every node, or durable=True"
-                raise UsageError(f"a crash cannot reset {name}: it has no one initial value", hint=hint)
-            yield name, text
-
-    def _same(self, values: Any, kind: Type) -> str | None:
-        """The text of the value that all of some are; None if they differ or it cannot be written."""
-        found = list(dict.fromkeys(values))
-        return self._value(found[0], kind) if len(found) == 1 else None
-
-    def _value(self, value: Any, kind: Type) -> str | None:
-        """A value as the language writes it."""
-        if value is None or isinstance(value, bool | int):
-            return repr(value)
-        if isinstance(value, enum.Enum):
-            name = type(value).__name__
-            while self.scope.setdefault(name, type(value)) is not type(value):
-                name += "_"
-            return f"{name}.{value.name}"
-        if isinstance(kind, SetType | SeqType | BagType):
-            items = [self._value(item, kind.element) for item in value]
-            if None in items:
-                return None
-            listed = "".join(f"{item}, " for item in items)
-            braces = "{}" if isinstance(kind, SetType) else "()"
-            return "set()" if isinstance(kind, SetType) and not items else f"{braces[0]}{listed.strip()}{braces[1]}"
-        if isinstance(kind, MapType) and kind.key_type.name is not None:
-            inner = self._same(value.values(), kind.value_type)
-            return None if inner is None else f"{{k: {inner} for k in self.{kind.key_type.name}}}"
-        if isinstance(kind, RecordType) and not isinstance(kind, MessageType) and isinstance(value, RecordValue):
-            fields = {name: self._value(getattr(value, name), part) for name, part in kind.fields.items()}
-            if None not in fields.values() and self.base.lookup(str(kind.name)) is not None:
-                return f"self.{kind.name}({', '.join(f'{name}={text}' for name, text in fields.items())})"
-        return None
+    def _reset(self, name: str, kind: MapType, key: ast.expr) -> list[ast.stmt]:
+        """Return the statements with which a crash resets one entry of a map."""
+        declared = self.example._declared[name]
+        if declared.durable:
+            return []
+        if any(part.durable and not part.is_variable for part in _value_types(declared)):
+            what = f"durable=True has no effect inside the type of {name}"
+            raise UsageError(what, hint=f"write durable=True beside the init= of {name}")
+        values = InitialValues(self.example, self.subclass.module)
+        try:
+            value = values.of_entry(declared.init, kind, item(load("self", name), key))
+        except InexpressibleError as error:
+            reason, hint = error.args
+            raise UsageError(f"a crash cannot reset {name}: {reason}", hint=hint) from None
+        return templates.reset.statements(VARIABLE=name, KEY=key, VALUE=value)
 
     def _partition(self) -> None:
-        node = self.node.name
-        left = self._budget("partition", "parted")
-        self._declare("away", f"away = Set(Base.{node}, init=set())")
-        self._action(
-            "partition",
-            "partition",
-            f"@action(side=Set(Base.{node}))",
-            "def partition(self, side):",
-            '    """The nodes of one side hear nothing from the others any more."""',
-            f"    require(len(self.away) == 0 and {left})",
-            f"    require(0 < len(side) and 2 * len(side) <= len(self.{node}))",
-            "    self.parted += 1",
-            "    self.away = side",
-        )
-        self._action(
-            "heal",
-            "heal",
-            '@action(fair="weak")',
-            "def heal(self):",
-            '    """The partition is over."""',
-            "    require(len(self.away) > 0)",
-            "    self.away = set()",
-        )
+        self._budget("partition", "parted")
+        self._declare("away", templates.node_set.expression(NODE=str(self.node.name)))
+        self._add_actions(templates.partition.statements(NODE=str(self.node.name)))
+
+    # -- faults of networks
+
+    def _networks(self, fault: str) -> Iterator[tuple[str, NetworkType, set[str]]]:
+        """Yield the networks that can lose or duplicate messages at some parameters, with the forms they may have."""
+        networks = {name: kind for name, kind in self.example.variables.items() if isinstance(kind, NetworkType)}
+        forms = {name: _forms(self.example._declared[name]) - {"set"} for name in networks}
+        affected = [message for name, kind in networks.items() if forms[name] for message in kind.messages]
+        # duplication would also copy a message from a set into the other network
+        rivals = [m for kind in networks.values() for m in kind.messages] if fault == "duplication" else affected
+        if not networks:
+            raise _meaningless(self.base, fault, "it has no network")
+        if not affected:
+            raise _meaningless(self.base, fault, _KEEPS_ALL)
+        if any(rivals.count(message) > 1 for message in affected):
+            raise _meaningless(self.base, fault, "several of its networks carry the same messages")
+        return ((name, kind, forms[name]) for name, kind in networks.items() if forms[name])
 
     def _loss(self) -> None:
-        left = self._budget("loss", "lost")
-        for _, network in self._networks("loss"):
-            for message in network.messages:
-                name = f"lose_{str(message.name).lower()}"
-                self._action(
-                    "loss",
-                    name,
-                    f"@receive(Base.{message.name})",
-                    f"def {name}(self, m):",
-                    '    """The network drops a message."""',
-                    f"    require({left})",
-                    "    self.lost += 1",
-                )
+        self._budget("loss", "lost")
+        needs: dict[str, tuple[str, set[str]]] = {}
+        for name, network, forms in self._networks("loss"):
+            for message in (str(message.name) for message in network.messages):
+                lose = templates.lose.statements(NAME=f"lose_{message.lower()}", MESSAGE=message)
+                needs |= dict.fromkeys(self._add_actions(lose, "loss"), (name, forms))
+        self.subclass.rewrites.append(_SelectByForm("loss", needs))
 
     def _duplication(self) -> None:
-        left = self._budget("duplication", "duplicated")
-        for name, network in self._networks("duplication"):
-            self.scope[f"ROOM_{name}"] = self.base.lookup(name).capacity
-            self._declare(f"room_of_{name}", f"room_of_{name} = ROOM_{name}")
-            if network.form == "bag":
-                for message in network.messages:
-                    self._duplicate(name, message, left)
-            else:
-                for action in self.example.actions:
-                    if action.message is not None and network.carries(action.message):
-                        self._repeat(name, action, left)
+        self._budget("duplication", "duplicated")
+        needs: dict[str, tuple[str, set[str]]] = {}
+        for name, network, forms in self._networks("duplication"):
+            capacity = self._capacity(name)
+            for message in (str(message.name) for message in network.messages if "bag" in forms):
+                duplicate = templates.duplicate.statements(
+                    NAME=f"duplicate_{message.lower()}", MESSAGE=message, NETWORK=name, CAPACITY=capacity
+                )
+                needs |= dict.fromkeys(self._add_actions(duplicate, "duplication"), (name, {"bag"}))
+            for action in self.example.actions if "fifo" in forms else ():
+                if action.message is not None and (messages := network.carries(action.message)):
+                    carried = [str(option.name) for option in action.message.options if option in messages]
+                    repeat = self._repeat(action, carried, name, capacity)
+                    needs |= dict.fromkeys(self._add_actions(repeat, "repeat"), (name, {"fifo"}))
+        self.subclass.rewrites.append(_SelectByForm("duplication", needs))
 
-    def _duplicate(self, network: str, message: MessageType, left: str) -> None:
-        name = f"duplicate_{str(message.name).lower()}"
-        self._action(
-            "duplication",
-            name,
-            f"@receive(Base.{message.name})",
-            f"def {name}(self, m):",
-            '    """A message is there once more."""',
-            # the message that is received has been taken out
-            f"    require({left})",
-            f"    within(len(self.{network}) + 2 <= self.room_of_{network})",
-            "    self.duplicated += 1",
-            f"    self.{network}.send(m)",
-            f"    self.{network}.send(m)",
+    def _capacity(self, network: str) -> str:
+        """Declare a constant for the capacity of a network, and return its name."""
+        capacity, counts = self.base.lookup(network).capacity, self.base._node_counts()
+        if isinstance(capacity, int) and counts:
+            capacity = GrowingCapacity(capacity, counts)
+        self._declare(f"room_of_{network}", load(self.subclass.module.bind(f"capacity_of_{network}", capacity)))
+        return f"room_of_{network}"
+
+    def _repeat(self, action: Action, messages: list[str], network: str, capacity: str) -> list[ast.stmt]:
+        """Return the action that delivers the head of a queue to `action`, and enqueues it again."""
+        own_name, *arguments = parameters_of(self.base, action)
+        m = own_name if "m" in arguments else "m"
+        declared = self.base.lookup(action.name)
+        domains = {**declared.arguments, **declared.contents, **declared.drawn}
+        bind, other = self.subclass.module.bind, "other" if m == "o" else "o"
+        queued = [templates.queued.expression(NETWORK=network, MESSAGE=name, M=m, OTHER=other) for name in messages]
+        return templates.repeat.statements(
+            NAME=f"repeat_{action.name}",
+            MESSAGES=fold(ast.BitOr(), [load("Base", name) for name in messages]),
+            DOMAINS={name: load(bind(f"{name}_of_{action.name}", domain)) for name, domain in domains.items()},
+            M=m,
+            ARGUMENTS=tuple(arguments),
+            QUEUED=fold(ast.Add(), queued),
+            CAPACITY=capacity,
+            GUARD=self.guards.of(action, m),
+            DELIVER=call_inherited.statements(ACTION=action.name, ARGUMENTS=(m, *arguments)),
+            NETWORK=network,
         )
 
-    def _repeat(self, network: str, action: Action, left: str) -> None:
-        assert action.message is not None
-        names = action.names
-        declared, types = self.base.lookup(action.name), ""
-        for name, kind in declared.arguments.items():
-            # its type may have no name, or it may be one of those in a collection
-            self.scope[f"{name}_of_{action.name}"] = declared.contents.get(name, kind)
-            types += f", {name}={name}_of_{action.name}"
-        messages = [f"{message.name}" for message in action.message.options]
-        of_link = "if o.src == m.src and o.dst == m.dst"
-        waiting = " + ".join(f"sum(1 for o in self.{network}.of(self.{one}) {of_link})" for one in messages)
-        self._action(
-            "repeat",
-            f"repeat_{action.name}",
-            f"@receive({' | '.join(f'Base.{one}' for one in messages)}{types})",
-            f"def repeat_{action.name}({', '.join(['self', 'm', *names[1:]])}):",
-            '    """A message is delivered, and comes again behind those that wait."""',
-            f"    require({left})",
-            f"    within({waiting} < self.room_of_{network})",
-            *self._guard_of(action, ["m", *names[1:]]),
-            "    self.duplicated += 1",
-            f"    super().{action.name}({', '.join(['m', *names[1:]])})",
-            f"    self.{network}.send(m)",
-        )
 
-    # -- what cannot happen meanwhile
-
-    def _guards(self) -> None:
-        """Override each action of the model that a fault can keep from happening."""
-        for action in self.example.actions:
-            names = action.names
-            guard = self._guard_of(action, names) if action.kind != "init" else []
-            if guard:
-                arguments = ", ".join(names)
-                self.lines += [
-                    "",
-                    f"def {action.name}({', '.join(['self', *names])}):",
-                    '    """As in the model, where no fault is in the way."""',
-                    *guard,
-                    f"    super().{action.name}({arguments})",
-                ]
-
-    def _guard_of(self, action: Action, names: Sequence[str]) -> list[str]:
-        """What an action requires of its nodes; `names` are its arguments as the text calls them."""
-        message = names[0] if action.message is not None else ""
-        chosen = zip(names[bool(message) :], action.arguments.values(), strict=True)
-        own = [name for name, kind in chosen if kind == self.node]
-        fields = {} if action.message is None else action.message.fields
-        ends = [f"{message}.{end}" for end in ("src", "dst") if fields.get(end) == self.node]
-        networks = any(isinstance(kind, NetworkType) for kind in self.example.variables.values())
-        if message:
-            # who gets it: the one it is addressed to, or the one that the action is taken by
-            receiver = next((end for end in ends if end.endswith(".dst")), own[0] if own else None)
-            sender = next((end for end in ends if end.endswith(".src")), None)
-            acting, pair = [receiver] if receiver else [], [sender, receiver] if sender and receiver else []
-        elif networks:
-            acting, pair = own[:1], []
-        else:
-            # without messages a step of two nodes is a conversation
-            acting, pair = own[:2], own[:2] if len(own) > 1 else []
-        actor = _actor(action)
-        if networks and not message and actor is not None and actor.is_party:
-            # the party takes the step, which may be about a node that is down
-            acting = []
-        lines = []
-        if "crash" in self.budgets and acting:
-            lines.append(f"    require({' and '.join(f'{name} not in self.down' for name in acting)})")
-        if "partition" in self.budgets and pair:
-            lines.append(f"    require(({pair[0]} in self.away) == ({pair[1]} in self.away))")
-        elif "partition" in self.budgets and len(ends) == 1 and self._is_with_party(fields, own):
-            # a party is always among those who are not away
-            lines.append(f"    require({ends[0]} not in self.away)")
-        return lines
-
-    def _is_with_party(self, fields: Mapping[str, Type], own: Sequence[str]) -> bool:
-        """True if a message, of which one end is a node, goes from or to a party."""
-        others = [kind for end in ("src", "dst") if (kind := fields.get(end)) is not None and kind != self.node]
-        if others:
-            return isinstance(others[0], NodeType) and others[0].is_party
-        return not own and sum(kind.is_party for kind in node_types(self.example.types.values())) == 1
+_KEEPS_ALL = "its network keeps every message: any may be lost, or come twice, already"
 
 
-def _actor(action: Action) -> NodeType | None:
-    """The type of the node that takes a step: whom its message is for, or else the first among its arguments."""
-    if action.kind == "init":
-        return None
-    addressed = [] if action.message is None else [action.message.fields.get("dst")]
-    return next((kind for kind in [*addressed, *action.arguments.values()] if isinstance(kind, NodeType)), None)
+def _meaningless(model: type[Model], fault: str, reason: str) -> UsageError:
+    return UsageError(f"{fault} means nothing for {model.__name__}: {reason}")
+
+
+def _forms(network: Declaration) -> set[str]:
+    """Return the forms that a network has at any parameters."""
+    assert isinstance(network, Network)
+    return {network.form, "fifo"} if isinstance(network.order, Expression) else {network.form}
+
+
+def _value_types(declared: Declaration) -> Iterator[Declaration]:
+    """Yield the declarations nested in that of a variable, other than the keys of maps."""
+    for part in [declared.value_type] if isinstance(declared, Map) else nested_declarations(declared):
+        yield part
+        yield from _value_types(part)
+
+
+@frozen
+class _SelectByForm:
+    """Keeps the actions of a fault that fit the networks of an instance. `needs` has each one's network and forms."""
+
+    fault: str
+    needs: Mapping[str, tuple[str, set[str]]]
+
+    def __call__(self, model: Model, actions: tuple[Action, ...]) -> tuple[Action, ...]:
+        forms = {name: kind.form for name, kind in model.variables.items() if isinstance(kind, NetworkType)}
+        if set(forms.values()) == {"set"}:
+            raise _meaningless(type(model), self.fault, _KEEPS_ALL)
+        unfit = {name for name, (network, wanted) in self.needs.items() if forms.get(network) not in wanted}
+        return tuple(action for action in actions if action.name not in unfit)
+
+
+@frozen
+class _RefuseStaleResets:
+    """Refuses a subclass of the generated class that changes what a crash should reset, but inherits `crash`."""
+
+    base: type[Model]
+    variables: tuple[str, ...]
+
+    def __call__(self, model: Model, actions: tuple[Action, ...]) -> tuple[Action, ...]:
+        crash = next((action for action in actions if action.name == "crash"), None)
+        if crash is not None and crash.body.__code__.co_filename.startswith("<"):
+            for name in self.variables:
+                old, new = self.base.lookup(name), model._declared.get(name)
+                if new is None or new.durable != old.durable or (not old.durable and new.init != old.init):
+                    what = f"{type(model).__name__} redeclares {name} after its faults were added"
+                    raise UsageError(what, hint="apply with_faults to the subclass instead")
+        return actions

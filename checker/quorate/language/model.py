@@ -26,12 +26,13 @@ from quorate.language.exceptions import fault_of, place_of
 from quorate.language.fairness import with_fairness
 from quorate.language.misdeclared import variable_for
 from quorate.language.overrides import bound_fairness, bound_property
-from quorate.language.params import Constant, NodeCount, Param, constant_data, unknown_parameter
+from quorate.language.params import Constant, NodeCount, Param, constant_data, growth, unknown_parameter
+from quorate.language.promises import refuse_reshaped_variables
 from quorate.language.properties import Property, Violates
 from quorate.language.random_arguments import ChanceError
 from quorate.language.reserved import is_special, refuse_reserved_names, refused
 from quorate.language.state import State, Transition, data_of
-from quorate.language.timers import TICK, stands_still, tick_for
+from quorate.language.timers import provide_tick, stands_still
 from quorate.language.titles import title_of
 from quorate.language.types import (
     UNSET,
@@ -72,6 +73,8 @@ class Model:
     # the actions that are the environment's, and what each of them is: see `with_faults`
     fault_actions: ClassVar[Mapping[str, str]] = {}
     _failing: ClassVar[str | None] = None
+    # how generated subclasses adjust the actions of each instance: see `wrappers.py`
+    _action_rewrites: ClassVar[tuple[Callable[[Model, tuple[Action, ...]], tuple[Action, ...]], ...]] = ()
     # whether the class body, or that of a base, declares a table or a transaction
     _has_database: ClassVar[bool] = False
     # the same for a process
@@ -97,8 +100,8 @@ class Model:
             from quorate.language.processes.build import build_processes
 
             build_processes(cls)
-        if TICK not in vars(cls) and (tick := tick_for(cls, cls._declarations(Declaration))) is not None:
-            setattr(cls, TICK, tick)
+        provide_tick(cls)
+        refuse_reshaped_variables(cls)
         for name, counter in counters(cls._declarations(Version)):
             if getattr(vars(cls).get(name), "of", None) is not counter.of:
                 setattr(cls, name, counter)
@@ -119,11 +122,9 @@ class Model:
                 raise unknown_parameter(type(self).__name__, name, declared)
         in_use = {name: param.check(values.get(name, param.default)) for name, param in declared.items()}
         in_use |= {name: counts[name].check(value) for name, value in values.items() if name not in declared}
-        # with more nodes than were written down there is more on its way between them
-        more = (-(-values[name] // count.resolve({})) for name, count in counts.items() if name in values)
         put = object.__setattr__
         put(self, "parameters_in_use", in_use)
-        self._resolve(Resolver(in_use, max(more, default=1) ** 2))
+        self._resolve(Resolver(in_use, growth(counts, in_use)))
         put(self, "_working", None)
         put(self, "_frozen", False)
         put(self, "_sent", [])
@@ -316,6 +317,8 @@ class Model:
             if (wrong := misused(action)) is not None:
                 is_listed = action.fair_as and (action.fair_per or action.fair_where)
                 raise refused(type(self), "Q011", wrong[0], "fairness" if is_listed else action.name, wrong[1])
+        for rewrite in self._action_rewrites:
+            found = rewrite(self, found)
         return found
 
     def _unfit(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:

@@ -197,6 +197,25 @@ class NodeCount(Param):
         return int(values.get(str(self.name), self.default))  # type: ignore[arg-type]
 
 
+def growth(counts: Mapping[str, NodeCount], values: Mapping[str, Constant]) -> int:
+    """Return the factor for capacities given as plain numbers: with more nodes than declared, more is in transit."""
+    ratios = (-(-count.resolve(values) // count.resolve({})) for count in counts.values())
+    return max(ratios, default=1) ** 2
+
+
+class GrowingCapacity(Expression):
+    """A capacity that is declared as a plain number, as the parameters scale it."""
+
+    def __init__(self, declared: int, counts: Mapping[str, NodeCount]) -> None:
+        self.declared, self.counts = declared, counts
+
+    def __str__(self) -> str:
+        return self.name or str(self.declared)
+
+    def resolve(self, values: Mapping[str, Constant]) -> int:
+        return self.declared * growth(self.counts, values)
+
+
 def unknown_parameter(model: str, name: str, declared: Mapping[str, Param]) -> ParameterError:
     """The error for a parameter that a model does not have."""
     known = f"its parameters are {', '.join(declared)}" if declared else "it has no parameters"

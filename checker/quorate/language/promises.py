@@ -6,6 +6,7 @@ as if it had been written in the class.
 
 from __future__ import annotations
 
+import ast
 import functools
 import inspect
 import typing
@@ -15,12 +16,14 @@ from typing import Any, ParamSpec
 
 from quorate.data.errors import DeclarationError, Span
 from quorate.data.frozen import frozen
-from quorate.host.digest import digest
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Var
 from quorate.language.places import declaration
 from quorate.language.properties import Property
-from quorate.language.source_text import run_text
+from quorate.language.reserved import refused
+from quorate.language.transform import property_templates as templates
+from quorate.language.transform.modules import GeneratedModule
+from quorate.language.transform.syntax import call, generator, item, load
 
 P = ParamSpec("P")
 
@@ -50,9 +53,10 @@ class Promise(Property):
     made when it is first asked for."""
 
     rule: FunctionType
-    applied: tuple[tuple[Takes, Any], ...]
+    applied: dict[str, tuple[Takes, Any]]
+    """The variable or method for each parameter of the rule that was given one."""
 
-    def __init__(self, kind: str, rule: FunctionType, applied: tuple[tuple[Takes, Any], ...]) -> None:
+    def __init__(self, kind: str, rule: FunctionType, applied: dict[str, tuple[Takes, Any]]) -> None:
         vars(self).update(kind=kind, given=rule.__name__, rule=rule, applied=applied)
 
     def __set_name__(self, owner: type, name: str) -> None:
@@ -62,17 +66,19 @@ class Promise(Property):
     def predicate(self) -> Callable[..., bool]:
         """The function that the compiler reads."""
         states = ("old", "new") if self.kind == "step_invariant" else ("self",)
-        takes, first = self.applied[0]
-        loops, place = "", ""
-        if takes.each and isinstance(first, Declaration):
-            for level in range(_depth(first)):
-                loops += f" for k{level} in {states[0]}.{first.name}{place}"
-                place += f"[k{level}]"
-        values = [_read(state, takes, given) + place for state in states for takes, given in self.applied]
-        call = f"{self.rule.__name__}({', '.join(values)})"
-        text = f"def {self.name}({', '.join(states)}):\n    return {f'all({call}{loops})' if loops else call}\n"
-        mark = digest(text)[:8]
-        scope = run_text(text, f"<{self.name} {mark}>", {})
+        variables = self.applied
+        parameters = list(inspect.signature(self.rule).parameters.values())
+        by_keyword = len(states) == 1 and any(
+            name != parameter.name or parameter.kind is parameter.KEYWORD_ONLY
+            for name, parameter in zip(variables, parameters, strict=False)
+        )
+        values = [_read(state, *argument) for state in states for argument in variables.values()]
+        rule = load(self.rule.__name__)
+        condition = call(rule, **dict(zip(variables, values, strict=True))) if by_keyword else call(rule, *values)
+        if loops := _loops(states[0], *max(variables.values(), key=lambda argument: _levels(*argument))):
+            condition = call(load("all"), generator(condition, loops))
+        definition = templates.predicate.statements(NAME=self.name, STATES=states, CONDITION=condition)
+        scope = GeneratedModule(self.name, {}).run(definition)
         made: FunctionType = scope[self.name]
         # the property may have the name of its rule, which is what its text means
         scope[self.rule.__name__] = self.rule
@@ -131,15 +137,42 @@ def _applied(
         what = f"{rule.__name__} takes {len(signature.parameters)} of the model's variables"
         raise DeclarationError("Q020", what, f"write {rule.__name__}({wanted})") from None
     hints = typing.get_type_hints(rule, include_extras=True)
-    takes = [hint.__metadata__[0] for hint in list(hints.values())[: len(given)]]
-    for one, (name, variable) in zip(takes, given.items(), strict=True):
-        _refuse_other(rule.__name__, name, one, variable)
-    return Promise(kind, rule, tuple(zip(takes, given.values(), strict=True)))
+    applied = {}
+    for name, variable in given.items():
+        # the one variable of a rule about steps is described by the rule's first parameter
+        parameter = name if name in inspect.signature(rule).parameters else next(iter(hints), name)
+        takes = next((t for t in getattr(hints.get(parameter), "__metadata__", ()) if isinstance(t, Takes)), None)
+        if takes is None:
+            what = f"the parameter {name} of {rule.__name__} does not say what it takes"
+            raise DeclarationError("Q020", what, "annotate it with Annotated[Any, Takes(...)]")
+        _refuse_other(rule.__name__, name, takes, variable)
+        applied[name] = takes, variable
+    if len({_levels(*argument) for argument in applied.values()} - {0}) > 1:
+        what = f"{rule.__name__} is given maps of different depths"
+        raise DeclarationError("Q020", what, "give it maps with the same keys, or methods that return one value")
+    return Promise(kind, rule, applied)
+
+
+def refuse_reshaped_variables(model: Any) -> None:
+    """Raise LoadError if a class redeclares a variable so that an inherited property template would misread it."""
+    listed = [value for value in (model.properties, model.lemmas) if isinstance(value, list | tuple)]
+    for prop in [*model._declarations(Promise).values(), *(entry for entries in listed for entry in entries)]:
+        for takes, given in prop.applied.values() if isinstance(prop, Promise) else ():
+            current = model.lookup(given.name) if isinstance(given, Declaration) and given.name else None
+            if isinstance(current, Declaration) and _shape(takes, current) != _shape(takes, given):
+                what = f"{prop.name} was declared for another type of {given.name}"
+                cure = f"declare {prop.rule.__name__}(...) again in {model.__name__}"
+                raise refused(model, "Q020", what, given.name, cure)
+
+
+def _shape(takes: Takes, variable: Declaration) -> tuple[int, bool, bool]:
+    """Return all that the generated predicate assumes about the type of a variable."""
+    return _levels(takes, variable), takes.members and isinstance(_meant(variable), Map), takes.fits(variable)
 
 
 def _refuse_other(rule: str, name: str, takes: Takes, given: Any) -> None:
     """Raises DeclarationError for what is no variable that fits, and no method either."""
-    if isinstance(given, FunctionType):
+    if isinstance(given, FunctionType) and given.__name__.isidentifier():
         return
     if not isinstance(given, Declaration) or not given.is_variable:
         cure = f"give it {takes.words}, or a method that returns one"
@@ -149,14 +182,29 @@ def _refuse_other(rule: str, name: str, takes: Takes, given: Any) -> None:
         raise DeclarationError("Q020", what, f"give it {takes.words}, or a method that returns one")
 
 
-def _read(state: str, takes: Takes, given: Any) -> str:
-    """The text that reads a variable, or calls a method of the model."""
+def _read(state: str, takes: Takes, given: Any) -> ast.expr:
+    """Return the argument of a rule: a variable, its entry for the keys of `_loops`, or the result of a method."""
     if isinstance(given, FunctionType):
-        return f"{state}.{given.__name__}()"
-    variable = f"{state}.{given.name}"
-    if takes.members and isinstance(_meant(given), Map):
-        return f"{{k for k in {variable} if {variable}[k]}}"
-    return variable
+        return call(load(state, given.__name__))
+    value = load(state, given.name)
+    for level in range(_levels(takes, given)):
+        value = item(value, load(f"k{level}"))
+    if takes.members and not takes.each and isinstance(_meant(given), Map):
+        return templates.members.expression(MAP=value)
+    return value
+
+
+def _loops(state: str, takes: Takes, given: Any) -> list[tuple[str, ast.expr]]:
+    """Return the loops over the keys of the maps to whose values a rule applies."""
+    loops: list[tuple[str, ast.expr]] = []
+    for level in range(_levels(takes, given)):
+        loops.append((f"k{level}", item(loops[-1][1], load(loops[-1][0])) if loops else load(state, given.name)))
+    return loops
+
+
+def _levels(takes: Takes, given: Any) -> int:
+    """Return the number of maps around the values to which a rule applies one by one."""
+    return _depth(given) if takes.each and isinstance(given, Declaration) else 0
 
 
 def _claim(rule: Callable[..., bool]) -> str:

@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from types import FunctionType
+import ast
+from collections.abc import Iterator
 from typing import Any
 
-from quorate.host.digest import digest
-from quorate.language.actions import Action, ActionDeclaration, require
+from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression
-from quorate.language.source_text import run_text
+from quorate.language.reserved import refused
+from quorate.language.transform import timer_templates as templates
+from quorate.language.transform.modules import GeneratedModule
+from quorate.language.transform.syntax import attribute, call, disjunction, generator, item, load, parenthesized
+from quorate.language.transform.templates import Template
 from quorate.language.types import UNSET
 
 TICK = "tick"
-_PLACE = "<time in "
-"""What the place of the text of a `tick` that was made begins with."""
+_TITLE = "time in"
+"""The start of the pseudo file name of a generated `tick`."""
 
 
 class Timer(Option):
@@ -31,34 +34,63 @@ class Timer(Option):
         super().__init__(Int(0, most), init=init, durable=durable)
 
 
-def tick_for(model: type, declared: Mapping[str, Declaration]) -> ActionDeclaration | None:
-    """The action that lets time pass for the timers among the variables of a model; None if its class declares none."""
-    timed = {name: depth for name, one in declared.items() if one.is_variable and (depth := _depth(one)) >= 0}
-    if timed.keys().isdisjoint(vars(model)):
-        return None
-    due = [f"{_within(name, depth)} == 0{_loops(name, depth)}" for name, depth in timed.items()]
-    on = [f"{_within(name, depth)} is not None{_loops(name, depth)}" for name, depth in timed.items()]
-    lines = [
-        "def tick(self):",
-        '    """Time passes, for all timers alike; not while one of them is due."""',
-        *(f"    require(not {_any(text)})" for text in due),
-        f"    require({' or '.join(map(_any, on))})",
-    ]
-    for name, depth in timed.items():
-        place, indent = f"self.{name}", "    "
-        for level in range(depth):
-            lines.append(f"{indent}for k{level} in {place}.keys():")
-            place, indent = f"{place}[k{level}]", f"{indent}    "
-        lines += [f"{indent}if {place} is not None:", f"{indent}    {place} -= 1"]
-    text = "\n".join(lines) + "\n"
-    place = f"{_PLACE}{model.__name__} {digest(text)[:8]}>"
-    body: FunctionType = run_text(text, place, {"require": require})[TICK]
-    return ActionDeclaration("action", body)
+def provide_tick(model: Any) -> None:
+    """Give a new model class the action that advances its timers, unless it has its own or inherits one that fits.
+
+    Raises LoadError if it has other timers than an inherited `tick` was written for.
+    """
+    if TICK in vars(model):
+        return
+    timers = _timers(model)
+    owner = next((base for base in model.__mro__ if TICK in vars(base)), None)
+    if owner is None or _is_generated(getattr(vars(owner)[TICK], "body", None)):
+        if timers != _timers(owner):
+            setattr(model, TICK, ActionDeclaration("action", _tick(model.__name__, timers)))
+    elif timers and all(timers != _timers(base) for base in model.__bases__):
+        what = f"{model.__name__} has other timers than {owner.__name__}.{TICK} was written for"
+        raise refused(model, "Q019", what, None, f"define {TICK} in {model.__name__}, and advance all timers there")
 
 
 def lets_time_pass(action: Action) -> bool:
     """True for the action that was made for the timers of a model, not for one that only has its name."""
-    return action.name == TICK and action.body.__code__.co_filename.startswith(_PLACE)
+    return action.name == TICK and _is_generated(action.body)
+
+
+def _is_generated(body: Any) -> bool:
+    return body is not None and body.__code__.co_filename.startswith(f"<{_TITLE} ")
+
+
+def _timers(model: Any) -> dict[str, int]:
+    """Return the timer variables of a model class, each with the number of maps around its timers."""
+    declared = model._declarations(Declaration) if hasattr(model, "_declarations") else {}
+    return {name: depth for name, kind in declared.items() if kind.is_variable and (depth := _depth(kind)) >= 0}
+
+
+def _tick(model: str, timers: dict[str, int]) -> Any:
+    """Generate the body of `tick`. Without timers it is never enabled."""
+    due = [_some_timer(templates.is_due, name, depth) for name, depth in timers.items()]
+    definition = templates.tick.statements(
+        NONE_DUE=[guard for condition in due for guard in templates.not_due.statements(SOME_DUE=condition)],
+        SOME_RUNNING=disjunction([_some_timer(templates.is_running, name, depth) for name, depth in timers.items()]),
+        COUNT_DOWN=[step for name, depth in timers.items() for step in _count_down(load("self", name), depth)],
+    )
+    return GeneratedModule(f"{_TITLE} {model}", templates.NAMES).run(definition)[TICK]
+
+
+def _some_timer(condition: Template, name: str, depth: int) -> ast.expr:
+    """Return the expression that a condition holds for some timer of a variable."""
+    if depth == 0:
+        return parenthesized(condition.expression(TIMER=load("self", name)))
+    maps = [load("self", name), *(load(f"t{level}") for level in range(1, depth))]
+    loops = [(f"t{level}", call(attribute(outer, "values"))) for level, outer in enumerate(maps, 1)]
+    return call(load("any"), generator(condition.expression(TIMER=f"t{depth}"), loops))
+
+
+def _count_down(place: ast.expr, depth: int, level: int = 0) -> list[ast.stmt]:
+    if level == depth:
+        return templates.count_down.statements(TIMER=place)
+    body = _count_down(item(place, load(f"k{level}")), depth, level + 1)
+    return templates.for_each_key.statements(KEY=f"k{level}", MAP=place, BODY=body)
 
 
 def stands_still(declared: Declaration) -> bool:
@@ -77,26 +109,12 @@ def _depth(declared: Declaration) -> int:
 
 
 def _has_timer(declared: Declaration) -> bool:
-    return isinstance(declared, Timer) or any(map(_has_timer, _parts(declared)))
+    return isinstance(declared, Timer) or any(map(_has_timer, nested_declarations(declared)))
 
 
-def _parts(declared: Declaration) -> Iterator[Declaration]:
+def nested_declarations(declared: Declaration) -> Iterator[Declaration]:
     """The declarations that one is made of."""
     for value in vars(declared).values():
         for part in value.values() if isinstance(value, dict) else value if isinstance(value, tuple) else (value,):
             if isinstance(part, Declaration):
                 yield part
-
-
-def _within(name: str, depth: int) -> str:
-    return f"t{depth}" if depth else f"self.{name}"
-
-
-def _loops(name: str, depth: int) -> str:
-    """The loops over the values of maps in maps: `for t1 in self.clock.values()`."""
-    places = [f"self.{name}", *(f"t{level}" for level in range(1, depth + 1))]
-    return "".join(f" for t{level} in {places[level - 1]}.values()" for level in range(1, depth + 1))
-
-
-def _any(text: str) -> str:
-    return f"any({text})" if " for " in text else f"({text})"

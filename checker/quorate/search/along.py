@@ -1,6 +1,6 @@
 """Runs that take certain steps in order: `time_out(s1), ..., become_leader(s1), ...`.
 
-A model that takes only such runs is a subclass, written as text and compiled like any other. It has one variable more:
+A model that takes only such runs is a generated subclass (`scenario.py`). It has one variable more:
 a number with a bit for each place in the sequence that the run may have come to. So every engine that takes a model can
 be kept to a sequence.
 
@@ -10,42 +10,25 @@ has to be looked at again: see `Along.watching` and `Along.is_early`.
 
 from __future__ import annotations
 
-import hashlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from quorate.data.errors import ParameterError
 from quorate.data.frozen import frozen
 from quorate.data.reasons.runs import RestCanFollow, in_words
 from quorate.data.reasons.symmetry import KeptToSequence
-from quorate.data.reasons.unknown import GIVEN_STEPS, StepNotSeen
+from quorate.data.reasons.unknown import StepNotSeen
 from quorate.data.reasons.vacuous import StepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
-from quorate.data.trace import Data, Trace
+from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst
-from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.printed import PrintedCall
 from quorate.language.properties import Property
-from quorate.language.source_text import run_text
-from quorate.language.types import (
-    BagType,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    MessageType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-)
-from quorate.runs.asked import read_steps, step_meant
+from quorate.runs.asked import read_steps
 from quorate.runs.reads import with_claim
 from quorate.runs.reason import Reason, because, explain_property
+from quorate.search.scenario import ScenarioModel
 
 MOST = 60
 """The most steps of a sequence: a number of the language has a bit for each, and one more."""
@@ -95,9 +78,9 @@ class Along:
         self.original, self.watching = model, watching
         self.text, self.steps = " ".join(text.split()), _steps(text)
         self.variable = _unused(model)
-        scope = _KeptModelText(model, self.steps, self.variable, watching, asked).built()
-        made: type[Model] = scope[type(model).__name__]
-        self.place: str = scope["PLACE"]
+        scenario = ScenarioModel(model, self.steps.calls, self.steps.gaps, self.variable, watching)
+        made = scenario.build(asked)
+        scope, self.place = scenario.module.names, scenario.module.path
         self.model = made(**model.parameters_in_use)
         self.taken = [
             Property("reachable", scope[f"{self.variable}_taken_{k}"]) for k in range(1, len(self.steps.texts) + 1)
@@ -215,147 +198,3 @@ def _unused(model: Model) -> str:
     while any(one.startswith(name) for one in taken):
         name += "_"
     return name
-
-
-class _KeptModelText:
-    """The source of the subclass, and what it refers to."""
-
-    def __init__(
-        self,
-        model: Model,
-        steps: StepSequence,
-        variable: str,
-        watching: Property | None,
-        asked: Sequence[Property],
-    ) -> None:
-        self.model, self.steps, self.name, self.variable = model, steps, variable, f"self.{variable}"
-        self.scope: dict[str, Any] = {"Base": type(model)}
-        self.properties = asked
-        self.met = ""
-        if watching is not None:
-            self.scope[f"{variable}_watched"] = watching.predicate
-            is_met = "not " if watching.kind == "invariant" else ""
-            self.met = f"{self.variable}_met or {is_met}{variable}_watched(self)"
-        self.asked: dict[str, list[tuple[int, str]]] = {}
-        for place, call in enumerate(steps.calls):
-            action, known = step_meant(model, call)
-            kinds = action.kinds
-            conditions = [self._all(name, kinds[name], value) for name, value in known.items()]
-            self.asked.setdefault(action.name, []).append((place, " and ".join(conditions)))
-
-    def built(self) -> dict[str, Any]:
-        """What the text defines."""
-        name, last = type(self.model).__name__, len(self.steps.texts)
-        lines = [
-            "from quorate import Bool, Int, within",
-            "",
-            "",
-            f"class {name}(Base):",
-            f"    {self.name} = Int(0, {2 ** (last + 1) - 1}, init=1)",
-            *([f"    {self.name}_met = Bool(init=False)"] if self.met else []),
-            "",
-            # one place for all actions, whose condition may be named in a verdict
-            f"    def {self.name}_keep(self, {GIVEN_STEPS}):",
-            f"        within({GIVEN_STEPS})",
-        ]
-        for action in self.model.actions:
-            if action.kind != "init":
-                lines += ["", *(f"    {line}" for line in self._action(action))]
-        for place in range(1, last + 1):
-            lines += ["", "", f"def {self.name}_taken_{place}(self):", f"    return {self.variable} >= {2**place}"]
-        lines += ["", "", f"def {self.name}_unfinished(self):", f"    return {self.variable} < {2**last}"]
-        if self.met:
-            lines += [
-                "",
-                "",
-                f"def {self.name}_unseen(self):",
-                f"    return {self.variable} < {2**last} or not ({self.met})",
-            ]
-        for number, prop in enumerate(self.properties):
-            self.scope[f"{self.name}_asked_{number}"] = prop.predicate
-            states = ("old", "new") if prop.kind == "step_invariant" else ("new",)
-            come = f"new.{self.name}"
-            whole = f"{come} >= {2**last} and" if prop.kind == "reachable" else f"{come} < {2**last} or"
-            given = ", ".join(states)
-            lines += ["", "", f"def {self.name}_behind_{number}({given}):"]
-            lines += [f"    return {whole} {self.name}_asked_{number}({given})"]
-        text = "\n".join(lines) + "\n"
-        digest = hashlib.sha256(f"{type(self.model).__module__}.{name}\n{text}".encode()).hexdigest()[:8]
-        place_name = f"<{name} along {digest}>"
-        scope = {**self.scope, "__name__": type(self.model).__module__, "PLACE": place_name}
-        return run_text(text, place_name, scope)
-
-    def _action(self, action: Action) -> Iterator[str]:
-        """The action, which goes on in the sequence or is cut."""
-        yield f"def {action.name}({', '.join(['self', *action.names])}):"
-        to = f"{self.name}_to"
-        yield f"    {to} = {self.variable} & {sum(2**gap for gap in self.steps.gaps)}"
-        for place, condition in self.asked.get(action.name, ()):
-            also = f" and {condition}" if condition else ""
-            yield f"    if ({self.variable} & {2**place}) != 0{also}:"
-            yield f"        {to} |= {2 ** (place + 1)}"
-        for gap in sorted(self.steps.gaps, reverse=True):
-            # whoever may wait here need not wait for an earlier step
-            yield f"    if ({to} & {2**gap}) != 0:"
-            yield f"        {to} &= {-(2**gap)}"
-        if self.met:
-            # of the state before the step: that behind the last one is looked at by `unseen`
-            yield f"    {to}_met = {self.met}"
-        yield f"    super().{action.name}({', '.join(action.names)})"
-        yield f"    self.{self.name}_keep({to} != 0)"
-        yield f"    {self.variable} = {to}"
-        if self.met:
-            yield f"    {self.variable}_met = {to}_met"
-
-    # -- arguments
-
-    def _same(self, place: str, kind: Type, value: Data) -> Iterator[str]:
-        """Conditions that all hold if there is a certain value at a place, as far as it is known."""
-        match kind:
-            case _ if value is ...:
-                return
-            case OptionType() if value is None:
-                yield f"{place} is None"
-            case OptionType():
-                yield f"{place} is not None"
-                yield from self._same(place, kind.of, value)
-            case BoolType():
-                yield place if value else f"not {place}"
-            case IntType():
-                yield f"{place} == {value}"
-            case NodeType(symmetric=False):
-                yield f"{place}.index == {_labels(kind).index(value)}"
-            case NodeType(name=str(name)):
-                yield f"{place} == [n for n in self.{name}][{_labels(kind).index(value)}]"
-            case EnumType():
-                name = f"{self.name}_{kind.enum.__name__}"
-                self.scope[name] = kind.enum
-                yield f"{place} == {name}.{value}"
-            case RecordType():
-                for name, part in (value["value"] if isinstance(kind, MessageType) else value).items():
-                    yield from self._same(f"{place}.{name}", kind.fields[name], part)
-            case MapType():
-                for key, part in value["#map"]:
-                    there, same = self._all("k", kind.key_type, key), self._all("v", kind.value_type, part)
-                    yield f"all(not ({there}) or ({same}) for k, v in {place}.items())"
-            case SetType() | BagType():
-                items = next(iter(value.values()))
-                yield f"len({place}) == {len(items)}"
-                for item in items:
-                    yield f"any({self._all('x', kind.element, item)} for x in {place})"
-            case SeqType():
-                yield f"len({place}) == {len(value)}"
-                for number, part in enumerate(value):
-                    yield from self._same(f"{place}[{number}]", kind.element, part)
-            case _:
-                hint = "leave it out, or write ... for it"
-                raise ParameterError(f"a {kind.describe()} cannot be asked for", hint=hint)
-
-    def _all(self, place: str, kind: Type, value: Data) -> str:
-        """The same as one condition."""
-        return " and ".join(self._same(place, kind, value)) or "True"
-
-
-def _labels(kind: NodeType) -> list[str]:
-    """The names of the nodes of a type, as they are printed."""
-    return [kind.label(index) for index in range(kind.n)]

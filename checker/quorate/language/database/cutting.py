@@ -11,6 +11,7 @@ from quorate.language.database.clients import Clients
 from quorate.language.database.declared import Database, DatabaseTable, Transaction
 from quorate.language.database.names import TransactionMethod
 from quorate.language.database.reading import ADVISORY, TableQuery
+from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter
 
 FAILURES = {
     "unique": (("IntegrityError", "DatabaseError", "Exception"), "violates a unique constraint"),
@@ -28,8 +29,10 @@ CHECKED_LATE = ("unique", "foreign")
 """The failures of a statement that may have changed other rows before."""
 
 
-class MethodCutter(TransactionMethod):
+class MethodCutter(TransactionMethod, MethodSplitter):
     """Cuts one method into steps. What a statement does is up to `statements.py`."""
+
+    rejoins = False
 
     def __init__(
         self,
@@ -53,63 +56,65 @@ class MethodCutter(TransactionMethod):
         """The statement that the method begins with."""
         self.reached: set[str] = set()
         """The steps that another one leads to."""
+        self.asked = False
+        """Whether the current path through a step has run a statement of the database."""
 
-    # -- what comes next
+    # -- splitting
 
     def go(self, block: BlockLeft, *, asked: bool) -> list[ast.stmt]:
         """All that comes next, up to the next step. `asked` says that this step has asked the database already."""
-        found: list[ast.stmt] = []
-        for number, node in enumerate(block.body):
-            rest = block.after(number + 1)
-            match node:
-                case ast.Expr(value) | ast.Assign([ast.Name()], value) if (
-                    query := self.reader.query(value)
-                ) is not None:
-                    return found + self.move(block.after(number), query, node)
-                case ast.With():
-                    inner, saved = self.enter(node, rest)
-                    return found + saved + self.go(inner, asked=asked)
-                case ast.Try():
-                    return found + self.go(BlockLeft(tuple(node.body), "try", node, rest), asked=asked)
-                case ast.While():
-                    return found + self.go(BlockLeft((), "while", node, rest), asked=asked)
-                case ast.Return() | ast.Break() | ast.Continue():
-                    return found + self.leave(block, node, asked=asked)
-                case ast.Raise():
-                    return found + self.fail(block, _raised(node), node)
-                case ast.If() if self.has_steps(node):
-                    ways = [
-                        self.go(BlockLeft(tuple(way), "branch", node, rest), asked=asked)
-                        for way in (node.body, node.orelse)
-                    ]
-                    return found + self.choose(node, *ways)
-                case _ if asked and _is_noticed(node, self.me):
-                    return found + self.move(block.after(number), "step", node)
-                case _:
-                    self.learn(node)
-                    is_told = not asked and _is_noticed(node, self.me)
-                    found += map(self.lasting, self.told(node) if is_told else [node])
-        return found + self.end_of(block, asked=asked)
+        before, self.asked = self.asked, asked
+        statements = self.continuation(block)
+        self.asked = before
+        return statements
 
-    def end_of(self, block: BlockLeft, *, asked: bool) -> list[ast.stmt]:
-        """What comes next at the end of a block."""
-        if block.kind == "transaction":
-            return self.move(block, "commit", block.node)
-        if block.kind == "savepoint":
-            assert block.around is not None
-            return self.savepoint("release", block) + self.go(block.around, asked=asked)
-        if block.kind == "while":
-            if block.node in self.turning:
-                # others may come between two turns without a statement
-                return self.move(dataclasses.replace(block, body=()), "turn", block.node)
-            self.turning.append(block.node)
-            turn = self.go(BlockLeft(tuple(block.node.body), "while", block.node, block.around), asked=asked)
-            self.turning.pop()
-            if isinstance(block.node.test, ast.Constant) and block.node.test.value:
-                return turn
-            assert block.around is not None
-            return self.choose(block.node, turn, self.go(block.around, asked=asked))
-        return self.finish() if block.around is None else self.go(block.around, asked=asked)
+    def statement(self, node: ast.stmt, block: BlockLeft) -> Fragment:
+        match node:
+            case ast.Expr(value) | ast.Assign([ast.Name()], value) if (query := self.reader.query(value)) is not None:
+                return Fragment(self.move(block, query, node), False)
+            case ast.With():
+                inner, saved = self.enter(node, block.after(1))
+                return Fragment(saved + self.continuation(inner), False)
+            case ast.Try():
+                return Fragment(self.continuation(BlockLeft(tuple(node.body), "try", node, block.after(1))), False)
+            case ast.Raise():
+                return Fragment(self.fail(block, _raised(node), node), False)
+        is_noticed = _is_noticed(node, self.me)
+        if self.asked and is_noticed:
+            return Fragment(self.move(block, "step", node), False)
+        self.learn(node)
+        return Fragment([*map(self.lasting, self.told(node) if is_noticed else [node])], True)
+
+    def condition(self, test: ast.expr) -> ast.expr:
+        translated: ast.expr = self.lasting(test)
+        return translated
+
+    def loop_head(self, loop: BlockLeft) -> Fragment:
+        if loop.node in self.turning:
+            # others may come between two turns without a statement
+            return Fragment(self.move(dataclasses.replace(loop, body=()), "turn", loop.node), False)
+        return super().loop_head(loop)
+
+    def loop_body(self, body: BlockLeft) -> list[ast.stmt]:
+        self.turning.append(body.node)
+        statements = super().loop_body(body)
+        self.turning.pop()
+        return statements
+
+    def leave(self, block: BlockLeft, jump: Jump | None) -> Fragment:
+        """Release a savepoint, or end the step before the COMMIT of a transaction."""
+        if block.kind != "transaction":
+            return Fragment(self.savepoint("release", block) if block.kind == "savepoint" else [], True)
+        around = block.around
+        assert around is not None
+        if jump is None:
+            return Fragment(self.move(block, "commit", block.node), False)
+        if isinstance(jump, ast.Return) and around.around is None and not around.body:
+            # the same COMMIT as at the end
+            return Fragment(self.move(dataclasses.replace(block, body=()), "commit", block.node), False)
+        # the jump goes on after the COMMIT
+        rest = dataclasses.replace(around, body=(jump,))
+        return Fragment(self.move(BlockLeft((), "transaction", block.node, rest), "commit", jump), False)
 
     def enter(self, node: ast.With, rest: BlockLeft) -> tuple[BlockLeft, list[ast.stmt]]:
         """The block of a transaction, or of a savepoint inside of one, and what is done where it begins."""
@@ -118,31 +123,6 @@ class MethodCutter(TransactionMethod):
         inner = BlockLeft(tuple(node.body), "savepoint", node, rest)
         self.savepoints = max(self.savepoints, inner.savepoints)
         return inner, self.savepoint("save", inner)
-
-    def choose(self, node: ast.If | ast.While, then: list[ast.stmt], other: list[ast.stmt]) -> list[ast.stmt]:
-        """One of two ways."""
-        condition = self.lasting(node.test)
-        return [ast.copy_location(ast.If(condition, then or [ast.Pass()], other), node)]
-
-    def leave(self, block: BlockLeft, node: ast.stmt, *, asked: bool) -> list[ast.stmt]:
-        """`return`, `break` and `continue`: out of the blocks, with a COMMIT on the way."""
-        found: list[ast.stmt] = []
-        while block.around is not None and (isinstance(node, ast.Return) or block.kind != "while"):
-            if block.kind == "savepoint":
-                found += self.savepoint("release", block)
-            if block.kind == "transaction":
-                if isinstance(node, ast.Return) and block.around.around is None and not block.around.body:
-                    # the same COMMIT as at the end
-                    return found + self.move(dataclasses.replace(block, body=()), "commit", block.node)
-                rest = dataclasses.replace(block.around, body=(node,))
-                return found + self.move(BlockLeft((), "transaction", block.node, rest), "commit", node)
-            block = block.around
-        if isinstance(node, ast.Return):
-            return found + self.finish()
-        if isinstance(node, ast.Continue):
-            return found + self.end_of(dataclasses.replace(block, body=()), asked=asked)
-        assert block.around is not None
-        return found + self.go(block.around, asked=asked)
 
     def fail(self, block: BlockLeft | None, error: str, node: ast.stmt) -> list[ast.stmt]:
         """An error leaves the blocks: a transaction is rolled back, an `except` goes on."""
@@ -232,7 +212,7 @@ class MethodCutter(TransactionMethod):
             self.places[key] = StepPlace(next(name for name in names if name not in taken), block, does, node)
         return self.places[key]
 
-    def has_steps(self, node: ast.AST) -> bool:
+    def has_boundary(self, node: ast.stmt) -> bool:
         """True if a statement has another one in it, or leads elsewhere."""
         leads = ast.With | ast.Try | ast.Return | ast.Raise | ast.While | ast.Break | ast.Continue
         return any(

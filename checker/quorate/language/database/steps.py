@@ -84,7 +84,7 @@ def _beginning(cutter: MethodCutter) -> tuple[list[ast.stmt], BlockLeft]:
                 block = BlockLeft(tuple(node.body), "try", node, rest)
             case ast.While(ast.Constant(True)):
                 block = BlockLeft(tuple(node.body), "while", node, rest)
-            case _ if cutter.has_steps(node):
+            case _ if cutter.has_boundary(node):
                 break
             case _:
                 cutter.learn(node)

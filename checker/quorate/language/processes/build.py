@@ -6,7 +6,7 @@ import ast
 import dataclasses
 import enum
 import functools
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
 
@@ -16,13 +16,13 @@ from quorate.language.contents import Contents, contents_meant
 from quorate.language.declarations import Declaration, Message, Union
 from quorate.language.made_functions import made_function
 from quorate.language.method_mistakes import StatementMistake
-from quorate.language.processes.cutting import GeneratorCutter
+from quorate.language.processes.cutting import GeneratorCutter, place_name
 from quorate.language.processes.declared import DONE, Process, places_named
 from quorate.language.processes.places import YieldPlace
 from quorate.language.random_arguments import Random
 from quorate.language.reserved import refused
 from quorate.language.source_text import tree_in_text
-from quorate.language.written import statements
+from quorate.language.transform import process_templates as templates
 
 
 def build_processes(model: type) -> None:
@@ -47,39 +47,59 @@ def _is_built(model: type, declared: Process) -> bool:
 
 
 def _processes(model: type) -> dict[str, Process]:
-    """The processes of a class by name. A plain method that overrides one is one, and has steps of its own."""
-    found: dict[str, Process] = {}
+    """Return the processes of a class by name, and remove the steps of those that it overrides."""
+    declarations: dict[str, list[Process]] = {}
     for base in reversed(model.__mro__):
-        for name, value in list(vars(base).items()):
+        for name, value in vars(base).items():
             if isinstance(value, Process):
-                if name in found and base is model:
-                    _take_away(model, found[name])
-                found[name] = value
-            elif name in found and isinstance(value, FunctionType):
-                found[name] = _anew(model, name, found[name], value)
-            elif name in found:
-                # a subclass has something else there
-                del found[name]
-    for name, declared in found.items():
-        if name not in vars(model) and not declared.chooses_from.isdisjoint(vars(model)):
-            # what self.Job means is another type here
-            found[name] = _anew(model, name, declared, declared.body)
-    return found
+                declarations.setdefault(name, []).append(value)
+    processes = {}
+    for name, (*overridden, declared) in declarations.items():
+        value = getattr(model, name)
+        if isinstance(value, FunctionType):
+            value = _redeclare(model, name, declared, value)
+        elif value is declared and _chooses_differently(model, declared):
+            _refuse_lost_overrides(model, declared)
+            value = _redeclare(model, name, declared, declared.body)
+        for earlier in [*overridden, declared]:
+            if earlier is not value:
+                _remove_steps(model, earlier, value.steps if isinstance(value, Process) else {})
+        if isinstance(value, Process):
+            processes[name] = value
+    return processes
 
 
-def _anew(model: type, name: str, declared: Process, body: FunctionType) -> Process:
-    """A process of a base class that has steps of its own in this one."""
-    _take_away(model, declared)
-    made = declared.overridden_by(body)
-    setattr(model, name, made)
-    made.__set_name__(model, name)
-    return made
+def _chooses_differently(model: type, declared: Process) -> bool:
+    """Return True if a class overrides a type or collection from which an inherited process chooses."""
+    return any(getattr(model, name, None) is not domain for name, domain in declared.chooses_from.items())
 
 
-def _take_away(model: type, declared: Process) -> None:
-    """Take the steps that a base class made of a process out of a class."""
-    for step in declared.steps:
-        setattr(model, step, None)
+def _redeclare(model: type, name: str, declared: Process, body: FunctionType) -> Process:
+    """Give a class its own copy of an inherited process, whose steps are yet to be built."""
+    copy = declared.overridden_by(body)
+    setattr(model, name, copy)
+    copy.__set_name__(model, name)
+    return copy
+
+
+def _remove_steps(model: type, overridden: Process, kept: Collection[str]) -> None:
+    """Hide the steps that a class inherits from a process that it overrides."""
+    for step in overridden.steps:
+        owner = next((base for base in model.__mro__ if step in vars(base)), model)
+        # the class that overrode the process may have given the name another meaning since
+        if step not in kept and owner is not model and getattr(owner, str(overridden.name), None) is overridden:
+            setattr(model, step, None)
+
+
+def _refuse_lost_overrides(model: type, declared: Process) -> None:
+    """Raise LoadError if rebuilding the steps of a process would discard a method that overrides one of them."""
+    for base in model.__mro__:
+        for step in declared.steps:
+            if isinstance(vars(base).get(step), FunctionType):
+                what = f"the steps of {declared.name} are rebuilt here, which would discard {base.__name__}.{step}"
+                raise refused(model, "Q615", what, step, f"override {step} in a subclass of {model.__name__}")
+        if vars(base).get(str(declared.name)) is declared:
+            return
 
 
 def _overridden_steps(model: type, declared: Process) -> Iterator[Diagnostic]:
@@ -106,27 +126,27 @@ class _ProcessBuilder:
             raise refused(model, "Q610", what, name, "a model is compiled from its text: write it in a .py file")
         self.tree = tree
         self.parameters = [one.arg for one in tree.args.args]
-        if self.parameters[1:] != [*declared.arguments]:
+        others = tree.args.posonlyargs or tree.args.kwonlyargs or tree.args.vararg or tree.args.kwarg
+        if others or self.parameters[1:] != [*declared.arguments]:
             wanted = ", ".join(["self", *declared.arguments])
             what = f"{name} has other arguments than its decorator"
             raise StatementMistake("Q610", what, tree, self.path, f"write def {name}({wanted})")
 
     def build(self) -> list[Diagnostic]:
         """Put all parts into the class; what the author has to change."""
-        me, *index = self.parameters
-        here = f"{me}.{self.name}" + (f"[{index[0]}]" if index else "")
-        cutter = GeneratorCutter(self.tree, self.path, f"{here} = PLACE\nreturn")
+        cutter = GeneratorCutter(self.tree, self.path, self.name)
         mistakes = [mistake.diagnostic for mistake in cutter.forgotten()]
         mistakes += [mistake.diagnostic for mistake in self._taken_names(cutter)]
         labels = [*cutter.places, *([DONE] if cutter.ends else [])]
         places = places_named(self.name, tuple(labels))
-        self.names = {"require_": require, **{f"place_{label}_": places(label) for label in labels}}
+        self.names = {"require_": require, **{place_name(label): places(label) for label in labels}}
         self.declared.places, self.declared.init = places, places(cutter.first)
         # who waits at one place only is always there
         self.declared.hidden = len(labels) == 1
         if not mistakes:
             for label, place in cutter.places.items():
-                begins = statements(f"require_({here} == place_{label}_)", place.node)
+                location = cutter.location(place.node)
+                begins = templates.start_at.statements(place.node, LOCATION=location, PLACE=place_name(label))
                 self._put_step(place, [*begins, *cutter.steps[label]])
         return mistakes
 
@@ -154,24 +174,32 @@ class _ProcessBuilder:
                 "Q611", f"{received[-1]} is a message, and must come first", place.node, self.path, cure
             )
         me, *index = self.parameters
-        parameters = ", ".join([me, *received, *index, *(name for name in chosen if name not in received)])
-        [tree] = statements(f"def {place.label}({parameters}): pass", place.node)
-        assert isinstance(tree, ast.FunctionDef)
-        tree.body = body
+        parameters = (me, *received, *index, *(name for name in chosen if name not in received))
         arguments: dict[str, Any] = {**self.declared.arguments, **chosen}
         step = action
         if received:
             step = functools.partial(receive, message := arguments.pop(received[0]))
-            ends = {one.fields.get("dst") for one in messages_in(message)}
-            if index and ends == {self.declared.arguments[index[0]]}:
-                # nobody reads the letters of others
-                body.insert(1, *statements(f"require_({received[0]}.dst == {index[0]})", place.node))
+            if index:
+                body[1:1] = self._addressed(place.node, received[0], messages_in(message))
+        tree = templates.step.function(place.node, LABEL=place.label, PARAMETERS=parameters, BODY=body)
         self.declared.steps[place.label] = made_function(tree, self.declared.body, self.names)
         made: ActionDeclaration = step(**arguments)(self.declared.steps[place.label])
         if fair := self.declared.fair:
             # a process that can go on does, wherever it is
             made = dataclasses.replace(made, fair=fair, fair_per=tuple(self.declared.arguments), fair_as=self.name)
         setattr(self.model, place.label, made)
+
+    def _addressed(self, where: ast.stmt, message: str, kinds: tuple[Message, ...]) -> list[ast.stmt]:
+        """Return the guard that a received message is not addressed to another node of the process's type."""
+        me, node = self.parameters
+        addressed = [kind for kind in kinds if kind.fields.get("dst") is self.declared.arguments[node]]
+        if len(addressed) == len(kinds):
+            return templates.addressed_to.statements(where, MESSAGE=message, NODE=node)
+        guards = (
+            templates.addressed_if.statements(where, SELF=me, MESSAGE=message, KIND=str(kind.name), NODE=node)
+            for kind in addressed
+        )
+        return [statement for guard in guards for statement in guard]
 
     def _kind(self, node: ast.expr) -> Any:
         """The domain of a choice: a type, or a collection of the state."""
@@ -181,8 +209,7 @@ class _ProcessBuilder:
             place = place.value
         match place:
             case ast.Attribute(ast.Name(me), name) if me == self.parameters[0]:
-                self.declared.chooses_from.add(name)
-                found = getattr(self.model, name, None)
+                found = self.declared.chooses_from[name] = getattr(self.model, name, None)
                 if isinstance(found, Declaration) and found.is_variable:
                     contents = Contents(found, tuple(keys))
                     if contents.element is not None and {*keys} <= {*self.declared.arguments}:
@@ -191,13 +218,21 @@ class _ProcessBuilder:
                     return found
             case ast.Name(name):
                 # an Enum class or a table of the module
-                found = self.declared.body.__globals__.get(name)
+                found = _outer_value(self.declared.body, name)
                 if not keys and (listed := contents_meant(found, has_state=False)):
                     return listed
                 if not keys and isinstance(found, enum.EnumMeta):
                     return found
         cure = "choose from a type of the model, such as self.Job, or from a collection in its state"
         raise StatementMistake("Q611", f"nothing can be chosen from {ast.unparse(node)}", node, self.path, cure)
+
+
+def _outer_value(function: FunctionType, name: str) -> Any:
+    """Return the value of a name in the closure or module of a function; None if it is a local variable."""
+    code = function.__code__
+    if name in code.co_freevars:
+        return (function.__closure__ or ())[code.co_freevars.index(name)].cell_contents
+    return None if name in (*code.co_varnames, *code.co_cellvars) else function.__globals__.get(name)
 
 
 def messages_in(kind: Any) -> tuple[Message, ...]:

@@ -6,38 +6,35 @@ CPython runs such a method from `yield` to `yield`. So does each step, with the 
 from __future__ import annotations
 
 import ast
-import dataclasses
 from collections.abc import Iterable, Iterator
-from typing import TypeVar
 
 from quorate.language.blocks import BlockLeft
 from quorate.language.method_mistakes import StatementMistake
 from quorate.language.processes.declared import DONE
 from quorate.language.processes.places import YieldPlace, place_of, yielded
-from quorate.language.written import statements
+from quorate.language.transform import process_templates as templates
+from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter, is_endless
 
 LEADS = ast.Yield | ast.YieldFrom | ast.Return | ast.While
-Part = TypeVar("Part", bound=ast.AST)
 LOOP = "begin the loop with a yield, so that others may come between two rounds"
 
 
-class GeneratorCutter:
+class GeneratorCutter(MethodSplitter):
     """Cuts one method at its yields. `steps` has the statements of the step that begins at each place."""
 
-    def __init__(self, tree: ast.FunctionDef, path: str, move: str) -> None:
-        """`move` is the text that ends a step, with PLACE for where the process waits then.
+    rejoins = True
 
-        Raises StatementMistake for what a process cannot have.
-        """
-        self.tree, self.path, self.move = tree, path, move
+    def __init__(self, tree: ast.FunctionDef, path: str, name: str) -> None:
+        """`name` is the variable of the process. Raises StatementMistake for what a process cannot have."""
+        self.tree, self.path, self.name = tree, path, name
         self.places: dict[str, YieldPlace] = {}
         self.ends = False
         """True if the process can come to its end."""
         self.steps: dict[str, list[ast.stmt]] = {}
         whole = BlockLeft(tuple(tree.body[ast.get_docstring(tree) is not None :]), "method", tree)
-        self.first = self._first(whole)
+        self.first = self._first_place(whole)
         while missing := [label for label in self.places if label not in self.steps]:
-            self.steps[missing[0]] = self.go(self.places[missing[0]].after)
+            self.steps[missing[0]] = self.continuation(self.places[missing[0]].after)
         if self.ends and DONE in self.places:
             what = f"{DONE} is the place of a process that has finished"
             raise self.mistake("Q611", what, self.places[DONE].node, "choose another name")
@@ -46,72 +43,48 @@ class GeneratorCutter:
         """A mistake at a place of the text."""
         return StatementMistake(code, what, node, self.path, cure)
 
-    def _first(self, whole: BlockLeft) -> str:
+    def _first_place(self, whole: BlockLeft) -> str:
         """The place in which a process begins."""
         node: ast.stmt | None = next(iter(whole.body), None)
-        while isinstance(node, ast.While) and _is_endless(node):
+        while isinstance(node, ast.While) and is_endless(node):
             node = node.body[0]
         if node is None or yielded(node) is None:
             cure = "begin with a yield; initial values belong into an init="
             what = f"{self.tree.name} does something before it first waits"
             raise self.mistake("Q612", what, node or self.tree, cure)
-        self.go(whole)
+        self.continuation(whole)
         return next(iter(self.places))
 
-    # -- what comes next
+    # -- splitting
 
-    def go(self, block: BlockLeft | None) -> list[ast.stmt]:
-        """All that comes next, on each way up to a place."""
-        if block is None:
-            self.ends = True
-            return self.wait(DONE, self.tree.body[-1])
-        found, falls = self.left(block)
-        return [*found, *self.go(block.around)] if falls else found
+    def statement(self, node: ast.stmt, block: BlockLeft) -> Fragment:
+        if yielded(node) is not None:
+            return Fragment(self.arrive(node, block.after(1)), False)
+        if self.has_boundary(node):
+            raise self.not_here(node)
+        return Fragment([node], True)
 
-    def left(self, block: BlockLeft) -> tuple[list[ast.stmt], bool]:
-        """The statements that are left of a block, and True if some way leads on to what stands behind it."""
-        found: list[ast.stmt] = []
-        for number, node in enumerate(block.body):
-            rest = block.after(number + 1)
-            match node:
-                case _ if not _leads_elsewhere(node):
-                    found.append(node)
-                case _ if yielded(node) is not None:
-                    return [*found, *self.arrive(node, rest)], False
-                case ast.If():
-                    then, then_falls = self.left(BlockLeft(tuple(node.body), "branch", node, rest))
-                    other, other_falls = self.left(BlockLeft(tuple(node.orelse), "branch", node, rest))
-                    found.append(_branch(node, then or [_nothing(node)], other))
-                    if not then_falls and not other_falls:
-                        return found, False
-                case ast.While():
-                    turn, falls = self.turn(BlockLeft((), "while", node, rest))
-                    found += turn
-                    if not falls:
-                        return found, False
-                case ast.Break():
-                    return [*found, *self.go(_loop(block).around)], False
-                case ast.Continue():
-                    return [*found, *self.go(dataclasses.replace(_loop(block), body=()))], False
-                case ast.Return(value=None):
-                    return [*found, *self.go(None)], False
-                case _:
-                    raise self.not_here(node)
-        if block.kind == "while":
-            turn, falls = self.turn(block)
-            return [*found, *turn], falls
-        return found, True
+    def has_boundary(self, node: ast.stmt) -> bool:
+        return any(isinstance(child, LEADS) for child in ast.walk(node)) or _leaves(node)
 
-    def turn(self, loop: BlockLeft) -> tuple[list[ast.stmt], bool]:
-        """At the head of a `while`: on to the yield that its body begins with; or to its `else`, and behind it."""
-        node: ast.While = loop.node
-        if yielded(node.body[0]) is None:
-            raise self.mistake("Q612", "a step would run from one round of this loop into the next", node, LOOP)
-        body = self.arrive(node.body[0], BlockLeft(tuple(node.body[1:]), "while", node, loop.around))
-        if _is_endless(node):
-            return body, False
-        behind, falls = self.left(BlockLeft(tuple(node.orelse), "branch", node, loop.around))
-        return [_branch(node, body, []), *behind], falls
+    def finish(self) -> list[ast.stmt]:
+        self.ends = True
+        return self.wait(DONE, self.tree.body[-1])
+
+    def condition(self, test: ast.expr) -> ast.expr:
+        if any(isinstance(child, LEADS) for child in ast.walk(test)):
+            raise self.not_here(ast.Expr(test))
+        return test
+
+    def loop_head(self, loop: BlockLeft) -> Fragment:
+        if yielded(loop.node.body[0]) is None:
+            raise self.mistake("Q612", "a step would run from one round of this loop into the next", loop.node, LOOP)
+        return super().loop_head(loop)
+
+    def jump(self, node: Jump, block: BlockLeft) -> list[ast.stmt]:
+        if isinstance(node, ast.Return) and node.value is not None:
+            raise self.not_here(node)
+        return super().jump(node, block)
 
     def arrive(self, node: ast.stmt, after: BlockLeft) -> list[ast.stmt]:
         """The step is over: the process waits at a `yield`."""
@@ -124,7 +97,14 @@ class GeneratorCutter:
 
     def wait(self, label: str, node: ast.stmt) -> list[ast.stmt]:
         """The end of a step, at the line that it leads to."""
-        return statements(self.move.replace("PLACE", f"place_{label}_"), node)
+        return templates.wait_at.statements(node, LOCATION=self.location(node), PLACE=place_name(label))
+
+    def location(self, where: ast.stmt) -> ast.expr:
+        """Return the expression for the program counter, attributed to a statement."""
+        me, *node = (parameter.arg for parameter in self.tree.args.args)
+        if node:
+            return templates.own_location.expression(where, SELF=me, PROCESS=self.name, NODE=node[0])
+        return templates.only_location.expression(where, SELF=me, PROCESS=self.name)
 
     def not_here(self, node: ast.stmt) -> StatementMistake:
         """The mistake of waiting inside of a statement, or of leaving it."""
@@ -174,44 +154,16 @@ class GeneratorCutter:
             yield self.mistake("Q614", f"{one.id} got its value before a yield, and is gone", one, cure)
 
 
-def original(node: Part) -> Part:
-    """The part of the author's text that a part of a step was made of."""
-    return getattr(node, "made_from", node)
-
-
-def _branch(node: ast.If | ast.While, then: list[ast.stmt], other: list[ast.stmt]) -> ast.If:
-    """One of two ways, as the author's text decides it."""
-    made = ast.copy_location(ast.If(node.test, then, other), node)
-    made.made_from = node  # type: ignore[attr-defined]
-    return made
-
-
-def _loop(block: BlockLeft) -> BlockLeft:
-    """The innermost loop that a block is in."""
-    while block.kind != "while":
-        assert block.around is not None
-        block = block.around
-    return block
-
-
-def _leads_elsewhere(node: ast.stmt) -> bool:
-    """True if a process may wait in a statement, or leave the block from there."""
-    return any(isinstance(one, LEADS) for one in ast.walk(node)) or _leaves(node)
+def place_name(label: str) -> str:
+    """Return the name by which generated code refers to a place."""
+    return f"place_{label}_"
 
 
 def _leaves(node: ast.AST) -> bool:
     """True for a `break` or `continue` of a loop around a statement."""
     if isinstance(node, ast.For | ast.While):
-        return False
+        return any(map(_leaves, node.orelse))
     return isinstance(node, ast.Break | ast.Continue) or any(map(_leaves, ast.iter_child_nodes(node)))
-
-
-def _is_endless(node: ast.While) -> bool:
-    return isinstance(node.test, ast.Constant) and bool(node.test.value)
-
-
-def _nothing(node: ast.stmt) -> ast.stmt:
-    return ast.copy_location(ast.Pass(), node)
 
 
 def _names(body: Iterable[ast.AST], inner: frozenset[str] = frozenset()) -> Iterator[tuple[ast.Name, bool]]:
@@ -230,7 +182,12 @@ def _names(body: Iterable[ast.AST], inner: frozenset[str] = frozenset()) -> Iter
             case ast.AnnAssign(value=ast.expr() as value):
                 yield from _names([value, node.target], inner)
             case ast.For():
-                yield from _names([node.iter, node.target, *node.body], inner)
+                yield from _names([node.iter, node.target, *node.body, *node.orelse], inner)
+            case ast.NamedExpr():
+                yield from _names([node.value, node.target], inner)
+            case ast.MatchAs(name=str(name)) | ast.MatchStar(name=str(name)):
+                yield from _names(ast.iter_child_nodes(node), inner)
+                yield ast.copy_location(ast.Name(name, ast.Store()), node), False
             case ast.Lambda():
                 yield from _names([node.body], inner | {one.arg for one in node.args.args})
             case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():

@@ -45,8 +45,8 @@ class Process(Declaration):
         """The Enum class of its places."""
         self.steps: dict[str, FunctionType] = {}
         """The step that starts at each place, by the place's name."""
-        self.chooses_from: set[str] = set()
-        """The names of the types and collections from which it chooses something."""
+        self.chooses_from: dict[str, Any] = {}
+        """The types and collections from which it chooses something, by name."""
 
     def __set_name__(self, owner: type, name: str) -> None:
         super().__set_name__(owner, name)

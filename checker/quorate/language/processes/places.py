@@ -61,9 +61,15 @@ def _names(node: ast.stmt, path: str) -> list[str]:
     targets = node.targets if isinstance(node, ast.Assign) else [node.target] if isinstance(node, ast.AnnAssign) else []
     if not targets:
         return []
+    if len(targets) > 1:
+        cure = "write j = yield ..., and assign the other names below it"
+        raise StatementMistake("Q611", "a yield cannot be part of a chained assignment", targets[1], path, cure)
     names = targets[0].elts if isinstance(targets[0], ast.Tuple) else targets
     for one in names:
         if not isinstance(one, ast.Name):
             cure = f"write j = yield ..., and {ast.unparse(one)} = j below it"
             raise StatementMistake("Q611", "a yield cannot be assigned to the state directly", one, path, cure)
-    return [one.id for one in names if isinstance(one, ast.Name)]
+    chosen = [one.id for one in names if isinstance(one, ast.Name)]
+    if len(set(chosen)) < len(chosen):
+        raise StatementMistake("Q611", "two choices have the same name", targets[0], path, "give each its own name")
+    return chosen

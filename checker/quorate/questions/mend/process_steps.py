@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.language.made_functions import is_written
-from quorate.language.processes.cutting import original
 from quorate.language.processes.declared import Process
+from quorate.language.transform.splitter import original
 from quorate.questions.mend.edits import Edit, How, MethodText
 
 

@@ -231,7 +231,7 @@ def _faults(setting: Setting, build: Build) -> Iterator[NoFault]:
     for kind in FAULTS:
         if not setting.faults:
             try:
-                with_faults(type(build.model), **{kind: 1})
+                with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)
             except QuorateError:
                 continue
             yield NoFault(kind)

@@ -1,0 +1,51 @@
+"""Compilation of generated definitions that have no counterpart in the model's source.
+
+They are printed and compiled under a pseudo file name such as `<Raft with faults 1a2b3c4d>`, so that explanations,
+coverage reports and tracebacks can quote them. Code that is derived from a method of the model keeps that method's
+source positions instead: see `made_functions.py`.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from quorate.host.digest import digest
+from quorate.language.source_text import run_text
+from quorate.language.transform.substitution import substitute
+
+
+class GeneratedModule:
+    """The namespace of generated definitions. `path` is their pseudo file name, once they are compiled."""
+
+    def __init__(self, title: str, names: Mapping[str, Any]) -> None:
+        self.title, self.names, self.path = title, dict(names), ""
+
+    def bind(self, name: str, value: Any) -> str:
+        """Make a value available to the generated code, and return its name: `name`, or a variant if that is taken."""
+        while self.names.setdefault(name, value) is not value:
+            name += "_"
+        return name
+
+    def run(self, definitions: Sequence[ast.stmt]) -> dict[str, Any]:
+        """Execute definitions and return the resulting namespace. Equal code gets the same path."""
+        text = source_of(definitions)
+        self.path = f"<{self.title} {digest(str(self.names.get('__name__')) + text)[:8]}>"
+        return run_text(text, self.path, self.names)
+
+
+def source_of(definitions: Sequence[ast.stmt]) -> str:
+    """Print definitions. Baselines record the text of conditions, so this format has to stay stable."""
+    module = ast.fix_missing_locations(ast.Module(substitute(definitions, {}), []))
+    return ast.unparse(_Parentheses().visit(module)) + "\n"
+
+
+class _Parentheses(ast.NodeTransformer):
+    """Replaces the expressions that `ast.unparse` would parenthesize differently with their printed form."""
+
+    def visit(self, node: ast.AST) -> ast.AST:
+        self.generic_visit(node)
+        if isinstance(node, ast.Call) and not node.keywords and list(map(type, node.args)) == [ast.GeneratorExp]:
+            node.args = [ast.Name(ast.unparse(node.args[0])[1:-1], ast.Load())]
+        return ast.Name(f"({ast.unparse(node)})", ast.Load()) if getattr(node, "parenthesized", False) else node

@@ -1,0 +1,141 @@
+"""Substitution of placeholders in a syntax tree.
+
+The position of a placeholder determines the kind of part that it accepts:
+
+    self.NAME, def NAME, class NAME   an identifier (str)
+    VALUE                             an expression, an identifier or an int
+    BODY() as a statement             a list of statements
+    *ARGUMENTS                        a tuple of identifiers, as parameters or as arguments
+    **KEYWORDS in a call              a dict from identifiers to expressions
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+import keyword
+from collections.abc import Mapping, Sequence
+from typing import Any, TypeAlias
+
+Part: TypeAlias = ast.expr | str | int | list[ast.stmt] | tuple[str, ...] | dict[str, ast.expr]
+
+_IDENTIFIER_FIELDS: dict[type, str] = {
+    ast.Attribute: "attr",
+    ast.FunctionDef: "name",
+    ast.ClassDef: "name",
+    ast.arg: "arg",
+    ast.keyword: "arg",
+}
+
+
+class TemplateError(TypeError):
+    """A template was instantiated with the wrong parts. This is a bug in Quorate, not in a model."""
+
+
+def substitute(
+    nodes: Sequence[ast.AST], parts: Mapping[str, Part], where: ast.AST | None = None, *, is_template: bool = True
+) -> list[Any]:
+    """Return a copy of `nodes` with `parts` in place of their placeholders.
+
+    With `where`, the copied nodes take its source position and are marked as generated. Parts keep their own position
+    and are shared, not copied. Unless `is_template`, only plain variables are replaced, as expressions or as whole
+    statements. Raises TemplateError for a part of the wrong kind.
+    """
+    return _Substitution(parts, where, is_template).each(nodes)
+
+
+def identifiers(node: ast.AST) -> set[str]:
+    """Return the identifiers in a tree that a part can replace."""
+    fields = _IDENTIFIER_FIELDS | {ast.Name: "id"}
+    return {getattr(child, fields[type(child)]) for child in ast.walk(node) if type(child) in fields} - {None}
+
+
+class _Substitution:
+    def __init__(self, parts: Mapping[str, Part], where: ast.AST | None, is_template: bool) -> None:
+        self.parts, self.where, self.is_template = parts, where, is_template
+
+    def each(self, nodes: Sequence[Any]) -> list[Any]:
+        """Substitute in a list of nodes, where one placeholder may expand to any number of them."""
+        result: list[Any] = []
+        for node in nodes:
+            match node:
+                case ast.Expr(ast.Name(name)) if self._is(name, list):
+                    result += self._items(name, list, ast.stmt)
+                case ast.Expr(ast.Call(ast.Name(name), [], [])) if name in self.parts and self.is_template:
+                    result += self._items(name, list, ast.stmt)
+                case ast.Starred(ast.Name(name) as like) if name in self.parts and self.is_template:
+                    result += [self._copy(like, id=item) for item in self._names(name)]
+                case ast.keyword(None, ast.Name(name)) if name in self.parts and self.is_template:
+                    values = self._part(name, dict)
+                    result += [self._copy(node, arg=_valid(key), value=value) for key, value in values.items()]
+                case _:
+                    result.append(self.one(node))
+        return result
+
+    def one(self, node: Any) -> Any:
+        if not isinstance(node, ast.AST):
+            return node
+        if isinstance(node, ast.Name) and node.id in self.parts:
+            return self._expression(node)
+        if isinstance(node, ast.arguments) and node.vararg is not None and node.vararg.arg in self.parts:
+            more = [self._copy(node.vararg, arg=name) for name in self._names(node.vararg.arg)]
+            node = self._copy(node, args=[*node.args, *more], vararg=None)
+        fields: dict[str, Any] = {
+            field: self.each(value) if isinstance(value, list) else self.one(value)
+            for field, value in ast.iter_fields(node)
+        }
+        named = _IDENTIFIER_FIELDS.get(type(node))
+        if named is not None and fields[named] in self.parts and self.is_template:
+            fields[named] = _valid(self._part(fields[named], str))
+        if fields.get("body") == []:
+            fields["body"] = [self._copy(ast.Pass())]
+        return self._copy(node, **fields)
+
+    def _expression(self, node: ast.Name) -> ast.expr:
+        part = self.parts[node.id]
+        result: ast.expr
+        match part:
+            case str():
+                result = self._copy(node, id=_valid(part))
+            case int():
+                result = self._copy(ast.Constant(part))
+            case ast.Name() if not hasattr(part, "lineno"):
+                result = self._copy(node, id=part.id)
+            case ast.Attribute() | ast.Subscript() if isinstance(node.ctx, ast.Store):
+                stored = copy.copy(part)
+                stored.ctx = node.ctx
+                result = stored
+            case _:
+                result = self._part(node.id, ast.expr)
+        return result
+
+    def _copy(self, node: ast.AST, **fields: Any) -> Any:
+        result = type(node).__new__(type(node))
+        vars(result).update(vars(node), **fields)
+        if self.where is not None and isinstance(result, ast.expr | ast.stmt | ast.arg | ast.keyword):
+            ast.copy_location(result, self.where)
+            vars(result)["is_written"] = True
+        return result
+
+    def _is(self, name: str, kind: type) -> bool:
+        return isinstance(self.parts.get(name), kind)
+
+    def _part(self, name: str, kind: type) -> Any:
+        if not self._is(name, kind):
+            raise TemplateError(f"placeholder {name} takes {kind.__name__}, not {type(self.parts[name]).__name__}")
+        return self.parts[name]
+
+    def _items(self, name: str, kind: type, item: type) -> list[Any]:
+        items = list(self._part(name, kind))
+        if not all(isinstance(value, item) for value in items):
+            raise TemplateError(f"placeholder {name} takes a {kind.__name__} of {item.__name__}")
+        return items
+
+    def _names(self, name: str) -> list[str]:
+        return [_valid(item) for item in self._items(name, tuple, str)]
+
+
+def _valid(identifier: str) -> str:
+    if not identifier.isidentifier() or keyword.iskeyword(identifier):
+        raise TemplateError(f"{identifier!r} is not an identifier")
+    return identifier
