@@ -41,7 +41,7 @@ def guard_of(model: Any, body: FunctionType) -> FunctionType:
         raise EnabledError(f"{body!r} is no step", hint="name an action of the model: self.enabled(self.enter, i)")
     guards: dict[FunctionType, FunctionType] = model._guards
     if body not in guards:
-        action = next((one for one in model.actions if one.body is body), None)
+        action = next((one for one in model.actions if type(model).lookup(one.name).body is body), None)
         guards[body] = _GuardBuilder(model, body, {body.__code__.co_varnames[0]}).build(action)
     return guards[body]
 
