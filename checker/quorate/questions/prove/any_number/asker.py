@@ -285,7 +285,7 @@ class AnyAsker:
                     asked_now, known = leads.opened(asked_now)
                     facts += known
                     assumed_now = {number: self._led(one) for number, one in assumed_now.items()}
-                labels = {f"hypothesis{number}": number for number in told}
+                labels = {f"hypothesis {number}": number for number in told}
                 implied = [z3.Implies(z3.Bool(label), assumed_now[number]) for label, number in labels.items()]
                 solver = self._solver(own, matching, steps, began + query.seconds - time.perf_counter())
                 solver.set(**options or {})

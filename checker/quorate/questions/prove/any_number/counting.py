@@ -9,6 +9,7 @@ from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth, and_, less, not_, or_
 from quorate.formulas.values import CannotEncode
 from quorate.language.types import NodeType
+from quorate.questions.prove.any_number.unordered import UNORDERED, Unordered
 from quorate.questions.prove.any_number.values import (
     equal_terms,
     exists,
@@ -57,7 +58,15 @@ class Count:
         if self.times != 1:
             raise CannotEncode("a count that is multiplied only in some cases")
         groups = tuple((variables, and_(condition, there), times) for variables, there, times in self.groups)
-        return Count((*groups, *[([], condition, 1)] * self.more))
+        return Count((*groups, ([], condition, self.more)) if self.more else groups)
+
+    def summed_over(self, variables: list[Any], there: Truth, copies: Number) -> list[Group]:
+        """Return the groups of the sum of this count over a domain whose elements occur `copies` times each."""
+        constant = [(variables, there, self.more * copies)] if self.more else []
+        factor = copies if self.times == 1 else self.times * copies
+        return constant + [
+            ([*variables, *inner], and_(there, also), weight * factor) for inner, also, weight in self.groups
+        ]
 
 
 def compared(world: World, operator: str, count: Count, number: Any) -> Truth:
@@ -136,7 +145,9 @@ def _at_most_one(count: Count) -> Truth:
 
 
 def as_number(world: World, value: Any) -> Any:
-    """A count as a number; what is none is left as it is."""
+    """Return a value in a form that can be stored: a count becomes a number. Raises CannotEncode if there is none."""
+    if isinstance(value, Unordered):
+        raise CannotEncode(UNORDERED)
     if not isinstance(value, Count):
         return value
     if value.times != 1:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Any, assert_never
 
 import z3
 
 from quorate.compiler import ir
 from quorate.compiler.conversion import converted
 from quorate.compiler.ops import OPERATORS
-from quorate.formulas.kinds import ends
 from quorate.formulas.statements import Executor
 from quorate.formulas.terms import Truth, and_, less, not_, operate, or_
 from quorate.formulas.values import CannotEncode, Maybe
@@ -28,9 +27,10 @@ from quorate.language.types import (
     UnionType,
 )
 from quorate.questions.prove.any_number import sequences
-from quorate.questions.prove.any_number.counting import Count, as_number, compared, summed, things
+from quorate.questions.prove.any_number.counting import Count, Group, as_number, compared, summed, things
 from quorate.questions.prove.any_number.links import queues_of
-from quorate.questions.prove.any_number.sizes import LONG
+from quorate.questions.prove.any_number.sizes import LONG, Sizes
+from quorate.questions.prove.any_number.unordered import Unordered
 from quorate.questions.prove.any_number.values import (
     AnySequence,
     SentMessage,
@@ -64,6 +64,7 @@ class AnyEvaluator(Executor):
         super().__init__(system, states)
         self.world, self.sizes = world, world.sizes
         self.turning = 0  # how many loops there are around the present piece of text
+        self.comprehensions = 0  # how many of them belong to comprehensions
 
     def fail_if(self, condition: Truth, site: int) -> None:
         if condition is not False:
@@ -91,7 +92,17 @@ class AnyEvaluator(Executor):
         for variables, there, item, times in self._domain(domain):
             if variables:
                 raise CannotEncode("a `for` loop")
-            yield and_(there, less(0, times)), item
+            if not isinstance(times, int) or times != 1:
+                raise CannotEncode("a `for` loop over a bag")
+            yield there, item
+
+    def guard(self, kind: str, holds: Truth, site: int) -> None:
+        if kind != "assert" and self.comprehensions:
+            # any() and all() stop early, so the guard applies to some elements only
+            refusal = CannotEncode(f"`{kind}` in a helper that a comprehension calls")
+            refusal.site = site
+            raise refusal
+        super().guard(kind, holds, site)
 
     # -- expressions
 
@@ -162,6 +173,9 @@ class AnyEvaluator(Executor):
                 return found if isinstance(kind, BagType) else Count((([], found, 1),))
             case "len":
                 return self._length(kind, values[0])
+            case "full" if isinstance(kind.element, IntType):
+                # the set may be converted to a wider element type
+                return self.world.of(kind.element).inside
             case "full":
                 return lambda item: True
             case "concat":
@@ -194,6 +208,9 @@ class AnyEvaluator(Executor):
             for here, message, _, waiting in queues_of(kind, whole, item):
                 found = found.plus(self._among(queue, waiting, message).when(here))
             return found
+        if isinstance(whole, Unordered):
+            equal = self.world.of(kind.element).equal
+            return Count(tuple((v, and_(c, equal(x, item)), copies) for v, c, x, copies in whole.elements(self.world)))
         place = fresh("place", z3.IntSort())
         same = self.world.of(kind.element).equal(whole.at(place), item)
         return Count((([place], and_(sequences.within(whole, place), same), 1),))
@@ -205,6 +222,8 @@ class AnyEvaluator(Executor):
             return Count(tuple((v, c, whole(x)) for v, c, x in self.world.of(kind.element).every()))
         if isinstance(kind, MapType):
             return Count(tuple((v, c, whole(x).length) for v, c, x in self.world.of(kind.key_type).every()))
+        if isinstance(whole, Unordered):
+            return Count(tuple((v, c, copies) for v, c, _, copies in whole.elements(self.world)))
         return whole.length
 
     def _counted(self, node: ir.Operate, values: list[Value]) -> Value:
@@ -258,13 +277,9 @@ class AnyEvaluator(Executor):
                     return self.world.of(target).unknown(f"nothing at {site}")
                 return self.convert(value.value, source.of, target, site)
             case IntType(), IntType():
-                if isinstance(value, Count):
-                    (low, high), (least, most) = ends(source), ends(target)
-                    return (
-                        value
-                        if least <= low and high <= most
-                        else self.convert(as_number(self.world, value), source, target, site)
-                    )
+                if isinstance(value, Count) and self.sizes.includes(target, source):
+                    return value
+                value = as_number(self.world, value)
                 self.fail_if(self.sizes.outside(value, source, target), site)
                 return value
             case UnionType(), MessageType():
@@ -303,6 +318,7 @@ class AnyEvaluator(Executor):
         for variables, there, item, times in self._domain(loop.domain):
             self.locals = {**outer, loop.slot: item}
             self.turning += 1
+            self.comprehensions += 1
             depth = len(self.path)
             self.path.append(there)
             for let in loop.lets:
@@ -321,12 +337,15 @@ class AnyEvaluator(Executor):
                 yield [*variables, *more], and_(*wanted, also), often_here
             del self.path[depth:]
             self.turning -= 1
+            self.comprehensions -= 1
         self.locals = outer
 
     def _domain(self, domain: ir.Domain) -> Iterator[tuple[list[Any], Truth, Value, Any]]:
         """The domain of a loop: variables, the condition that a value is there, the value, and how often it is."""
         match domain:
             case ir.AllOf(kind):
+                if not _is_enumerable(self.world, kind):
+                    raise CannotEncode(f"a loop over all values of {kind.describe()}")
                 yield from ((v, c, x, 1) for v, c, x in self.world.of(kind).every())
             case ir.Range(_, start, stop):
                 number = fresh("turn", z3.IntSort())
@@ -334,8 +353,13 @@ class AnyEvaluator(Executor):
                 yield [number], and_(not_(less(number, first)), less(number, last)), number, 1
             case ir.Elements(_, container, option):
                 yield from self._elements(container.type, self.value(container), option)
+            case _:
+                assert_never(domain)
 
     def _elements(self, kind: Any, whole: Value, option: int | None) -> Iterator[tuple[list[Any], Truth, Value, Any]]:
+        if isinstance(whole, Unordered):
+            yield from whole.elements(self.world)
+            return
         if isinstance(kind, SeqType) and isinstance(whole.length, int):
             # nothing would lead z3 to a variable for the place
             yield from (([], True, whole.at(place), 1) for place in range(whole.length))
@@ -373,7 +397,7 @@ class AnyEvaluator(Executor):
                 return self._sum(node)
             case "min" | "max":
                 return self._extreme(node)
-            case "set" if (same := _in_another_type(node)) is not None:
+            case "set" if (same := _in_another_type(self.sizes, node)) is not None:
                 return self.value(same)
             case "set" if isinstance(kind, SetType):
                 made = [(v, there, self.plain(node.element)) for v, there, _ in self.turns(node.loops)]
@@ -384,16 +408,19 @@ class AnyEvaluator(Executor):
                 return self._listed(node)
         raise CannotEncode(f"{kind.describe()} is made")
 
-    def _listed(self, node: ir.Fold) -> AnySequence:
-        """A list of what a comprehension gives, one for each element of a sequence or of a range."""
+    def _listed(self, node: ir.Fold) -> AnySequence | Unordered:
+        """Encode a list comprehension. It keeps its order if it maps each element of a sequence or range."""
         (loop, *others), size = node.loops, self.sizes
         if others or loop.conditions:
-            raise CannotEncode("a list of some of many things")
+            return self._unordered(node)
         match loop.domain:
             case ir.Range(_, start, stop):
                 first, last = self.plain(start), self.plain(stop)
             case ir.Elements(_, container) if isinstance(container.type, SeqType):
-                first, last = 0, self.value(container).length
+                source = self.value(container)
+                if isinstance(source, Unordered):
+                    return self._unordered(node)
+                first, last = 0, source.length
                 most = node.type.max_len  # type: ignore[attr-defined]
                 if most < min(container.type.max_len, LONG):
                     self.fail_if(less(most, last), node.site)
@@ -402,7 +429,7 @@ class AnyEvaluator(Executor):
             case ir.AllOf(NodeType(symmetric=False) as kind):
                 first, last = 0, size.size(kind)
             case _:
-                raise CannotEncode("a list of what is in no order")
+                return self._unordered(node)
         made = [(variables, self.plain(node.element)) for variables, _, _ in self.turns(node.loops)]
         if not any(variables for variables, _ in made):
             row: AnySequence = self.world.of(node.type).row([element for _, element in made])
@@ -415,18 +442,18 @@ class AnyEvaluator(Executor):
 
         return AnySequence(merged(less(length, 0), 0, length), found)
 
+    def _unordered(self, node: ir.Fold) -> Unordered:
+        return Unordered(tuple((v, there, self.plain(node.element), n) for v, there, n in self.turns(node.loops)))
+
     def _sum(self, node: ir.Fold) -> Value:
-        groups, numbers = [], []
+        groups: list[Group] = []
+        numbers = []
         for variables, there, times in self.turns(node.loops):
             element = self.value(node.element)
             if not _counts(element):
                 numbers.append(summed(self.world, variables, there, as_number(self.world, element) * times))
                 continue
-            count = _count(element)
-            if count.more:
-                groups.append((variables, there, count.more * times))
-            for more, also, often in count.groups:
-                groups.append(([*variables, *more], and_(there, also), often * times))
+            groups += _count(element).summed_over(variables, there, times)
         found = Count(tuple(groups))
         return sum(numbers, as_number(self.world, found)) if numbers else found
 
@@ -437,8 +464,10 @@ class AnyEvaluator(Executor):
         [([key], value)], kind = made, node.loops[0].domain.type
 
         def at(other: Value) -> Value:
-            [(_, _, [part])] = self.world.of(kind).cases(other)
-            return replaced(value, [(key, part)])
+            match list(self.world.of(kind).cases(other)):
+                case [(_, _, [part])]:
+                    return replaced(value, [(key, part)])
+            raise CannotEncode(f"a dict comprehension over {kind.describe()}")
 
         return at
 
@@ -447,8 +476,9 @@ class AnyEvaluator(Executor):
         one. It depends on every variable that is bound around it."""
         best, is_least = fresh("best", z3.IntSort()), node.kind == "min"
         reached, some, bounds = [], [], []
+        is_optional = isinstance(node.type, OptionType)  # with a default that may be None
         for variables, there, _ in self.turns(node.loops):
-            value = self.plain(node.element)
+            value = self.plain(node.element).value if is_optional else self.plain(node.element)
             beyond = less(value, best) if is_least else less(best, value)
             reached.append(exists(variables, and_(there, equal_terms(best, value))))
             some.append(exists(variables, there))
@@ -456,10 +486,10 @@ class AnyEvaluator(Executor):
         nothing = not_(or_(*some))
         if node.default is None:
             self.fail_if(nothing, node.site)
-            reached.append(nothing)
-        else:
-            reached.append(and_(nothing, equal_terms(best, self.plain(node.default))))
-        return self.world.described(best, and_(or_(*reached), *bounds))
+        default = None if node.default is None else self.plain(node.default)
+        reached.append(nothing if default is None or is_optional else and_(nothing, equal_terms(best, default)))
+        extreme = self.world.described(best, and_(or_(*reached), *bounds))
+        return merged(nothing, default, Maybe(True, extreme)) if is_optional else extreme
 
 
 def own_type(node: ir.Expr) -> Type:
@@ -476,18 +506,26 @@ def _count(value: Any) -> Count:
     return value if isinstance(value, Count) else Count((), value)
 
 
-def _in_another_type(node: ir.Fold) -> ir.Expr | None:
+def _is_enumerable(world: World, kind: Type) -> bool:
+    """Return whether a quantifier over a type ranges over its values only.
+
+    The sort of a map, bag or long sequence also has elements whose contents are out of range.
+    """
+    if isinstance(kind, MapType | BagType) or (isinstance(kind, SeqType) and not world.of(kind).is_short):
+        return False
+    return all(_is_enumerable(world, part) for part in kind.parts)
+
+
+def _in_another_type(sizes: Sizes, node: ir.Fold) -> ir.Expr | None:
     """The collection that a comprehension only has in another type, if that is the same function of its elements."""
     whole, kind = converted(node), node.type
     if whole is None or type(whole.type) is not type(kind):
         return None
-    return whole if _same_parts(whole.type.element, kind.element) else None  # type: ignore[attr-defined]
+    return whole if _same_parts(sizes, whole.type.element, kind.element) else None  # type: ignore[attr-defined]
 
 
-def _same_parts(source: Type, target: Type) -> bool:
+def _same_parts(sizes: Sizes, source: Type, target: Type) -> bool:
     """Whether values of two types are the same terms, without a look at their range."""
     if source == target or isinstance(source, NothingType):
         return True
-    if isinstance(source, IntType) and isinstance(target, IntType):
-        return ends(target)[0] <= ends(source)[0] and ends(source)[1] <= ends(target)[1]
-    return False
+    return isinstance(source, IntType) and isinstance(target, IntType) and sizes.includes(target, source)

@@ -16,8 +16,8 @@ from quorate.compiler.ir_parts import nodes, parts
 from quorate.data.frozen import frozen
 from quorate.formulas.terms import or_
 from quorate.formulas.values import CannotEncode, Maybe
-from quorate.language.types import BagType, MapType, RecordType, SetType, Type
-from quorate.questions.prove.any_number.values import OneOf, SentMessage, Value, exists, replaced, term
+from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType, Type
+from quorate.questions.prove.any_number.values import AnySequence, OneOf, SentMessage, Value, exists, replaced, term
 
 Spot = tuple[Any, ...]
 """Where in the keys that lead to a place something stands: the number of the key, the kind of a message, the numbers of
@@ -68,7 +68,8 @@ def accesses(part: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
     while todo:
         one = todo.pop()
         keys, inner = [], one
-        if isinstance(one, ir.Operate) and one.operator in ("contains", "count"):
+        is_lookup = isinstance(one, ir.Operate) and one.operator in ("contains", "count")
+        if is_lookup and isinstance(one.arguments[0].type, SetType | BagType):
             inner, item = one.arguments
             keys = [item]
         while isinstance(inner, ir.Index | ir.Field):
@@ -79,8 +80,8 @@ def accesses(part: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
                 keys.insert(0, inner.index)
             else:
                 # what comes behind a place in a sequence leads nowhere else
+                todo += [*keys, inner.index]
                 keys = []
-                todo.append(inner.index)
             inner = inner.container
         if isinstance(inner, ir.Variable):
             yield inner.index, keys
@@ -106,6 +107,8 @@ class AllTurns:
 
     def after(self, kind: Type, before: Value, turn: Value, keys: tuple[Value, ...] = ()) -> Value:
         """The value after all turns, from that before the loop and that after one turn alone."""
+        if turn is before:
+            return before
         deepest = max(spot[0] for spot in self.own)
         match kind:
             case RecordType():
@@ -124,7 +127,7 @@ class AllTurns:
                     return replaced(turn(key), list(zip(self.variables, map(term, found), strict=True)))
 
                 return at
-        # no turn writes what fewer keys lead to
+        # Every write has keys up to `deepest`, and `write_keys` follows only records and maps: no turn writes here.
         return before
 
 
@@ -154,6 +157,29 @@ def gathered(variables: Sequence[Any], kind: Type, before: Value, turn: Value) -
             return tuple(gathered(variables, part, old, new) for part, old, new in parts)
         case MapType():
             return lambda key: gathered(variables, kind.value_type, before(key), turn(key))
+        case SeqType():
+            return AnySequence(before.length, lambda at: gathered(variables, kind.element, before.at(at), turn.at(at)))
         case SetType():
             return lambda item: or_(before(item), exists(variables, turn(item)))
+    # A written path leads only through records, maps and sequences, so no turn adds to a set in any other type.
     return before
+
+
+def write_keys(kind: Type, path: Sequence[Any], element: Sequence[Value]) -> tuple[Value, ...]:
+    """Return the keys that identify a written place: the map keys on its path, then the set or bag `element`.
+
+    They end at the first sequence, whose positions are not tracked.
+    """
+    keys = []
+    for step in path:
+        match kind:
+            case RecordType():
+                kind = kind.fields[step]
+            case MapType():
+                keys.append(step[0])
+                kind = kind.value_type
+            case SeqType():
+                return tuple(keys)
+            case _:
+                raise CannotEncode(f"a write into a part of {kind.describe()}")
+    return (*keys, *element)

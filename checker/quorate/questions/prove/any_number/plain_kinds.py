@@ -109,7 +109,7 @@ class AnyBool(AnyScalar):
         return bool(value)
 
     def initial(self, init: Any) -> Value:
-        return bool(init.resolve(self.world.sizes.values) if isinstance(init, Expression) else init)
+        return bool(self.world.sizes.fixed(init))
 
     def every(self) -> Iterator[Shape]:
         yield from (([], True, value) for value in (False, True))
@@ -130,9 +130,7 @@ class AnyEnum(AnyScalar):
         return self.members[value]
 
     def initial(self, init: Any) -> Value:
-        return self.literal(
-            self.kind.rank(init.resolve(self.world.sizes.values) if isinstance(init, Expression) else init)
-        )
+        return self.literal(self.kind.rank(self.kind.check(self.world.sizes.fixed(init))))
 
     def every(self) -> Iterator[Shape]:
         yield from (([], True, member) for member in self.members)
@@ -205,6 +203,8 @@ class AnyOption(AnyKind):
         return Maybe(self.world.of(BoolType()).unknown(f"{name}?", keys), self.inner.unknown(name, keys))
 
     def initial(self, init: Any) -> Value:
+        if isinstance(init, Expression) and not self.world.sizes.depends(init):
+            init = self.world.sizes.fixed(init)
         return Maybe(False, None) if init is None else Maybe(True, self.inner.initial(init))
 
     def cases(self, value: Value) -> Iterator[Case]:

@@ -118,6 +118,12 @@ class Sizes(Resolver):
         assert isinstance(value, Param)
         return self._least[str(value.name)], WIDE.hi
 
+    def fixed(self, constant: Any) -> Any:
+        """Return the value of a constant. Raises CannotEncode if it depends on a free parameter."""
+        if self.depends(constant):
+            raise CannotEncode(f"{constant} is used where the value must not depend on a free parameter")
+        return constant.resolve(self.values) if isinstance(constant, Expression) else constant
+
     def term(self, constant: int | Expression) -> Number:
         """A constant of the model as a number of z3."""
         if not self.depends(constant):
@@ -197,6 +203,11 @@ class Sizes(Resolver):
         self.assumptions += [not_(less(most, least)), not_(less(least, WIDE.lo)), not_(less(WIDE.hi, most))]
         (lo, _), (_, hi) = map(self.ends, given)
         return OpenInt(declaration, max(lo, WIDE.lo), min(hi, WIDE.hi))
+
+    def includes(self, target: IntType, source: Type) -> bool:
+        """Return whether every number of `source` is in `target`, for all values of the parameters."""
+        (low, high), (least, most) = ends(source), target.ends
+        return source == target or (self.ends(least)[1] <= low and high <= self.ends(most)[0])
 
     def outside(self, number: Number, source: Type, target: Type) -> Truth:
         """Whether a number of one type is not of another."""

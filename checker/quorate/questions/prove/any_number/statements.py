@@ -6,7 +6,7 @@ of the model's.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import z3
@@ -20,7 +20,16 @@ from quorate.language.types import BagType, MapType, RecordType, SeqType, SetTyp
 from quorate.questions.prove.any_number import sequences
 from quorate.questions.prove.any_number.expressions import AnyEvaluator, own_type
 from quorate.questions.prove.any_number.links import received
-from quorate.questions.prove.any_number.loops import AllTurns, Write, accesses, gathered, is_plain, refuse_order, spots
+from quorate.questions.prove.any_number.loops import (
+    AllTurns,
+    Write,
+    accesses,
+    gathered,
+    is_plain,
+    refuse_order,
+    spots,
+    write_keys,
+)
 from quorate.questions.prove.any_number.sizes import LONG
 from quorate.questions.prove.any_number.values import AnySequence, SentMessage, Value, for_all, merged
 from quorate.questions.prove.any_number.world import World
@@ -154,7 +163,7 @@ class AnyExecutor(AnyEvaluator):
         path = [
             step if isinstance(step, str) else (self.plain(step[0]), own_type(step[0]), step[1]) for step in target.path
         ]
-        self.writes.append(Write(target.variable, (*_keys(kind, path), *item), adds))
+        self.writes.append(Write(target.variable, write_keys(kind, path, item), adds))
         state, live = self.states[0], self.live()
         whole = state[target.variable]
         state[target.variable] = merged(live, self._placed(kind, whole, path, new), whole)
@@ -172,16 +181,21 @@ class AnyExecutor(AnyEvaluator):
         if isinstance(kind, SeqType):
             place = self.place(whole, key, index, site)
             return sequences.placed(whole, place, self._placed(kind.element, whole.at(place), rest, new))
+        if not isinstance(kind, MapType):
+            raise CannotEncode(f"a write into a part of {kind.describe()}")
         cell = self._placed(kind.value_type, whole(key), rest, new)
         return lambda other: merged(self.world.of(kind.key_type).equal(other, key), cell, whole(other))
 
     def updated(self, node: ir.Update, old: Value, arguments: list[Value]) -> Value:
         kind: Any = node.target.type
-        if isinstance(kind, SeqType):
-            return self._relength(kind, node, old, arguments)
-        if node.operator == "clear":
-            return lambda item: 0 if isinstance(kind, BagType) else False
-        return self.changed(kind, old, arguments[0], more=node.operator == "add")
+        match kind, node.operator:
+            case SeqType(), "append" | "pop" | "clear":
+                return self._relength(kind, node, old, arguments)
+            case SetType() | BagType(), "clear":
+                return lambda item: 0 if isinstance(kind, BagType) else False
+            case SetType() | BagType(), "add" | "discard":
+                return self.changed(kind, old, arguments[0], more=node.operator == "add")
+        raise CannotEncode(f"`{node.operator}` on {kind.describe()}")
 
     def _relength(self, kind: SeqType, node: ir.Update, old: AnySequence, arguments: list[Value]) -> AnySequence:
         """A sequence after it was changed in place."""
@@ -203,18 +217,6 @@ class AnyExecutor(AnyEvaluator):
             return merged(here, before + 1 if more else merged(less(0, before), before - 1, 0), before)
 
         return held
-
-
-def _keys(kind: Any, path: Sequence[Any]) -> Iterator[Value]:
-    """The keys of maps on the way to a place; none behind a place in a sequence."""
-    for step in path:
-        if isinstance(kind, RecordType):
-            kind = kind.fields[step]
-        elif isinstance(kind, MapType):
-            yield step[0]
-            kind = kind.value_type
-        else:
-            return
 
 
 def step(world: World, system: ir.System, number: int, before: list[Value]) -> AnyStep:

@@ -173,7 +173,9 @@ def replaced(value: Value, pairs: Sequence[tuple[Any, Any]]) -> Value:
         return z3.substitute(value, *pairs)
     if callable(value):
         return lambda item: replaced(value(item), pairs)
-    return value
+    if value is None or isinstance(value, int):
+        return value
+    raise TypeError(f"cannot substitute in a {type(value).__name__}")
 
 
 def merged(when: Truth, a: Value, b: Value) -> Value:

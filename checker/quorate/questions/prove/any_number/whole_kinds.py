@@ -145,7 +145,7 @@ class AnySeq(AnyWhole):
 
     def row(self, items: Sequence[Value]) -> AnySequence:
         """A sequence of some elements. What is at a place beyond them is never asked for."""
-        return listed(list(items)) if items else AnySequence(0, lambda place: self.element.unknown("beyond"))
+        return listed(list(items)) if items else AnySequence(0, lambda place: self.element.unknown("beyond the end"))
 
     def cases(self, value: Value) -> Iterator[Case]:
         if not self.is_short:

@@ -1,0 +1,42 @@
+"""List comprehensions whose elements are encoded, but not their positions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NoReturn
+
+from quorate.data.frozen import frozen
+from quorate.formulas.terms import Number, Truth
+from quorate.formulas.values import CannotEncode
+from quorate.questions.prove.any_number.facts import Facts
+from quorate.questions.prove.any_number.values import Value, renamed, replaced
+
+UNORDERED = (
+    "a list comprehension with a filter, with several loops or over an unordered collection supports only iteration, "
+    "`len`, `in` and `count`; use a set comprehension, or a generator inside all(), any(), sum(), min() or max()"
+)
+Element = tuple[list[Any], Truth, Value, Number]
+"""Elements of one shape: their variables, the condition that one is present, its value, and its multiplicity."""
+
+
+@frozen
+class Unordered:
+    """A list as a multiset. Each operation that depends on positions raises CannotEncode."""
+
+    shapes: tuple[Element, ...]
+
+    def elements(self, facts: Facts) -> Iterator[Element]:
+        """Yield the elements over new variables, so that nested loops over one list are independent."""
+        for variables, there, item, copies in self.shapes:
+            new, pairs = renamed(variables)
+            for old, copy in pairs:
+                if (node := facts.nodes.get(old.decl().name())) is not None:
+                    facts.nodes[copy.decl().name()] = node
+            yield new, replaced(there, pairs), replaced(item, pairs), replaced(copies, pairs)
+
+    @property
+    def length(self) -> NoReturn:
+        raise CannotEncode(UNORDERED)
+
+    def at(self, place: Number) -> NoReturn:
+        raise CannotEncode(UNORDERED)
