@@ -21,6 +21,7 @@ from quorate.language.properties import Property
 from quorate.questions.prove.any_number.asker import MOST_SECONDS, AnyAsker
 from quorate.questions.prove.any_number.capacities import capacity_failures
 from quorate.questions.prove.any_number.sizes import numbers_of_nodes, opened
+from quorate.questions.prove.any_number.validation.validate import validate
 from quorate.questions.prove.assumptions import Assumptions, bounds_of, constraint_clauses
 from quorate.questions.prove.induction import Pool, ProofExplainer, Prover
 from quorate.questions.prove.queries import Query, QueryAnswer
@@ -159,6 +160,8 @@ def _attempted(
         idle = prover.idle(pool) if done else ()
         gaps = tuple(prover.gap(goal) for goal in wanted if goal not in done)
         no_failure = prove_no_failure(prover, pool, fit.system) if done else FailureProof()
+    if done:
+        validate(fit, build.model, sorted(prover.proved()))
     assumptions = _assumptions(build, fit, names, done, no_failure) if done else Assumptions()
     explainer = ProofExplainer(prover, ())
     proved = assumptions.qualify_all(prover.result(goal, explainer) for goal in done)

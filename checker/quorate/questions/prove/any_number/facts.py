@@ -84,6 +84,15 @@ class Facts:
             self.note(for_all(around, z3.substitute(truth(claim), (value, function(*around)))), function)
         return self._described[same.get_id()][1](*around)
 
+    def descriptions(self) -> list[tuple[Any, Any]]:
+        """Return the claim and the function of each described value. In a claim, variable 0 is the value."""
+        return list(self._described.values())
+
+    def axioms(self) -> list[tuple[frozenset[str], Truth]]:
+        """Return all facts that a query may assume, each with the names of the functions that it constrains."""
+        general = (*self.sizes.assumptions, *self.seldom.values())
+        return [*((frozenset(), fact) for fact in general), *self._facts]
+
     def is_new(self, name: str) -> bool:
         """True if a function was not asked about before."""
         is_new = name not in self._seen

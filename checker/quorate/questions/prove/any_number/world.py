@@ -61,6 +61,10 @@ class World(FactsOfKinds):
         _, member, is_one = self._quorums[key]
         return member, is_one
 
+    def quorums(self) -> list[tuple[NodeType, Number, Any, Any]]:
+        """Return the node type, the minimum size, and the member and quorum predicates of each sort of node sets."""
+        return [(node, *quorum) for (node, _), quorum in self._quorums.items()]
+
     def _always_meet(self, *kinds: tuple[Any, Any]) -> None:
         """Note that two quorums of these kinds share a node."""
         (member, is_one), (member2, is_one2) = sorted(kinds, key=lambda kind: str(kind[0].name()))
