@@ -43,12 +43,6 @@ def sized(programs):
 
 
 @pytest.fixture(scope="session")
-def structure():
-    """The module `structure`."""
-    return module("structure")
-
-
-@pytest.fixture(scope="session")
 def meetings():
     """The module `meetings`."""
     return module("meetings")

@@ -1,9 +1,10 @@
-"""Do the formulas for any number of nodes mean what CPython means?
+"""The formulas for any number of nodes agree with CPython on shipped and random models.
 
-At a given size each symbol has a meaning, and quantifiers go through all there is (`structure`). On reachable states of
-shipped and random models each invariant has the native value, each native step is one of the formulas, and each fact
-that z3 is told is true. What z3 then proves of random protocols is looked for at the smallest sizes.
+These tests run the validation that precedes each proof, on more samples and also for properties without a proof. What
+z3 proves of random protocols is then checked at the smallest sizes.
 """
+
+from contextlib import suppress
 
 import pytest
 from hypothesis import HealthCheck, given, note, settings
@@ -15,31 +16,41 @@ from quorate.data.errors import LoadError
 from quorate.language.finder import find_model
 from quorate.questions.prove.any_number.any_number import AnyProver
 from quorate.questions.prove.any_number.asker import AnyAsker
+from quorate.questions.prove.any_number.validation.validate import validate
 from quorate.questions.prove.workers import Here
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 randoms = st.randoms(use_true_random=True)
 
-MODELS = [
-    ("lock-server", {"clients": 2}, 8),
-    ("two-phase-commit", {"resource_managers": 2}, 12),
-    ("three-phase-commit", {"resource_managers": 2}, 12),
-    ("tombstones", {}, 4),
-    ("zab", {"servers": 2}, 6),
-    pytest.param("raft-election", {"servers": 3, "max_term": 1}, 12, marks=pytest.mark.full),
-    pytest.param("gossip-rounds", {"nodes": 3}, 20, marks=pytest.mark.full),
-    pytest.param("paxos", {"acceptors": 3, "ballots": 1}, 20, marks=pytest.mark.full),
-    pytest.param("voting", {}, 20, marks=pytest.mark.full),
-    pytest.param("membership", {}, 12, marks=pytest.mark.full),
-]
+MODELS = ["lock-server", "two-phase-commit", "three-phase-commit", "tombstones", "zab"]
+LARGER = ["raft-election", "gossip-rounds", "paxos", "voting", "membership", "raft-tla"]
 
 
-@pytest.mark.parametrize(("name", "values", "most"), MODELS)
-def test_formulas_mean_what_python_means(name, values, most, probe, structure):
-    found = structure.compared(probe, find_model(name)(**values), most)
-    assert min(found[True], found["steps"]) >= most // 2
-    assert not found["no formula"]
-    assert not found["stricter"]
+def validated(model, work):
+    """Validate each property that has a formula. Return the comparisons, or None if an action is refused."""
+    free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
+    listed = [*model.model_properties(), *model.model_lemmas()]
+    properties = [prop for prop in listed if prop.kind in ("invariant", "step_invariant")]
+    asker = AnyAsker(Build(model), properties, free)
+    if any(asker.without_formula()):
+        return None
+    goals = [number for number in range(len(properties)) if asker.refused(number) is None]
+    return validate(asker, model, goals, seed=1, work=work)
+
+
+def assert_fully_validated(model):
+    checked = validated(model, 200_000)
+    listed = [*model.model_properties(), *model.model_lemmas()]
+    assert {subject.split()[1] for subject in checked if subject.startswith("action")} >= {
+        action.name for action in model.actions if action.kind != "init"
+    }
+    assert all(checked[f"property {prop.name}"] for prop in listed if prop.kind in ("invariant", "step_invariant"))
+    assert min(checked["initial states"], checked["axioms"]) >= 2
+
+
+@pytest.mark.parametrize("name", [*MODELS, *(pytest.param(name, marks=pytest.mark.full) for name in LARGER)])
+def test_formulas_mean_what_python_means(name):
+    assert_fully_validated(find_model(name)())
 
 
 class Transfers(Model):
@@ -118,33 +129,28 @@ class InOrder(Model):
 
 
 @pytest.mark.parametrize("model", [Transfers, InOrder])
-def test_sums_and_queues_mean_what_python_means(probe, structure, model):
-    found = structure.compared(probe, model(), 12)
-    assert min(found[True], found[False], found["steps"]) >= 3
-    assert not found["no formula"]
-    assert not found["stricter"]
+def test_sums_and_queues_mean_what_python_means(model):
+    assert_fully_validated(model())
 
 
-def check(text, probe, structure, folder, most):
+def check(text, probe, folder):
+    """Raise InternalError if the encoding of a random model is wrong."""
     model = probe.load(text, folder)
     note(text)
-    try:
-        structure.compared(probe, model(), most)
-    except (LoadError, structure.TooManyValuesError):
-        # queues have no formula; and what has very many values is not gone through
-        return
+    with suppress(LoadError):
+        validated(model(), 60_000)
 
 
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
-def test_random_protocols(random, probe, structure, meetings, folder):
-    check(meetings.Writer(random).model(), probe, structure, folder, most=5)
+def test_random_protocols(random, probe, meetings, folder):
+    check(meetings.Writer(random).model(), probe, folder)
 
 
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
-def test_random_models(random, probe, structure, sized, folder):
-    check(sized.Sized(random).model(), probe, structure, folder, most=3)
+def test_random_models(random, probe, sized, folder):
+    check(sized.Sized(random).model(), probe, folder)
 
 
 def proved_and_searched(text, probe, folder, most):
@@ -183,8 +189,8 @@ def test_what_is_proved_for_any_number_holds_at_the_smallest(random, probe, meet
 @pytest.mark.full
 @settings(max_examples=150, **SETTINGS)
 @given(random=randoms)
-def test_many_random_models(random, probe, structure, sized, meetings, folder):
+def test_many_random_models(random, probe, sized, meetings, folder):
     text = meetings.Writer(random).model()
-    check(text, probe, structure, folder, most=12)
+    check(text, probe, folder)
     proved_and_searched(text, probe, folder, most=200)
-    check(sized.Sized(random).model(), probe, structure, folder, most=8)
+    check(sized.Sized(random).model(), probe, folder)

@@ -408,12 +408,13 @@ class Evaluator:
         self.nested(node.loops, turn)
         return result[0]
 
-    def extreme(self, node: ir.Fold) -> Number:
+    def extreme(self, node: ir.Fold) -> Value:
         best: list[Any] = [None, False]
+        is_optional = isinstance(node.type, OptionType)  # with a default that may be None
 
         def turn(there: Truth) -> None:
             value, (least, found) = self.value(node.element), best
-            better = there
+            value, better = value.value if is_optional else value, there
             if least is not None:
                 order = less(value, least) if node.kind == "min" else less(least, value)
                 better = and_(there, or_(not_(found), order))
@@ -426,7 +427,11 @@ class Evaluator:
             return terms_of(node.type).zero() if value is None else fitted(node.type, value)
         with self.under(not_(found)):
             default = self.value(node.default)
-        return default if value is None else fitted(node.type, pick(found, value, default))
+        if value is None:
+            return default
+        return (
+            merge(found, Maybe(True, value), default) if is_optional else fitted(node.type, pick(found, value, default))
+        )
 
     def map_comprehension(self, node: ir.Fold) -> Value:
         match node.type, node.loops:

@@ -64,7 +64,6 @@ class AnyEvaluator(Executor):
         super().__init__(system, states)
         self.world, self.sizes = world, world.sizes
         self.turning = 0  # how many loops there are around the present piece of text
-        self.comprehensions = 0  # how many of them belong to comprehensions
 
     def fail_if(self, condition: Truth, site: int) -> None:
         if condition is not False:
@@ -95,14 +94,6 @@ class AnyEvaluator(Executor):
             if not isinstance(times, int) or times != 1:
                 raise CannotEncode("a `for` loop over a bag")
             yield there, item
-
-    def guard(self, kind: str, holds: Truth, site: int) -> None:
-        if kind != "assert" and self.comprehensions:
-            # any() and all() stop early, so the guard applies to some elements only
-            refusal = CannotEncode(f"`{kind}` in a helper that a comprehension calls")
-            refusal.site = site
-            raise refusal
-        super().guard(kind, holds, site)
 
     # -- expressions
 
@@ -318,7 +309,6 @@ class AnyEvaluator(Executor):
         for variables, there, item, times in self._domain(loop.domain):
             self.locals = {**outer, loop.slot: item}
             self.turning += 1
-            self.comprehensions += 1
             depth = len(self.path)
             self.path.append(there)
             for let in loop.lets:
@@ -337,7 +327,6 @@ class AnyEvaluator(Executor):
                 yield [*variables, *more], and_(*wanted, also), often_here
             del self.path[depth:]
             self.turning -= 1
-            self.comprehensions -= 1
         self.locals = outer
 
     def _domain(self, domain: ir.Domain) -> Iterator[tuple[list[Any], Truth, Value, Any]]:

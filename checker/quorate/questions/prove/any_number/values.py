@@ -90,9 +90,30 @@ def parts(*formulas: Any) -> Iterator[Any]:
 
 
 def symbols(*formulas: Any) -> dict[str, Any]:
-    """The unknown functions and constants in some formulas, by name; of a constant itself."""
-    applied = (one for one in parts(*formulas) if z3.is_app(one))
-    return {one.decl().name(): one for one in applied if one.decl().kind() == z3.Z3_OP_UNINTERPRETED}
+    """Return an application of each uninterpreted function and constant in some formulas, by name.
+
+    This is the encoder's hottest loop. z3's C functions are several times faster here than its Python wrappers.
+    """
+    context = z3.main_ctx()
+    ref, seen, applications = context.ref(), set[int](), dict[int, Any]()
+    todo = [formula.as_ast() for formula in formulas if z3.is_ast(formula)]
+    while todo:
+        ast = todo.pop()
+        if ast.value in seen:
+            continue
+        seen.add(ast.value)
+        kind = z3.Z3_get_ast_kind(ref, ast)
+        if kind == z3.Z3_QUANTIFIER_AST:
+            todo.append(z3.Z3_get_quantifier_body(ref, ast))
+        elif kind == z3.Z3_APP_AST:
+            todo += [z3.Z3_get_app_arg(ref, ast, i) for i in range(z3.Z3_get_app_num_args(ref, ast))]
+            function = z3.Z3_get_app_decl(ref, ast)
+            if z3.Z3_get_decl_kind(ref, function) == z3.Z3_OP_UNINTERPRETED:
+                applications[function.value] = function, ast
+    return {
+        z3.Z3_get_symbol_string(ref, z3.Z3_get_decl_name(ref, function)): z3.z3._to_expr_ref(ast, context)
+        for function, ast in applications.values()
+    }
 
 
 class Mentioned:

@@ -1,0 +1,62 @@
+"""A claim that native Python refutes with 1 to 7 nodes is never proved for any number."""
+
+from collections import Counter
+from random import Random
+
+import pytest
+
+from quorate.compiler.build import Build
+from quorate.questions.prove.any_number.any_number import AnyProver
+from quorate.questions.prove.any_number.asker import AnyAsker
+from quorate.questions.prove.any_number.validation.validate import validate
+from quorate.questions.prove.workers import Here
+
+
+def reached(model, random, walks=3):
+    """Return the states of some random walks. The actions of these models take the nodes i and j."""
+    [start] = model.initial_states()
+    states, nodes = {start: None}, list(model.N)
+    for _ in range(walks):
+        state = start
+        for _ in range(5 * len(nodes)):
+            arguments = {"i": random.choice(nodes), "j": random.choice(nodes)}
+            step = model._run(random.choice(model.actions), arguments, state)
+            state = state if step is None or step.state is None else step.state
+            states[state] = None
+    return list(states)
+
+
+def try_model(seed, tallies, probe, folder):
+    """Validate the encoding of a random model, and check each proof natively. Return what happened to the claims."""
+    random = Random(seed)
+    writer = tallies.Writer(random)
+    bare, values = probe.load(writer.model(), folder), []
+    for number in range(len(writer.quantities)):
+        small = bare(nodes=random.randint(1, 3))
+        values.append((small.nodes, [getattr(small.at(s), f"quantity{number}")() for s in reached(small, random)]))
+    text = writer.model(writer.claims(values))
+    model = probe.load(text, folder)
+    claims = model.model_properties()
+    asker = AnyAsker(Build(model()), claims, ["nodes"])
+    if any(asker.without_formula()):
+        return Counter(refused=len(claims))
+    asker = asker.only([number for number in range(len(claims)) if asker.refused(number) is None])
+    false = set()
+    for instance in (model(nodes=nodes) for nodes in range(1, 8)):
+        for view in map(instance.at, reached(instance, random, walks=2)):
+            false |= {claim for claim in asker.properties if claim not in false and not claim(view)}
+    prover = AnyProver(asker.build, asker, 0.3, lambda: False, lambda line: None, workers=1)
+    prover.run(Here(asker), prover.numbers, 1)
+    proved = {asker.properties[number] for number in prover.proved()}
+    assert not proved & false, f"seed {seed} proves {[claim.name for claim in proved & false]} of\n{text}"
+    # this also tests the axioms that the queries have added
+    validate(asker, model(), prover.numbers, seed=seed)
+    return Counter(proved=len(proved), false=len(false), refused=len(claims) - len(asker.properties))
+
+
+@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 200), marks=pytest.mark.full)])
+def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
+    tallies = module("tallies")
+    outcomes = sum((try_model(seed, tallies, probe, folder) for seed in seeds), Counter())
+    assert outcomes["proved"] >= len(seeds) // 2
+    assert outcomes["false"] >= len(seeds)
