@@ -13,11 +13,11 @@ from typing import Any
 
 from quorate.compiler.ir_parts import read
 from quorate.language.endless import is_endless
+from quorate.language.sampling import sample
 from quorate.language.state import State
 from quorate.language.types import Type, versions_in
 from quorate.language.types.versions import counted
 from quorate.questions.check.vacuity.compiled import CompiledInvariant
-from quorate.questions.check.vacuity.sampling import sample
 
 SAMPLES = 200
 Z3_RESOURCE_LIMIT = 2_000_000

@@ -31,7 +31,7 @@ from quorate.questions.prove.any_number.loops import (
     write_keys,
 )
 from quorate.questions.prove.any_number.sizes import LONG
-from quorate.questions.prove.any_number.values import AnySequence, SentMessage, Value, for_all, merged
+from quorate.questions.prove.any_number.values import AnySequence, SentMessage, Value, for_all, merged, remembering
 from quorate.questions.prove.any_number.world import World
 
 
@@ -216,7 +216,7 @@ class AnyExecutor(AnyEvaluator):
                 return if_(here, more, before)
             return merged(here, before + 1 if more else merged(less(0, before), before - 1, 0), before)
 
-        return held
+        return remembering(held)
 
 
 def step(world: World, system: ir.System, number: int, before: list[Value]) -> AnyStep:

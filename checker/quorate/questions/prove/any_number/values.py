@@ -199,6 +199,21 @@ def replaced(value: Value, pairs: Sequence[tuple[Any, Any]]) -> Value:
     raise TypeError(f"cannot substitute in a {type(value).__name__}")
 
 
+def remembering(function: Callable[[Value], Value]) -> Callable[[Value], Value]:
+    """Cache a collection's value for the latest key.
+
+    Both branches of a conditional write read the old collection, so n writes would otherwise take 2**n reads.
+    """
+    latest: list[Value] = []
+
+    def cached(key: Value) -> Value:
+        if not latest or latest[0] is not key:
+            latest[:] = key, function(key)
+        return latest[1]
+
+    return cached
+
+
 def merged(when: Truth, a: Value, b: Value) -> Value:
     """One value or another. Numbers are integers of z3 here, never bits: sums of those would wrap."""
     if when is True or a is b or b is None:
@@ -218,7 +233,7 @@ def merged(when: Truth, a: Value, b: Value) -> Value:
     if isinstance(a, tuple):
         return tuple(merged(when, x, y) for x, y in zip(a, b, strict=True))
     if callable(a) and not z3.is_ast(a):
-        return lambda item: merged(when, a(item), b(item))
+        return remembering(lambda item: merged(when, a(item), b(item)))
     if isinstance(a, bool) or isinstance(b, bool) or z3.is_bool(a):
         return if_(when, a, b)
     if isinstance(a, int) and isinstance(b, int) and a == b:

@@ -12,7 +12,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, TypeAlias
 
-from quorate.questions.prove.any_number.validation.terms import Term
+from quorate.questions.prove.any_number.validation.terms import PlainTerm
 
 Environment: TypeAlias = tuple[Any, ...]
 Candidates: TypeAlias = set[Any] | tuple[float, float] | None
@@ -40,18 +40,18 @@ NEGATED = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "distinct", "distin
 MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "==", "distinct": "distinct"}
 
 
-class Undecided(Exception):  # noqa: N818 - not an error: the sample is skipped
+class SampleUndecided(Exception):  # noqa: N818 - not an error: the sample is skipped
     """The value of a formula cannot be computed exactly, or not within the work limit."""
 
 
-class Evaluator(ABC):
+class FormulaEvaluator(ABC):
     """Evaluates terms; a subclass interprets the sorts and uninterpreted functions."""
 
     def __init__(self) -> None:
         self.work = 0
         """The number of evaluation steps so far, a deterministic measure of time."""
         self.limit = math.inf
-        """The amount of `work` at which evaluation raises Undecided."""
+        """The amount of `work` at which evaluation raises SampleUndecided."""
         self.memo: dict[Any, Any] = {}
 
     @abstractmethod
@@ -66,8 +66,8 @@ class Evaluator(ABC):
     def domain(self, sort: str) -> tuple[Collection[Any], bool]:
         """Return values of a sort, and whether these are all of them."""
 
-    def value(self, term: Term, env: Environment = ()) -> Any:
-        """Evaluate a term. Raises Undecided."""
+    def value(self, term: PlainTerm, env: Environment = ()) -> Any:
+        """Evaluate a term. Raises SampleUndecided."""
         op = term.op
         if op == "variable":
             return env[-1 - term.data]
@@ -80,7 +80,7 @@ class Evaluator(ABC):
             self.memo[key] = self._compute(term, env)
         return self.memo[key]
 
-    def _compute(self, term: Term, env: Environment) -> Any:
+    def _compute(self, term: PlainTerm, env: Environment) -> Any:
         self.work += 1
         op, args = term.op, term.args
         if op == "apply":
@@ -98,13 +98,15 @@ class Evaluator(ABC):
             return wanted == any(True for _ in self.solutions(term.data, args[0], wanted, env))
         return FUNCTIONS[op](*[self.value(arg, env) for arg in args])
 
-    def solutions(self, sorts: tuple[str, ...], body: Term, wanted: bool, env: Environment) -> Iterator[Environment]:
+    def solutions(
+        self, sorts: tuple[str, ...], body: PlainTerm, wanted: bool, env: Environment
+    ) -> Iterator[Environment]:
         """Yield each extension of `env` by values of `sorts` in which `body` has the `wanted` truth value.
 
-        Raises Undecided at the end if there may be others.
+        Raises SampleUndecided at the end if there may be others.
         """
         if self.work > self.limit:
-            raise Undecided
+            raise SampleUndecided
         if not sorts:
             if self.value(body, env) is wanted:
                 yield env
@@ -119,9 +121,9 @@ class Evaluator(ABC):
         for value in values:
             yield from self.solutions(sorts[1:], body, wanted, (*env, value))
         if not is_complete:
-            raise Undecided
+            raise SampleUndecided
 
-    def candidates(self, term: Term, wanted: bool, index: int, env: Environment) -> Candidates:
+    def candidates(self, term: PlainTerm, wanted: bool, index: int, env: Environment) -> Candidates:
         """Bound the values of variable `index` for which a formula can have the `wanted` truth value.
 
         The variables up to and including `index` have no value in `env` yet.
@@ -151,9 +153,11 @@ class Evaluator(ABC):
             return self._compared(op if wanted else NEGATED[op], args[0], args[1], index, env)
         return None
 
-    def _by_cases(self, test: Term, then: Term, other: Term, wanted: bool, index: int, env: Environment) -> Candidates:
+    def _by_cases(
+        self, test: PlainTerm, then: PlainTerm, other: PlainTerm, wanted: bool, index: int, env: Environment
+    ) -> Candidates:
         if self.work > self.limit:
-            raise Undecided
+            raise SampleUndecided
         result: Candidates = set()
         for outcome, branch in ((True, then), (False, other)):
             taken = self.candidates(test, outcome, index, env)
@@ -161,13 +165,13 @@ class Evaluator(ABC):
                 result = _union(result, _intersection(taken, self.candidates(branch, wanted, index, env)))
         return result
 
-    def _compared(self, op: str, left: Term, right: Term, index: int, env: Environment) -> Candidates:
+    def _compared(self, op: str, left: PlainTerm, right: PlainTerm, index: int, env: Environment) -> Candidates:
         unbound = (2 << index) - 1
         for relation, side, other in ((op, left, right), (MIRRORED[op], right, left)):
             if not side.free & unbound:
                 continue
             if side.op == "if":
-                then, otherwise = (Term(relation, (branch, other)) for branch in side.args[1:])
+                then, otherwise = (PlainTerm(relation, (branch, other)) for branch in side.args[1:])
                 return self._by_cases(side.args[0], then, otherwise, True, index, env)
             if other.free & unbound:
                 continue
@@ -179,7 +183,7 @@ class Evaluator(ABC):
             return _union(*(self.candidates(side, True, index, env) for side in (left, right)))
         return None
 
-    def _in_support(self, term: Term, index: int, env: Environment) -> Candidates:
+    def _in_support(self, term: PlainTerm, index: int, env: Environment) -> Candidates:
         """Bound a variable by the rows of a function's table that agree with the arguments that have a value."""
         rows = self.support(term.data)
         column = next((i for i, arg in enumerate(term.args) if arg.op == "variable" and arg.data == index), None)

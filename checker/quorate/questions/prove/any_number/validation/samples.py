@@ -21,9 +21,9 @@ from quorate.formulas.values import CannotEncode
 from quorate.language.declarations import Node
 from quorate.language.model import Model
 from quorate.language.params import Computed, Param
+from quorate.language.sampling import sample
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType, Type
-from quorate.questions.check.vacuity.sampling import sample
 
 SOLVER_STEPS = 2_000_000
 WIDE_RANGE = 40
@@ -79,7 +79,7 @@ def _parameters(constant: Any) -> list[str]:
     return [str(constant.name)] if isinstance(constant, Param) else []
 
 
-class Samples:
+class InstanceSamples:
     """States and steps of one instance. `work` estimates their cost, in evaluation steps."""
 
     def __init__(self, model: Model, random: Skewed) -> None:

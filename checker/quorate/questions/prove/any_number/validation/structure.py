@@ -11,9 +11,14 @@ import z3
 from quorate.language.model import Model
 from quorate.language.types import BagType, IntType, SetType, Type
 from quorate.questions.prove.any_number.plain_kinds import IN
-from quorate.questions.prove.any_number.validation.evaluator import Candidates, Environment, Evaluator, Undecided
-from quorate.questions.prove.any_number.validation.terms import Term, Terms
-from quorate.questions.prove.any_number.validation.views import View
+from quorate.questions.prove.any_number.validation.evaluator import (
+    Candidates,
+    Environment,
+    FormulaEvaluator,
+    SampleUndecided,
+)
+from quorate.questions.prove.any_number.validation.terms import PlainTerm, TermConverter
+from quorate.questions.prove.any_number.validation.views import ValueView
 from quorate.questions.prove.any_number.values import Value, fresh, numbered
 from quorate.questions.prove.any_number.world import World
 
@@ -26,19 +31,19 @@ MAX_VALUES = 32
 UNSEEN = "a collection that occurs nowhere in the sample"
 
 
-class Structure(Evaluator):
+class Structure(FormulaEvaluator):
     """Interprets state symbols by tables, and counts, totals, quorums and extremes by their real values."""
 
     def __init__(self, world: World) -> None:
         super().__init__()
-        self.world, self.terms = world, Terms()
+        self.world, self.terms = world, TermConverter()
         self.tables: dict[str, dict[tuple[Any, ...], Any]] = {}
         self.guesses: dict[str, bool] = {}
         """The values of the conditions that have no formula; one that is missing is set to True when it is read."""
-        self._defaults: dict[str, Term] = {}
+        self._defaults: dict[str, PlainTerm] = {}
         self._sparse: set[str] = set()
-        self._contents: dict[Type, View] = {}
-        self._definitions: dict[str, tuple[str, Any, Term]] = {}
+        self._contents: dict[Type, ValueView] = {}
+        self._definitions: dict[str, tuple[str, Any, PlainTerm]] = {}
         self._collections: dict[str, dict[Any, None]] = {}
         self._types: dict[str, Type] = {}
         self._domains: dict[str, tuple[Collection[Any], bool]] = {}
@@ -65,9 +70,9 @@ class Structure(Evaluator):
                 for native in concrete.values():
                     self.collection(kind, native)
 
-    def unknown(self, kind: Type, value: Value, variables: Any = ()) -> View:
+    def unknown(self, kind: Type, value: Value, variables: Any = ()) -> ValueView:
         """Return the view of an unknown value, whose functions `assign` can then interpret."""
-        view = View(self.world, self.terms, kind, value, variables)
+        view = ValueView(self.world, self.terms, kind, value, variables)
         for leaf in view.leaves():
             assert leaf.term is not None
             if isinstance(leaf.kind, IntType):
@@ -80,7 +85,7 @@ class Structure(Evaluator):
                 self._sparse.update(leaf.term.data for leaf in part.leaves() if leaf.term is not None)
         return view
 
-    def assign(self, view: View, native: Any, env: tuple[Any, ...] = ()) -> None:
+    def assign(self, view: ValueView, native: Any, env: tuple[Any, ...] = ()) -> None:
         """Interpret the functions of an unknown value so that it equals a native value."""
         for term, values, scalar in view.scalars(native, lambda element: (), self.collection, env):
             arguments = tuple([self.value(arg, values) for arg in term.args])
@@ -140,7 +145,7 @@ class Structure(Evaluator):
                 self.memo[key] = self._defined(*self._definitions[name], arguments)
             return self.memo[key]
         if name.startswith(IN) and arguments and arguments[0] is UNSEEN:
-            raise Undecided
+            raise SampleUndecided
         if name in self._sparse:
             return 0 if name in self._defaults else False
         if name in self._defaults:
@@ -157,20 +162,20 @@ class Structure(Evaluator):
         # unspecified, like the content of an absent option: any value must do
         return 0 if self.terms.ranges[name] == "Int" else next(iter(self.domain(self.terms.ranges[name])[0]))
 
-    def _defined(self, meaning: str, data: Any, body: Term, arguments: tuple[Any, ...]) -> Any:
+    def _defined(self, meaning: str, data: Any, body: PlainTerm, arguments: tuple[Any, ...]) -> Any:
         match meaning:
             case "member":
                 return arguments[1] in arguments[0]
             case "quorum":
                 return len(arguments[0]) >= self.value(body)
             case "total":
-                counted = body if data[0] else Term("distinct", (body, Term("literal", data=0)))
+                counted = body if data[0] else PlainTerm("distinct", (body, PlainTerm("literal", data=0)))
                 return sum(self.value(body, env) for env in self.solutions(data[1:], counted, True, ()))
             case "described" if data == "Int":
                 for number in EXTREMES:
                     if self.value(body, (*arguments, number)):
                         return number
-                raise Undecided
+                raise SampleUndecided
             case "described":
                 members = list(self._collections.get(data, ()))
                 return next((member for member in members if self.value(body, (*arguments, member))), UNSEEN)
@@ -181,7 +186,7 @@ class Structure(Evaluator):
             return None
         return self.tables.get(name, {}).keys()
 
-    def candidates(self, term: Term, wanted: bool, index: int, env: Environment) -> Candidates:
+    def candidates(self, term: PlainTerm, wanted: bool, index: int, env: Environment) -> Candidates:
         if wanted and term.op == "apply" and self._definitions.get(term.data, ("",))[0] == "member":
             quorum, node = term.args
             if node.op == "variable" and node.data == index and not quorum.free & ((2 << index) - 1):
@@ -208,11 +213,11 @@ class Structure(Evaluator):
             if meaning == "member" and data[0] == name:
                 nodes = range(self.value(self.terms.of(self.world.sizes.size(data[1]))))
                 if len(nodes) > 10:
-                    raise Undecided
+                    raise SampleUndecided
                 subsets = (itertools.combinations(nodes, size) for size in range(len(nodes), -1, -1))
                 return list(map(frozenset, itertools.chain.from_iterable(subsets))), True
         if name not in self._types:
-            raise Undecided
+            raise SampleUndecided
         return range(self._types[name].cardinality), True
 
 

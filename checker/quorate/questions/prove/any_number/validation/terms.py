@@ -30,7 +30,7 @@ OPERATORS = {
 """All z3 operators that the encoder uses."""
 
 
-class Term:
+class PlainTerm:
     """A term with de Bruijn indices: variable 0 is the innermost, and the last value of an environment.
 
     `op` is one of `OPERATORS`, or "literal", "variable", "apply", "exists" or "forall". `data` holds the value, the
@@ -39,7 +39,7 @@ class Term:
 
     __slots__ = ("args", "data", "free", "op")
 
-    def __init__(self, op: str, args: tuple[Term, ...] = (), data: Any = None) -> None:
+    def __init__(self, op: str, args: tuple[PlainTerm, ...] = (), data: Any = None) -> None:
         self.op, self.args, self.data = op, args, data
         free = 1 << data if op == "variable" else 0
         for arg in args:
@@ -47,7 +47,7 @@ class Term:
         self.free: int = free >> len(data) if op in ("exists", "forall") else free
 
 
-class Terms:
+class TermConverter:
     """A converter from z3 terms that preserves sharing. It records the sorts and function signatures that it meets."""
 
     def __init__(self) -> None:
@@ -56,17 +56,17 @@ class Terms:
         """The name of each uninterpreted function's result sort."""
         self._context = z3.main_ctx()
         self._ref = self._context.ref()
-        self._terms: dict[int, Term] = {}
+        self._terms: dict[int, PlainTerm] = {}
         self._functions: dict[int, tuple[str, Any]] = {}
         self._roots: list[Any] = []  # z3 reuses the address of a term that is freed
 
     def __len__(self) -> int:
         return len(self._terms)
 
-    def of(self, value: Any, variables: Any = ()) -> Term:
+    def of(self, value: Any, variables: Any = ()) -> PlainTerm:
         """Convert a z3 term or Python constant. Its `variables` become the positions of an environment, in order."""
         if isinstance(value, int):
-            return Term("literal", data=value)
+            return PlainTerm("literal", data=value)
         root = term(truth(value))
         if variables:
             root = z3.Lambda(list(variables), root).body()
@@ -79,28 +79,28 @@ class Terms:
         self.sorts[name] = sort
         return name
 
-    def _convert(self, ast: Any) -> Term:
+    def _convert(self, ast: Any) -> PlainTerm:
         converted = self._terms.get(ast.value)
         if converted is None:
             converted = self._terms[ast.value] = self._new(ast)
         return converted
 
-    def _new(self, ast: Any) -> Term:
+    def _new(self, ast: Any) -> PlainTerm:
         ref = self._ref
         match z3.Z3_get_ast_kind(ref, ast):
             case z3.Z3_APP_AST:
                 op, data = self._function(z3.Z3_get_app_decl(ref, ast))
                 count = z3.Z3_get_app_num_args(ref, ast)
-                return Term(op, tuple([self._convert(z3.Z3_get_app_arg(ref, ast, i)) for i in range(count)]), data)
+                return PlainTerm(op, tuple([self._convert(z3.Z3_get_app_arg(ref, ast, i)) for i in range(count)]), data)
             case z3.Z3_NUMERAL_AST:
-                return Term("literal", data=int(z3.Z3_get_numeral_string(ref, ast)))
+                return PlainTerm("literal", data=int(z3.Z3_get_numeral_string(ref, ast)))
             case z3.Z3_VAR_AST:
-                return Term("variable", data=z3.Z3_get_index_value(ref, ast))
+                return PlainTerm("variable", data=z3.Z3_get_index_value(ref, ast))
             case z3.Z3_QUANTIFIER_AST:
                 quantifier = z3.QuantifierRef(ast, self._context)
                 sorts = tuple(self.sort(quantifier.var_sort(i)) for i in range(quantifier.num_vars()))
                 body = self._convert(z3.Z3_get_quantifier_body(ref, ast))
-                return Term("forall" if quantifier.is_forall() else "exists", (body,), sorts)
+                return PlainTerm("forall" if quantifier.is_forall() else "exists", (body,), sorts)
             case kind:
                 raise NotImplementedError(f"z3 term of kind {kind}")
 

@@ -23,11 +23,11 @@ from quorate.language.types import BagType, Compound, SetType, Type
 from quorate.questions.prove.any_number.asker import AnyAsker
 from quorate.questions.prove.any_number.expressions import AnyEvaluator
 from quorate.questions.prove.any_number.statements import AnyStep
-from quorate.questions.prove.any_number.validation.evaluator import Undecided
-from quorate.questions.prove.any_number.validation.samples import Samples, Skewed, instance_of_size
+from quorate.questions.prove.any_number.validation.evaluator import SampleUndecided
+from quorate.questions.prove.any_number.validation.samples import InstanceSamples, Skewed, instance_of_size
 from quorate.questions.prove.any_number.validation.structure import Structure
-from quorate.questions.prove.any_number.validation.terms import Term
-from quorate.questions.prove.any_number.validation.views import View
+from quorate.questions.prove.any_number.validation.terms import PlainTerm
+from quorate.questions.prove.any_number.validation.views import ValueView
 
 SIZES = (3, 5, 2, 4, 1, 7, 5, 3, 6, 4)
 """The numbers of nodes, one round each. The first `REQUIRED_ROUNDS` always run, the others while `WORK` lasts."""
@@ -88,7 +88,7 @@ class Validator:
 
     def round(self, model: Model) -> None:
         """Check the initial states, one step of each action, and the properties and axioms in some states."""
-        self.model, samples = model, Samples(model, self.random)
+        self.model, samples = model, InstanceSamples(model, self.random)
         self.structure.resize(model, self._types())
         for start in samples.starts:
             self._check_start(start)
@@ -104,7 +104,7 @@ class Validator:
 
     def complete(self, model: Model) -> None:
         """Check the actions and invariants that have not been compared yet."""
-        self.model, samples = model, Samples(model, self.random)
+        self.model, samples = model, InstanceSamples(model, self.random)
         self.structure.resize(model, self._types())
         for number in self._missing_actions():
             found = samples.step(self.asker.system.actions[number], RETRY_ATTEMPTS) or samples.solved_step(number)
@@ -118,7 +118,7 @@ class Validator:
     def _missing_invariants(self) -> list[int]:
         return [goal for goal in self._invariants if not self.checked[f"property {self.asker.properties[goal].name}"]]
 
-    def _check_states(self, samples: Samples, invariants: Sequence[int]) -> None:
+    def _check_states(self, samples: InstanceSamples, invariants: Sequence[int]) -> None:
         for number in range(STATES_PER_ROUND if invariants else 0):
             state = samples.state() if number else samples.states[0]
             self._load(state)
@@ -155,7 +155,7 @@ class Validator:
         self.structure.limit = self.structure.work + WORK_PER_CHECK
         try:
             yield
-        except (Undecided, CannotEncode):
+        except (SampleUndecided, CannotEncode):
             self.checked[f"undecided {subject}"] += 1
         else:
             self.checked[subject] += 1
@@ -218,11 +218,11 @@ class Validator:
             pending += [dict(guessed[:i]) | {guessed[i][0]: False} for i in range(len(fixed), len(guessed))]
             if not pending:
                 return difference
-        raise Undecided
+        raise SampleUndecided
 
     def _expected(
         self, encoded: AnyStep, state: State | None, step: Transition
-    ) -> Iterator[tuple[str, Term, Any, Any]]:
+    ) -> Iterator[tuple[str, PlainTerm, Any, Any]]:
         """Yield the variable, term, environment and native value of each scalar in the successor state."""
         assert step.state is not None
         for index, (name, native) in enumerate(zip(self.model.variables, step.state._values, strict=True)):
@@ -231,7 +231,7 @@ class Validator:
                 continue
             view = self._cached(
                 (id(encoded), index),
-                lambda: View(self.world, self.structure.terms, self._kinds[index], symbolic),  # noqa: B023
+                lambda: ValueView(self.world, self.structure.terms, self._kinds[index], symbolic),  # noqa: B023
             )
             others = [*_elements(old), *_elements(native), *step.arguments.values()]
             for scalar in view.scalars(native, lambda kind: self._probes(kind, others), self.structure.collection):  # noqa: B023
@@ -256,13 +256,13 @@ class Validator:
         except Exception:  # noqa: BLE001 - a property that fails does not hold
             native = False
 
-        def encode() -> Term:
+        def encode() -> PlainTerm:
             holds = (
                 asker.assumed(goal) if action is None else asker.holds(goal, after, asker.before if is_step else None)
             )
             return structure.terms.of(holds)
 
-        def faults() -> list[Term]:
+        def faults() -> list[PlainTerm]:
             evaluator = AnyEvaluator(self.world, asker.system, [after, asker.before if is_step else after])
             evaluator.value(asker.system.properties[goal].condition)
             return [structure.terms.of(condition) for _, condition in evaluator.faults]
@@ -285,7 +285,7 @@ class Validator:
                     if not self._holds_for_samples(term):
                         self._mismatch(f"the axiom {axiom} is false", state)
 
-    def _holds_for_samples(self, axiom: Term) -> bool:
+    def _holds_for_samples(self, axiom: PlainTerm) -> bool:
         """Evaluate an axiom; a universal one for a few values of its variables."""
         if axiom.op != "forall":
             return bool(self.structure.value(axiom))

@@ -22,12 +22,12 @@ from quorate.language.types import (
     UnionType,
 )
 from quorate.questions.prove.any_number.validation.evaluator import Environment
-from quorate.questions.prove.any_number.validation.terms import Term, Terms
+from quorate.questions.prove.any_number.validation.terms import PlainTerm, TermConverter
 from quorate.questions.prove.any_number.values import Value, each_kind, fresh
 from quorate.questions.prove.any_number.whole_kinds import HOW_OFTEN
 from quorate.questions.prove.any_number.world import World
 
-Scalar = tuple[Term, Environment, Any]
+Scalar = tuple[PlainTerm, Environment, Any]
 """A term, the values of its variables, and the value that it should have."""
 Probes = Callable[[Type], Sequence[Any]]
 """Returns native values of an element type at which to read a set or bag, besides its own elements."""
@@ -35,17 +35,19 @@ OnCollection = Callable[[Type, Any], None]
 """Is called for each native collection that is used as a key or element, and so is a value of a z3 sort."""
 
 
-class View:
+class ValueView:
     """A symbolic value of a type, with a variable for each key and position in it. It is built once for all samples."""
 
-    def __init__(self, world: World, terms: Terms, kind: Type, value: Value, variables: Sequence[Any] = ()) -> None:
+    def __init__(
+        self, world: World, terms: TermConverter, kind: Type, value: Value, variables: Sequence[Any] = ()
+    ) -> None:
         self.world, self.kind = world, kind
 
-        def view(part: Type, symbolic: Value, more: Sequence[Any] = ()) -> View:
-            return View(world, terms, part, symbolic, [*variables, *more])
+        def view(part: Type, symbolic: Value, more: Sequence[Any] = ()) -> ValueView:
+            return ValueView(world, terms, part, symbolic, [*variables, *more])
 
-        self.term: Term | None = None
-        self.parts: list[View] = []
+        self.term: PlainTerm | None = None
+        self.parts: list[ValueView] = []
         self.keys: list[Value] = []
         """For a map, set or bag, the symbolic key of each part. For a union, the position of each part's type."""
         if value is None:
@@ -73,7 +75,7 @@ class View:
             case _:
                 raise NotImplementedError(kind)
 
-    def leaves(self) -> Iterator[View]:
+    def leaves(self) -> Iterator[ValueView]:
         """Yield the scalar parts."""
         if self.term is not None:
             yield self
@@ -89,7 +91,7 @@ class View:
         if self.term is not None:
             yield self.term, env, _scalar(kind, native)
             return
-        pairs: list[tuple[View, Any, Environment]] = []
+        pairs: list[tuple[ValueView, Any, Environment]] = []
         match kind:
             case OptionType():
                 pairs = [(parts[0], native is not None, ()), *([] if native is None else [(parts[1], native, ())])]
