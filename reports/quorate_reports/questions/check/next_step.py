@@ -15,7 +15,7 @@ from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.host.input import STANDARD
-from quorate.language.params import one_larger
+from quorate.language.params import constant_data, one_larger
 from quorate.runs.prevented import is_full_network
 from quorate.runs.reason import show
 from quorate_reports.cli.faults import Faults
@@ -142,5 +142,5 @@ class _SameCheck(_ModelOptions):
 
 def _given(model: Model) -> dict[str, Any]:
     """The parameters that are not at their defaults, and the numbers of nodes that were given."""
-    defaults = type(model)().parameter_values
+    defaults = {name: constant_data(param.default) for name, param in model.parameters().items()}
     return {name: value for name, value in model.parameter_values.items() if value != defaults.get(name)}
