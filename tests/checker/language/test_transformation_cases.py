@@ -21,7 +21,6 @@ from quorate import (
     Version,
     action,
     check,
-    elements,
     process,
     receive,
     require,
@@ -237,15 +236,21 @@ def test_a_subclass_does_not_silently_replace_an_inherited_tick():
 
 def test_a_scenario_counts_the_copies_in_a_bag():
     class Coins(Model):
-        paid = Bool(init=False)
-        purses = Seq(Bag(Int(1, 2), 3), 2, init=((1, 1, 2), (1, 2, 2)))
+        N = Node(1)
+        Purse = Message(src=N, dst=N, coins=Bag(Int(1, 2), 3))
+        network = Network(Purse, order="fifo", capacity=1)
 
-        @action(coins=elements(purses))
-        def pay(self, coins):
-            self.paid = True
+        @action(n=N, middle=Int(1, 2))
+        def pay(self, n, middle):
+            self.network.send(self.Purse(src=n, dst=n, coins=(1, middle, 2)))
 
-    model = Along(Coins(), "pay([1, 1, 2])").model
-    assert [sorted(step.arguments["coins"]) for step in model.successors(model.initial_states()[0])] == [[1, 1, 2]]
+        @receive(Purse)
+        def take(self, m):
+            pass
+
+    model = Along(Coins(), "pay, take(coins=[1, 1, 2])").model
+    paid = model.successors(model.initial_states()[0])
+    assert {step.arguments["middle"]: actions_taken(model, step.state) for step in paid} == {1: {"take"}, 2: set()}
 
 
 # -- property templates
