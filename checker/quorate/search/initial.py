@@ -14,6 +14,7 @@ from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.language.exceptions import fault_of
 from quorate.language.model import Model
+from quorate.language.properties import Property
 from quorate.language.state import State, Transition
 from quorate.machine_code.kernel import Kernel
 from quorate.search.limits import Limits
@@ -112,16 +113,20 @@ class _InitialProgress:
         return None
 
 
+def satisfies_initially(model: Model, constraint: Property, state: State) -> bool:
+    """Evaluate a constraint in an initial state. Raises LoadError if the evaluation fails."""
+    try:
+        return bool(constraint(model.at(state)))
+    except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
+        fault = fault_of(error, constraint.name, {})
+        place = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
+        raise LoadError(f"{constraint.name} fails in an initial state{place}: {fault.message}") from None
+
+
 def _is_kept(model: Model, found: Initial, state: State) -> bool:
     """True if no constraint drops an initial state; it is counted if one does."""
     for number, constraint in enumerate(model.constraints()):
-        try:
-            wanted = constraint(model.at(state))
-        except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
-            fault = fault_of(error, constraint.name, {})
-            place = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
-            raise LoadError(f"{constraint.name} fails in an initial state{place}: {fault.message}") from None
-        if not wanted:
+        if not satisfies_initially(model, constraint, state):
             found.dropped[number] += 1
             return False
     return True

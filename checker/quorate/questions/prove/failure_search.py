@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Iterator, Sequence
+from typing import Any
 
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError, ParameterError
@@ -53,7 +54,7 @@ def _nearby(build: Build, free: Sequence[str]) -> Iterator[Build]:
     """Yield the model with fewer nodes, with each free parameter raised by one, and with a few more nodes."""
     model = build.model
     declared = {name: one for name, one in {**model.parameters(), **model._node_counts()}.items() if name in free}
-    values = {name: int(one.resolve(model.parameters_in_use)) for name, one in declared.items()}
+    values: dict[str, Any] = {name: one.resolve(model.parameters_in_use) for name, one in declared.items()}
     sizes = [name for name in numbers_of_nodes(model) if name in declared]
     smaller = [(name, values[name] - 1) for name in sizes if values[name] > (declared[name].minimum or 1)]
     further = [(name, values[name] + more) for more in range(2, FURTHEST + 1) for name in sizes]

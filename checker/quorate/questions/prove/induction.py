@@ -18,6 +18,7 @@ from quorate.language.state import State
 from quorate.questions.prove.cti import explained, replayed
 from quorate.questions.prove.queries import Asker, Query, QueryAnswer
 from quorate.questions.prove.reachable import Reachable
+from quorate.search.initial import satisfies_initially
 
 MOST_INITIAL = 100_000
 STATUS = {"yes": "preserved", "no": "broken", "unknown": "unknown"}
@@ -237,7 +238,7 @@ class ProofExplainer:
 def initial_within_constraints(model: Model) -> Iterator[State]:
     """The initial states that no constraint drops, made as one asks for them."""
     for state in each_initial_state(model):
-        if all(constraint(model.at(state)) for constraint in model.constraints()):
+        if all(satisfies_initially(model, constraint, state) for constraint in model.constraints()):
             yield state
 
 

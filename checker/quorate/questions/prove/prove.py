@@ -368,6 +368,8 @@ def _all_for_any(found: ForAny, build: Build, stopped: Callable[[], bool]) -> Ve
     """The verdict on proofs for any number. They say nothing of an action that can never be taken, unless a parameter
     has switched it off."""
     model = build.model
+    # a constraint that fails in an initial state is a mistake in the model, for any number too
+    next(initial_within_constraints(model), None)
     verdict = _together([result.verdict for result in found.goals], _nothing(model, each_initial_state(model), stopped))
     off = {action.name for action in build.system(()).actions if switched_off(model, action)}
     idle = [name for name in dict.fromkeys(found.idle) if name not in off]

@@ -10,9 +10,11 @@ from quorate import (
     Map,
     Model,
     Node,
+    Option,
     Param,
     Seq,
     Set,
+    Var,
     Version,
     action,
     bounded_check,
@@ -27,6 +29,7 @@ from quorate import (
     within,
 )
 from quorate.data.errors import Exit, LoadError
+from quorate.questions.prove.lemmas.phrases import phrases_of
 from quorate_reports.formats.proof_json import proof_result_to_data
 
 
@@ -78,6 +81,32 @@ class Overflows(Lock):
         self.count += 1
 
 
+class CountOverflows(Lock):
+    most = Param(1, minimum=1)
+    count = Int(0, most, init=0)
+    seen = Set(Lock.Worker, init=set())
+
+    @action(w=Lock.Worker)
+    def note(self, w):
+        self.seen.add(w)
+        self.count = len(self.seen)
+
+
+class CopyOverflows(Lock):
+    small = Param(1, minimum=1)
+    large = Param(1, minimum=1)
+    source = Set(Int(0, large), init=set())
+    target = Set(Int(0, small), init=set())
+
+    @action(value=Int(0, large))
+    def put(self, value):
+        self.source.add(value)
+
+    @action
+    def copy(self):
+        self.target = self.source
+
+
 class QueueOverflows(Lock):
     queue = Seq(Lock.Worker, max_len=1, init=[])
 
@@ -126,6 +155,24 @@ def test_a_failure_with_one_more_worker_is_a_violation(model, code):
     result = proved(model, for_any=["workers"])
     assert (result.exit_code, result.parameters, result.unbounded) == (code, {"workers": 2}, ())
     assert "proved" not in str(result)
+
+
+@pytest.mark.parametrize(
+    ("model", "free"), [(CountOverflows, ["workers", "most"]), (CopyOverflows, ["small", "large"])]
+)
+def test_a_range_that_depends_on_a_parameter_is_an_obligation(model, free):
+    assert proved(model, for_any=free).exit_code is Exit.MODEL_FAULT
+
+
+def test_a_constraint_that_fails_initially_is_a_load_error():
+    class Divides(Lock):
+        @constraint
+        def ratio(self):
+            return 1 // len(self.inside) > 0
+
+    for free in ([], ["workers"]):
+        with pytest.raises(LoadError, match="ratio fails in an initial state"):
+            proved(Divides, for_any=free)
 
 
 def test_a_failure_at_fixed_sizes_is_a_violation():
@@ -246,6 +293,46 @@ def test_a_bounded_search_reports_a_constraint_that_fails():
             return 6 // (2 - self.n) > 0
 
     assert bounded_check(Divides, max_depth=4).exit_code is Exit.MODEL_FAULT
+
+
+def test_the_lemma_search_tries_a_helper_that_only_guards_a_branch():
+    class Tally(Lock):
+        acks = Set(Lock.Worker, init=set())
+        denials = Set(Lock.Worker, init=set())
+
+        def majority(self, some):
+            return 2 * len(some) > len(self.Worker)
+
+        @action(w=Lock.Worker)
+        def ack(self, w):
+            if not self.majority(self.acks):
+                self.acks.add(w)
+
+    texts = {phrase.text for phrase in phrases_of(Tally())}
+    assert {f"2 * len(m.{name}) > len(m.Worker)" for name in ("acks", "denials")} <= texts
+
+
+@pytest.mark.parametrize(("extreme", "is_true"), [("least", True), ("greatest", False)])
+def test_an_extreme_with_the_default_none_has_a_formula(extreme, is_true):
+    class Smallest(Model):
+        seen = Set(Int(0, 3), init=set())
+        best = Var(Option(Int(0, 3)), init=None)
+
+        @action(value=Int(0, 3))
+        def add(self, value):
+            self.seen.add(value)
+            if self.best is None or value < self.best:
+                self.best = value
+
+        @invariant
+        def least(self):
+            return self.best == min(self.seen, default=None)
+
+        @invariant
+        def greatest(self):
+            return self.best == max(self.seen, default=None)
+
+    assert proved(Smallest, properties=[extreme]).exit_code is (Exit.HOLDS if is_true else Exit.SAFETY)
 
 
 def test_skipped_properties_are_named():

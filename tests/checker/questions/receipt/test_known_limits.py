@@ -5,6 +5,8 @@ import pytest
 
 from quorate import Int, Map, Model, Node, Param, action, always, eventually, leads_to, require, violates
 from quorate.compiler.build import Build
+from quorate.data.reasons.doubts import BrokenAt
+from quorate.data.reasons.unsaid import KnownLimit
 from quorate.questions.check.check import check
 from quorate.questions.receipt.next_values import at_next_values
 
@@ -58,3 +60,35 @@ def test_a_limit_that_the_model_tells_is_known(model):
     found = at_next_values(build, check(build), lambda: False)
     assert [(name, dict(one.parameters)) for name, one in found.known] == [("three", {"steps": 3})]
     assert not found.broken
+
+
+FAILING = """
+from quorate import Model, Node, Param, Set, action, invariant, require, violates
+
+class Room(Model):
+    workers = Param(1, minimum=1)
+    Worker = Node(workers)
+    inside = Set(Worker, init=set())
+
+    @action(w=Worker)
+    def enter(self, w):
+        require(w not in self.inside)
+        assert len(self.inside) == 0
+        self.inside.add(w)
+
+    @invariant
+    def alone(self):
+        return len(self.inside) <= 1
+"""
+
+
+def test_a_step_that_fails_at_the_next_size_is_a_doubt(receipt_of):
+    receipt = receipt_of(FAILING)
+    assert BrokenAt("assertions", {"workers": 2}) in receipt.doubts
+    assert receipt.proof is None
+
+
+def test_a_failing_step_can_be_a_known_limit(receipt_of):
+    receipt = receipt_of(FAILING + "\n    too_many = violates('assertions', found_at={'workers': 2})\n", seconds=5)
+    assert not any(isinstance(doubt, BrokenAt) for doubt in receipt.doubts)
+    assert KnownLimit("assertions", {"workers": 2}, "too_many") in receipt.unsaid

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from typing import Literal
 
 from quorate.compiler.build import Build
 from quorate.language.properties import Property
@@ -88,7 +89,7 @@ class AnyNumber:
         for core in known:
             if core <= set(every):
                 return core
-        kind = "first" if action == START else "step"
+        kind: Literal["first", "step"] = "first" if action == START else "step"
         for way, hypotheses in itertools.product(ways, options[:1] if action == START else options):
             self.effort.spend(20 + len(hypotheses), HYPOTHESES)
             spent, over_bits = self.asker.spent, self.asker.few.spent
