@@ -158,7 +158,7 @@ LANGUAGE |= {kind: marks(kind) for kind in PROPERTIES + TEMPORAL}
 LANGUAGE |= {kind: takes(kind) for kind in ("action", "receive", "init")}
 LANGUAGE |= {strength: fairly(strength) for strength in ("weak", "strong")}
 LANGUAGE |= {name: formula(name.strip("_")) for name in ("always", "until", "implies", "not_", "and_", "or_")}
-LANGUAGE |= {"Enum": enum.Enum, "process": process}
+LANGUAGE |= {"Enum": enum.Enum, "process": process, "elements": lambda variable: variable}
 
 # -- the search
 

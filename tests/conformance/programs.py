@@ -282,13 +282,13 @@ class Writer(Statements):
                 # one of those that are in a variable
                 variable, kind = self.pick(held)
                 extra = [(self.fresh("a"), kind.element)]
-                drawn = f"{extra[0][0]}={variable}"
+                drawn = f"{extra[0][0]}=elements({variable})"
             elif self.chance(15):
                 table, kind = self.pick(list(LISTED.items()))
                 extra = [(self.fresh("a"), kind)]
                 drawn = f"{extra[0][0]}={table}"
             arguments = [*self.anchors(), *extra]
-            is_drawn = drawn and ("=P" in drawn or "=v" in drawn or "=other" in drawn or self.chance(20))
+            is_drawn = drawn and ("=P" in drawn or "=elements(v" in drawn or "=elements(other" in drawn or self.chance(20))
             chosen = self.declared(self.anchors()) + f", {drawn}" if is_drawn else self.declared(arguments)
             fairness = self.fairness()
             if self.network and position and self.chance(60):

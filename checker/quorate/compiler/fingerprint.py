@@ -174,7 +174,7 @@ class Fingerprints:
             reach.objects.append(value)
         number = next(number for number, one in enumerate(reach.objects) if one is value)
         # a model can also compare two objects. One with a default repr gets a new digest in each process
-        compares_by_value = type(value).__eq__ is not object.__eq__
+        compares_by_value = any("__eq__" in vars(base) for base in type(value).__mro__[:-1])
         return f"object {number}{f' {value!r}' if compares_by_value else ''}"
 
 

@@ -10,9 +10,10 @@ import ast
 import copy
 from collections.abc import Iterator, Sequence
 from types import FunctionType, MethodType
-from typing import Any, NamedTuple, assert_never
+from typing import Any, assert_never
 
 from quorate.data.errors import UsageError
+from quorate.data.frozen import frozen
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.contents import Constants, Contents
 from quorate.language.made_functions import made_function, tree_of
@@ -35,7 +36,7 @@ def bound_guard(model: Any, step: Any) -> MethodType:
     return MethodType(guard_of(model, getattr(step, "__func__", step)), model)
 
 
-def guard_of(model: Any, body: FunctionType) -> FunctionType:
+def guard_of(model: Any, body: object) -> FunctionType:
     """Return a function with the parameters of `body` that is true where the step is enabled. Raises EnabledError."""
     if not isinstance(body, FunctionType) or body.__code__.co_argcount == 0:
         raise EnabledError(f"{body!r} is no step", hint="name an action of the model: self.enabled(self.enter, i)")
@@ -46,10 +47,11 @@ def guard_of(model: Any, body: FunctionType) -> FunctionType:
     return guards[body]
 
 
-class _Helper(NamedTuple):
+@frozen
+class _Helper:
     """A Python function that a step calls. `receiver` is the name of the model if the call binds it as `self`."""
 
-    function: FunctionType
+    function: Any
     receiver: str | None = None
 
 
