@@ -102,11 +102,15 @@ class Writer:
 
     def __init__(self, random):
         self.random, self.pick = random, random.choice
-        self.names = random.sample(sorted(VARIABLES), self.pick([1, 1, 2]))
+        # with one write only, a claim is inductive as soon as the prover loses that write
+        is_minimal = random.random() < 0.4
+        self.names = random.sample(sorted(VARIABLES), 1 if is_minimal else self.pick([1, 2]))
         self.order = self.pick(["", "", ", symmetric=False"])
         self.form = self.pick(["", ", duplicates=False, capacity=3 * nodes"])
-        self.actions = [self.action(number) for number in range(self.pick([1, 2]))]
-        self.quantities = [self.quantity() for _ in range(4)]
+        loop = ["for k in self.N:", f"    {self.part(1, 'k', self.pick('ik'))}"]
+        self.bodies = [loop] if is_minimal else [self.body() for _ in range(self.pick([1, 2]))]
+        self.quantities = [f"len({{b for a in self.N for b in {self.part(3, 'a')}}})"]
+        self.quantities += [self.quantity() for _ in range(3)]
 
     def part(self, column, n, k=None):
         return self.pick(VARIABLES[self.pick(self.names)][column]).format(n=n, k=k or n)
@@ -134,7 +138,7 @@ class Writer:
             ]
         )
 
-    def action(self, number):
+    def body(self):
         body = [f"require({self.condition('i')})"] * (self.random.random() < 0.3)
         for _ in range(self.pick([1, 1, 2])):
             if self.random.random() < 0.5:
@@ -153,11 +157,13 @@ class Writer:
             )
             domain = self.pick(["self.N", "self.N", f"[z for z in self.N if {self.condition('z')}]"])
             body += [f"for k in {domain}:", *(f"    {line}" for line in inside)]
-        return ["@action(i=N, j=N)", f"def act{number}(self, i, j):", *(f"    {line}" for line in body)]
+        return body
 
     def model(self, claims=()):
         """Return the text of the model, with a helper for each quantity and an invariant for each claim."""
-        parts = [[f"{name} = {VARIABLES[name][0].format(form=self.form)}" for name in self.names], *self.actions]
+        parts = [[f"{name} = {VARIABLES[name][0].format(form=self.form)}" for name in self.names]]
+        for number, body in enumerate(self.bodies):
+            parts.append(["@action(i=N, j=N)", f"def act{number}(self, i, j):", *(f"    {line}" for line in body)])
         parts += [TALLY] * ("colors" in self.names)
         parts += [[f"def quantity{n}(self):", f"    return {text}"] for n, text in enumerate(self.quantities)]
         parts += [["@invariant", f"def claim{n}(self):", f"    return {text}"] for n, text in enumerate(claims)]

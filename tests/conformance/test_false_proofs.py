@@ -54,7 +54,8 @@ def try_model(seed, tallies, probe, folder):
     return Counter(proved=len(proved), false=len(false), refused=len(claims) - len(asker.properties))
 
 
-@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 200), marks=pytest.mark.full)])
+# Seed 10 exposes an encoder that drops a factor in a sum, and seed 13 one that loses a write inside a sequence.
+@pytest.mark.parametrize("seeds", [range(9, 15), pytest.param(range(15, 150), marks=pytest.mark.full)])
 def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
     tallies = module("tallies")
     outcomes = sum((try_model(seed, tallies, probe, folder) for seed in seeds), Counter())

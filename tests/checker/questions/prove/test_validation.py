@@ -191,6 +191,21 @@ def test_validation_catches_a_wrong_initial_value(monkeypatch):
         validated(Power)
 
 
+class Overflows(Nodes):
+    count = Int(0, 1, init=0)
+
+    @action
+    def increment(self):
+        self.count += 1
+
+
+def test_validation_catches_a_lost_failure(monkeypatch):
+    assert validated(Overflows)["failures"]
+    monkeypatch.setattr(statements.AnyExecutor, "fail_if", lambda self, condition, site: None)
+    with pytest.raises(InternalError, match="fails, but not in its formula"):
+        validated(Overflows)
+
+
 class Safe(Nodes):
     code = Map(Nodes.N, Int(0, 999), init=...)
     is_open = Bool(init=False)

@@ -25,6 +25,8 @@ from quorate.language.sampling import sample
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType, Type
 
+UNENCODED_FAULTS = ("capacity", "overflow")
+"""The encoding has unbounded collections and integers."""
 SOLVER_STEPS = 2_000_000
 WIDE_RANGE = 40
 """Of a type with more values than this, only a few near the ends and the middle are sampled."""
@@ -85,6 +87,8 @@ class InstanceSamples:
     def __init__(self, model: Model, random: Skewed) -> None:
         self.model, self.random, self.work = model, random, 0
         self._actions = {action.name: action for action in model.actions}
+        self.failing: dict[int, tuple[State, Transition]] = {}
+        """The first failing step that `step` met for each action, by the identity of the action."""
         self.starts: list[Transition] = []
         try:
             attempts = itertools.islice(model.initial_transitions(random), 40)
@@ -119,6 +123,8 @@ class InstanceSamples:
             for arguments in itertools.islice(self._arguments(action, state), 6):
                 self.work += 60
                 step = self._run(action, arguments, state)
+                if step is not None and step.fault is not None and step.fault.kind not in UNENCODED_FAULTS:
+                    self.failing.setdefault(id(action), (state, step))
                 if step is not None and step.state is not None:
                     if step.state != state:
                         self.states += [state, step.state]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 import z3
@@ -28,6 +28,7 @@ EXTREMES = tuple(sorted(range(-40, 130), key=abs))
 """The integers among which a minimum or maximum is sought."""
 MAX_VALUES = 32
 """The largest type of collections that a quantifier enumerates."""
+MAX_GUESSES = 64
 UNSEEN = "a collection that occurs nowhere in the sample"
 
 
@@ -132,6 +133,19 @@ class Structure(FormulaEvaluator):
             # a described collection may be out of range, and then has no native value
             return meaning != "described" or sort == "Int"
         return name in self.tables
+
+    def each_guess(self) -> Iterator[None]:
+        """Set `guesses` to each combination of values, for the conditions that the caller's evaluations read."""
+        pending = [dict[str, bool]()]
+        for _ in range(MAX_GUESSES):
+            fixed = pending.pop()
+            self.guesses, self.memo = dict(fixed), {}
+            yield
+            read = list(self.guesses.items())
+            pending += [dict(read[:i]) | {read[i][0]: False} for i in range(len(fixed), len(read))]
+            if not pending:
+                return
+        raise SampleUndecided
 
     # -- the interpretation
 

@@ -16,6 +16,7 @@ from quorate.compiler import ir
 from quorate.compiler.bodies import packed_variables
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import REPORT, InternalError
+from quorate.formulas.terms import or_
 from quorate.formulas.values import CannotEncode
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -28,6 +29,7 @@ from quorate.questions.prove.any_number.validation.samples import InstanceSample
 from quorate.questions.prove.any_number.validation.structure import Structure
 from quorate.questions.prove.any_number.validation.terms import PlainTerm
 from quorate.questions.prove.any_number.validation.views import ValueView
+from quorate.questions.prove.any_number.values import exists, open_variables
 
 SIZES = (3, 5, 2, 4, 1, 7, 5, 3, 6, 4)
 """The numbers of nodes, one round each. The first `REQUIRED_ROUNDS` always run, the others while `WORK` lasts."""
@@ -43,7 +45,6 @@ ATTEMPTS, RETRY_ATTEMPTS = 12, 30
 AXIOM_INSTANCES = 6
 MAX_PROBES = 32
 """A set or bag with at most this many possible elements is compared at all of them."""
-MAX_GUESSES = 64
 
 
 def validate(asker: AnyAsker, model: Model, goals: Sequence[int], *, seed: int = 0, work: int = WORK) -> Counter[str]:
@@ -95,6 +96,8 @@ class Validator:
         for number, action in enumerate(self.asker.system.actions):
             if (found := samples.step(action, ATTEMPTS)) is not None:
                 self._check_step(number, *found)
+            if id(action) in samples.failing:
+                self._check_failure(number, *samples.failing[id(action)])
         self._check_states(samples, self._invariants)
         self.structure.work += samples.work
 
@@ -191,6 +194,19 @@ class Validator:
                     self._check_property(goal, number, state, step.state)
             self._check_axioms(state)
 
+    def _check_failure(self, number: int, state: State, step: Transition) -> None:
+        """Check that a failing native step satisfies one of the action's failure conditions."""
+        structure, failures = self.structure, self.asker.step(number).failures
+        self._load(state)
+        self._assign_arguments(self.asker.system.actions[number], number, step)
+        with self._checking("failures"):
+            fails = self._cached(
+                ("failures", number),
+                lambda: structure.terms.of(or_(*(exists(open_variables(when), when) for _, when in failures))),
+            )
+            if not any(structure.value(fails) for _ in structure.each_guess()):
+                self._mismatch(f"the step {step.action}{dict(step.arguments)} fails, but not in its formula", state)
+
     def _assign_arguments(self, action: ir.ActionIR, number: int, step: Transition) -> None:
         for choice in action.choices:
             kind, name = choice.domain.type, f"{action.name} {number}.{choice.name}"
@@ -201,12 +217,10 @@ class Validator:
 
     def _difference(self, encoded: AnyStep, state: State | None, step: Transition) -> str | None:
         """Describe how an encoded step differs from a native one. Return None if it matches for some guesses."""
-        structure, pending, difference = self.structure, [dict[str, bool]()], None
+        structure, difference = self.structure, None
         enabled = self._cached((id(encoded), "enabled"), lambda: structure.terms.of(encoded.enabled))
         expected = list(self._expected(encoded, state, step))
-        for _ in range(MAX_GUESSES):
-            fixed = pending.pop()
-            structure.guesses, structure.memo = dict(fixed), {}
+        for _ in structure.each_guess():
             wrong = (name for name, term, env, value in expected if structure.value(term, env) != value)
             if not structure.value(enabled):
                 difference = "is disabled"
@@ -214,11 +228,7 @@ class Validator:
                 difference = f"gives {variable} a different value"
             else:
                 return None
-            guessed = list(structure.guesses.items())
-            pending += [dict(guessed[:i]) | {guessed[i][0]: False} for i in range(len(fixed), len(guessed))]
-            if not pending:
-                return difference
-        raise SampleUndecided
+        return difference
 
     def _expected(
         self, encoded: AnyStep, state: State | None, step: Transition
