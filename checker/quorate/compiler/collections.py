@@ -342,7 +342,7 @@ class CollectionLowerer(ExpressionLowerer):
 
     def set_of(self, element: Type, node: ast.AST) -> SetType:
         """The type of the set of all values of a type."""
-        if element.cardinality > MOST_BITS:
+        if element.cardinality > MOST_BITS and not element.is_open:
             raise self.mistake(
                 "Q312", f"a set of {element.describe()} needs too many bits", node, "count or compare without a set"
             )

@@ -14,6 +14,7 @@ from quorate import (
     Node,
     Option,
     Param,
+    Record,
     Seq,
     Set,
     action,
@@ -269,3 +270,29 @@ class Highest(Nodes):
 @pytest.mark.parametrize("for_any", [(), ("nodes",)])
 def test_a_maximum_may_default_to_none(for_any):
     assert isinstance(quorate.prove(Highest, for_any=for_any, workers=1).verdict, Proved)
+
+
+class Levels(Nodes):
+    Level = Int(0, Nodes.nodes)
+    levels = Set(Level, init=set())
+
+    @action
+    def fill(self):
+        self.levels = set(self.Level)
+
+    @invariant
+    def all_or_nothing(self):
+        return all(0 in self.levels for _ in self.levels)
+
+
+class CountsPairs(Levels):
+    Pair = Record(node=Nodes.N, level=Levels.Level)
+
+    def all_or_nothing(self):
+        return len(self.levels) <= len(self.Pair)
+
+
+def test_a_model_that_compiles_only_with_values_is_refused_and_not_an_error():
+    assert attempt(Levels).goals
+    [refusal] = attempt(CountsPairs).refused
+    assert "how many values Pair has" in refusal.message

@@ -20,7 +20,7 @@ from quorate.data.results import PropertyResult
 from quorate.language.properties import Property
 from quorate.questions.prove.any_number.asker import MOST_SECONDS, AnyAsker
 from quorate.questions.prove.any_number.capacities import capacity_failures
-from quorate.questions.prove.any_number.sizes import numbers_of_nodes, opened
+from quorate.questions.prove.any_number.sizes import numbers_of_nodes
 from quorate.questions.prove.any_number.validation.validate import validate
 from quorate.questions.prove.assumptions import Assumptions, bounds_of, constraint_clauses
 from quorate.questions.prove.induction import Pool, ProofExplainer, Prover
@@ -141,10 +141,11 @@ def _attempted(
     """What is proved where exactly these parameters have no value."""
     everything = list(dict.fromkeys([*goals, *lemmas]))
     try:
-        build.once(opened, names)
+        asker = AnyAsker(build, everything, names)
     except LoadError as error:
+        # this raises if the model does not compile at its own parameter values either
+        build.system(everything)
         return ForAny(names, refused=error.diagnostics)
-    asker = AnyAsker(build, everything, names)
     unfit = {prop: asker.refused(number) for number, prop in enumerate(everything)}
     steps = tuple(asker.without_formula())
     refused = (*steps, *(found for goal in goals if (found := unfit[goal]) is not None))

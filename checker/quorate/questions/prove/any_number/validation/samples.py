@@ -42,7 +42,7 @@ class Skewed(Random):
         self.mode = self.choice(("uniform", "uniform", "low", "high", "full"))
         return sample(kind, self)
 
-    def randrange(self, start: int, stop: int | None = None, step: int = 1) -> int:  # type: ignore[override]
+    def randrange(self, start: int, stop: int | None = None, step: int = 1) -> int:
         if stop is not None:  # the size of a collection
             return stop - 1 if self.mode == "full" else super().randrange(start, stop, step)
         if start > WIDE_RANGE:

@@ -20,7 +20,7 @@ from quorate.formulas.terms import or_
 from quorate.formulas.values import CannotEncode
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
-from quorate.language.types import BagType, Compound, SetType, Type
+from quorate.language.types import BagValue, Compound, SetValue, Type
 from quorate.questions.prove.any_number.asker import AnyAsker
 from quorate.questions.prove.any_number.expressions import AnyEvaluator
 from quorate.questions.prove.any_number.statements import AnyStep
@@ -311,9 +311,8 @@ def _subject(action: ir.ActionIR) -> str:
 
 def _elements(value: Any) -> Iterator[Any]:
     """Yield the elements of all sets and bags in a native value."""
-    if isinstance(value, Compound):
-        if isinstance(value._type, SetType | BagType):
-            yield from value
-        else:
-            for part in value._items:
-                yield from _elements(part)
+    if isinstance(value, SetValue | BagValue):
+        yield from value
+    elif isinstance(value, Compound):
+        for part in value._items:
+            yield from _elements(part)
