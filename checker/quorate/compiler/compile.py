@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -15,7 +15,6 @@ from quorate.compiler.images import mapping_mistakes
 from quorate.compiler.scope import SharedScope
 from quorate.compiler.source import Sources
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.promises import Promise
@@ -24,7 +23,7 @@ from quorate.language.refinement import Refinement
 from quorate.language.types import MessageType, NetworkType, losses
 
 
-@frozen
+@dataclass(frozen=True)
 class _Part:
     """Some of a model, compiled: the IR, the mistakes in it, and how many sites there were when it was done."""
 

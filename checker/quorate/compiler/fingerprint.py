@@ -12,14 +12,13 @@ import hashlib
 import itertools
 import os
 from collections.abc import Callable, Iterator
-from dataclasses import field
+from dataclasses import dataclass, field
 from pathlib import Path
 from types import BuiltinFunctionType, FunctionType
 from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
-from quorate.data.frozen import changeable
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model, own_classes
@@ -47,7 +46,7 @@ def spelled(kind: Any) -> str:
     return repr(kind)
 
 
-@changeable
+@dataclass
 class Reach:
     """What one digest has reached so far: functions, objects that have attributes, and the attribute names in use."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import copy
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import partial
 from types import FunctionType
 from typing import Any
@@ -14,7 +15,6 @@ from quorate.compiler.bodies import BodyLowerer, packed_variables
 from quorate.compiler.scope import SharedScope
 from quorate.compiler.source import Sources
 from quorate.data.errors import Diagnostic, LoadError, Span
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.made_functions import made_function
@@ -41,7 +41,7 @@ class KnownType(Declaration):
         return self.kind
 
 
-@frozen
+@dataclass(frozen=True)
 class ImageSystem:
     """The model with variables for a state of another one, and a step that sets them: all but those that are `copied`,
     each from the variable of this model that it is."""

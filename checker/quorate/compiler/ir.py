@@ -9,16 +9,15 @@ operation may fail, or a `require`, `within` or `assert` stands.
 
 from __future__ import annotations
 
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from quorate.data.errors import Span
-from quorate.data.frozen import frozen
 from quorate.language.params import Expression
 from quorate.language.types import Type
 
 
-@frozen
+@dataclass(frozen=True)
 class Const:
     """A scalar constant: an int, a bool, the rank of an enum member or node; None is the absent option.
 
@@ -31,7 +30,7 @@ class Const:
     source: Expression | None = field(default=None, compare=False, repr=False)
 
 
-@frozen
+@dataclass(frozen=True)
 class Local:
     """The value of a local."""
 
@@ -39,7 +38,7 @@ class Local:
     slot: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Variable:
     """The value of a state variable. `state` is 0 for the current (new) state, 1 for a step invariant's old one."""
 
@@ -48,7 +47,7 @@ class Variable:
     state: int = 0
 
 
-@frozen
+@dataclass(frozen=True)
 class Field:
     """A field of a record or message."""
 
@@ -57,7 +56,7 @@ class Field:
     name: str
 
 
-@frozen
+@dataclass(frozen=True)
 class Index:
     """An element of a map (by key) or sequence (by position, negative from the end)."""
 
@@ -67,7 +66,7 @@ class Index:
     site: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Operate:
     """An operator of the table in `quorate.compiler.ops`, applied to arguments of its register types.
 
@@ -80,7 +79,7 @@ class Operate:
     overflow: int | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Lazy:
     """`and` / `or` over booleans, from left to right, no further than needed."""
 
@@ -89,7 +88,7 @@ class Lazy:
     arguments: tuple[Expr, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Choose:
     """A conditional expression; both branches have its type."""
 
@@ -99,7 +98,7 @@ class Choose:
     otherwise: Expr
 
 
-@frozen
+@dataclass(frozen=True)
 class Convert:
     """A value in another type: a wider or narrower integer, into or out of an Option, a message as one of several."""
 
@@ -108,7 +107,7 @@ class Convert:
     site: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Make:
     """A record or message from its fields, in order."""
 
@@ -116,7 +115,7 @@ class Make:
     fields: tuple[Expr, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Display:
     """A set or sequence from its elements."""
 
@@ -125,7 +124,7 @@ class Display:
     site: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Slice:
     """`sequence[start:stop]` with Python's clamping."""
 
@@ -135,14 +134,14 @@ class Slice:
     stop: Expr | None
 
 
-@frozen
+@dataclass(frozen=True)
 class AllOf:
     """All values of a type, in order."""
 
     type: Type
 
 
-@frozen
+@dataclass(frozen=True)
 class Range:
     """The integers from start up to, not including, stop."""
 
@@ -151,7 +150,7 @@ class Range:
     stop: Expr
 
 
-@frozen
+@dataclass(frozen=True)
 class Elements:
     """The elements of a set, sequence or bag, in order. With `option`, of a network's contents, only the messages of
     that position in its union."""
@@ -164,7 +163,7 @@ class Elements:
 Domain: TypeAlias = AllOf | Range | Elements
 
 
-@frozen
+@dataclass(frozen=True)
 class Loop:
     """One `for` of a comprehension: a local that ranges over a domain, locals computed from it, and conditions."""
 
@@ -174,7 +173,7 @@ class Loop:
     conditions: tuple[Expr, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Fold:
     """A comprehension. `kind` is "all", "any", "sum", "min", "max", "set", "seq" or "map"; `element` is its body
     (for "map" the value, the only loop going over the keys). `default` is what `min` and `max` of nothing are."""
@@ -187,7 +186,7 @@ class Fold:
     site: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Do:
     """Statements, then a value: a helper inlined into an expression. The statements write no state."""
 
@@ -201,7 +200,7 @@ Expr: TypeAlias = (
 )
 
 
-@frozen
+@dataclass(frozen=True)
 class Target:
     """A place in the state: a variable and the way into it, each step a field name or a key with its site."""
 
@@ -210,7 +209,7 @@ class Target:
     path: tuple[str | tuple[Expr, int], ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Assign:
     """Set a local."""
 
@@ -218,7 +217,7 @@ class Assign:
     value: Expr
 
 
-@frozen
+@dataclass(frozen=True)
 class Store:
     """Set a place in the state to a value of its type."""
 
@@ -226,7 +225,7 @@ class Store:
     value: Expr
 
 
-@frozen
+@dataclass(frozen=True)
 class Update:
     """Change a collection in the state in place. `operator` is "add", "discard", "append", "pop", "clear"."""
 
@@ -236,7 +235,7 @@ class Update:
     site: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Branch:
     """`if` / `else`. The site is that of its condition in the text; None for a branch that is not in the text."""
 
@@ -246,7 +245,7 @@ class Branch:
     site: int | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class For:
     """A loop over a domain, as it was when the loop began. `label` is left by `continue`."""
 
@@ -256,7 +255,7 @@ class For:
     label: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Block:
     """Statements that `Leave(label)` jumps behind: an inlined helper, or a loop that is broken out of."""
 
@@ -264,14 +263,14 @@ class Block:
     body: tuple[Statement, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Leave:
     """Jump behind the block or to the next turn of the loop with this label."""
 
     label: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Guard:
     """A condition the step needs. `kind` is "require", "within" or "assert"; the site says where it stands."""
 
@@ -283,7 +282,7 @@ class Guard:
 Statement: TypeAlias = Assign | Store | Update | Branch | For | Block | Leave | Guard
 
 
-@frozen
+@dataclass(frozen=True)
 class Choice:
     """One argument of an action: a local that ranges over a domain."""
 
@@ -292,7 +291,7 @@ class Choice:
     domain: Domain
 
 
-@frozen
+@dataclass(frozen=True)
 class ActionIR:
     """An action: for each choice of its arguments the body makes the next state out of the current one.
 
@@ -307,7 +306,7 @@ class ActionIR:
     locals: tuple[Type, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class PropertyIR:
     """A property as a boolean expression. `kind` as in `quorate.language.properties.Property`."""
 
@@ -318,7 +317,7 @@ class PropertyIR:
     doc: str = field(default="", compare=False, repr=False)
 
 
-@frozen
+@dataclass(frozen=True)
 class TemporalIR:
     """A temporal property: its kind, and the conditions on states that it says something of, in the order of
     `Property.conditions`."""
@@ -328,7 +327,7 @@ class TemporalIR:
     conditions: tuple[PropertyIR, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Site:
     """A place where something may fail: its kind ("range", "index", …, "require", "within", "assert"). A condition that
     is not written there, but part of what is, is not observed."""
@@ -338,7 +337,7 @@ class Site:
     is_written: bool = field(default=True, compare=False, repr=False)
 
 
-@frozen
+@dataclass(frozen=True)
 class System:
     """A model at given parameter values, compiled: what the engines work on."""
 

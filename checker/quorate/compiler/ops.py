@@ -12,14 +12,13 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any
-
-from quorate.data.frozen import frozen
 
 Interval = tuple[int, int]
 
 
-@frozen
+@dataclass(frozen=True)
 class Operator:
     """One row of the table. `operands` and `result` are "int", "bool" or "scalar" (anything of one word)."""
 

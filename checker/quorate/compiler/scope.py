@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.compiler import ir
@@ -12,7 +12,6 @@ from quorate.compiler.mistakes import Consequence, Mistake
 from quorate.compiler.natives import made_like, makes
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import Diagnostic, Span
-from quorate.data.frozen import changeable, frozen
 from quorate.language.model import Model
 from quorate.language.types import WIDE, IntType, OptionType, SeqType, Type, VersionType
 
@@ -20,21 +19,21 @@ PASSES_BEFORE_WIDENING = 4
 MOST_PASSES = 12
 
 
-@frozen
+@dataclass(frozen=True)
 class Static:
     """A value that is known while compiling and is not state: a type, an enum class, a function, a string."""
 
     value: Any
 
 
-@frozen
+@dataclass(frozen=True)
 class Self:
     """The model itself, in its current state (0) or, in a step invariant, its old one (1)."""
 
     state: int = 0
 
 
-@frozen
+@dataclass(frozen=True)
 class Method:
     """A method or function to be inlined; `owner` is what its first parameter is bound to, None for a function."""
 
@@ -45,7 +44,7 @@ class Method:
 Binding = int | ir.Expr | Static | Self | Method
 
 
-@changeable
+@dataclass
 class Scope:
     """The names of one function while it is lowered."""
 
@@ -61,7 +60,7 @@ class Scope:
     continues: list[int] = field(default_factory=list)
 
 
-@changeable
+@dataclass
 class SharedScope:
     """What all actions and properties of one model share while it is compiled."""
 

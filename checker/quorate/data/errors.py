@@ -5,8 +5,7 @@ from __future__ import annotations
 import enum
 import linecache
 from collections.abc import Iterable, Sequence
-
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
 
 NOTHING = "nothing was checked"
 """How everything begins that would otherwise be a success without a check."""
@@ -54,7 +53,7 @@ def nearest(name: str, known: Iterable[str]) -> str | None:
     return f"did you mean {by_lower[near[0]]}?" if near else None
 
 
-@frozen
+@dataclass(frozen=True)
 class Span:
     """A stretch of source text: 1-based lines, 0-based columns, the end exclusive (as in the `ast` module)."""
 
@@ -98,7 +97,7 @@ class Span:
         return " ".join(part.strip() for part in [first, *lines[1:-1], last])
 
 
-@frozen
+@dataclass(frozen=True)
 class Diagnostic:
     """One mistake in a model: what is wrong, where, and what to write instead.
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, listed
-from quorate.data.frozen import frozen
 from quorate.data.reasons import proofs, runs, suspicious, symmetry
 from quorate.data.reasons.proofs import Gap, WhyNoLemmas
 from quorate.data.reasons.runs import TrueInTime
@@ -17,7 +17,7 @@ from quorate.data.trace import Data, Trace
 from quorate.data.verdict import Cut, FairAction, HoldsWithinBounds, Inconclusive, Proof, Verdict, Violated, exit_code
 
 
-@frozen
+@dataclass(frozen=True)
 class CannotFail:
     """The mark of a vacuous invariant: every type-correct state satisfies it at the checked parameter values.
 
@@ -27,7 +27,7 @@ class CannotFail:
     unless: tuple[tuple[str, int], ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class PropertyResult:
     """The verdict on one property. `kind` is "invariant", "step_invariant", "reachable", a temporal kind, "deadlock"
     or "fault".
@@ -76,7 +76,7 @@ class PropertyResults(tuple[PropertyResult, ...]):
         raise KeyError(f"{key}: checked was {listed([item.name for item in self]) or 'nothing'}")
 
 
-@frozen
+@dataclass(frozen=True)
 class States:
     """Counts in TLC's words. `generated` counts every successor and the initial states; `distinct` the different
     states kept; `left_on_queue` those not expanded; `depth` the states on the longest shortest path; `terminal` the
@@ -90,7 +90,7 @@ class States:
     cut: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Seconds:
     """Wall-clock seconds. `liveness` is the time that temporal properties took after the search."""
 
@@ -101,7 +101,7 @@ class Seconds:
     liveness: float = 0.0
 
 
-@frozen
+@dataclass(frozen=True)
 class ActionCoverage:
     """How often an action could happen: states it is `enabled` in, and steps it `generated`.
 
@@ -114,7 +114,7 @@ class ActionCoverage:
     is_off: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class Covered:
     """A condition in the model's text, and whether the search ever met it true and ever false.
 
@@ -134,7 +134,7 @@ class Covered:
         return suspicious.met(self.kind, was_true=self.was_true, was_false=self.was_false)
 
 
-@frozen
+@dataclass(frozen=True)
 class Growth:
     """How many different values a variable takes in a sample of some levels: `depths` are the levels, from 1,
     `values` the different values there, `states` the states looked at."""
@@ -145,7 +145,7 @@ class Growth:
     states: tuple[int, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Progress:
     """A snapshot of a running search. `rate` is distinct states a second since the start; `widest` names the variable
     that takes most values, and `busiest` the action that took most steps, once the search runs long. A search in a
@@ -166,7 +166,7 @@ class Progress:
     choices: int | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Walks:
     """Random walks in place of a search: how many (`count`), the steps of the `longest` and of all together (`steps`).
     With the same `seed` they can be taken again."""
@@ -178,7 +178,7 @@ class Walks:
     seconds: float
 
 
-@frozen
+@dataclass(frozen=True)
 class Symmetry:
     """Whether a search kept one state for all that differ only in which node is which.
 
@@ -196,7 +196,7 @@ class Symmetry:
         return None if self.why_not is None else symmetry.in_words(self.why_not)
 
 
-@frozen
+@dataclass(frozen=True)
 class Audit:
     """A second opinion on a search, which agreed: how many `states` were looked at (`all` of them, or a sample), how
     many native `successors` were found among its states, how many `values` of properties native Python computed, and
@@ -211,7 +211,7 @@ class Audit:
     seconds: float
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class CheckResult(Shown):
     """Everything a check found. It is true if every property holds.
 
@@ -301,7 +301,7 @@ class CheckResult(Shown):
             raise KeyboardInterrupt
 
 
-@frozen
+@dataclass(frozen=True)
 class FoundLemma:
     """A lemma that was found by search: its name, and its Python text. `condition` is the short form for a reader, and
     `sentence` says it in words."""
@@ -312,7 +312,7 @@ class FoundLemma:
     sentence: str = ""
 
 
-@frozen
+@dataclass(frozen=True)
 class ProofBound:
     """A bound that a proof rests on. `kind` is "within" or "constraint", and `condition` its source text or its name.
 
@@ -326,7 +326,7 @@ class ProofBound:
     lifted_by: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class PossibleFailure:
     """A failure of an action that a proof does not exclude. `kind` is as in `Fault`, or "unknown". `variable` names a
     collection whose capacity the proof does not encode."""
@@ -337,7 +337,7 @@ class PossibleFailure:
     variable: str | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class SkippedProperty:
     """A property of a kind that `prove` does not decide: liveness, refinement or reachability."""
 
@@ -345,7 +345,7 @@ class SkippedProperty:
     kind: str
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class ProofResult(Shown):
     """Everything that `prove` found. It is true if every property is proved.
 

@@ -10,12 +10,11 @@ from __future__ import annotations
 
 import builtins
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeAlias, overload
 
 from quorate.data.errors import Span
-from quorate.data.frozen import frozen
 from quorate.data.plain import Fields
 from quorate.data.shown import Shown, renderer
 
@@ -30,7 +29,7 @@ VIOLATED = "Violated"
 """The first word of a heading in `Trace.reasons` that is followed by conditions that are true."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StepData:
     """A state and the step that led to it, in data form. That of the start has no action.
 
@@ -53,7 +52,7 @@ class StepData:
     title: str = ""
 
 
-@frozen
+@dataclass(frozen=True)
 class Fault:
     """A step that failed while it ran: `kind` is "range", "index", "key", "division", "empty", "capacity", "none",
     "shift", "overflow", "assert", or "forbidden" for a step of real code that the model does not have; `message` says
@@ -69,7 +68,7 @@ class Fault:
     title: str = ""
 
 
-@frozen
+@dataclass(frozen=True)
 class Source:
     """The model of a trace: its `place`, such as `raft` or `my_raft.py`, the `name` of the class there if it was given,
     and how often each fault may happen. As text it is what one writes: `my_raft.py:Raft`."""
@@ -82,7 +81,7 @@ class Source:
         return f"{self.place}:{self.name}" if self.name else self.place
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class Trace(Shown, Sequence["Step"]):
     """A finite behaviour from an initial state, and what it shows.
 
@@ -166,7 +165,7 @@ class Trace(Shown, Sequence["Step"]):
         renderer().save(self, Path(path))
 
 
-@frozen
+@dataclass(frozen=True)
 class Step:
     """A step of a trace, and the state after it, as plain Python. Number 0 is the start."""
 

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import builtins
+from dataclasses import dataclass
 from typing import TypeAlias
 
 from quorate.data.errors import Exit, Span
-from quorate.data.frozen import frozen
 from quorate.data.reasons import induction, unknown, vacuous
 from quorate.data.reasons.unknown import Cause, WhyUnknown
 from quorate.data.reasons.vacuous import NothingAsked, WhyVacuous
 from quorate.data.trace import TEMPORAL, Trace
 
 
-@frozen
+@dataclass(frozen=True)
 class Cut:
     """A bound that limited the search: the source of its condition and how many steps (or states) it cut."""
 
@@ -22,14 +22,14 @@ class Cut:
     span: Span | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Holds:
     """True in all reachable states; no bound was hit."""
 
     name = "holds"
 
 
-@frozen
+@dataclass(frozen=True)
 class HoldsWithinBounds:
     """True in every state within the bounds; `cuts` says which bounds cut how many steps."""
 
@@ -37,7 +37,7 @@ class HoldsWithinBounds:
     name = "holds within bounds"
 
 
-@frozen
+@dataclass(frozen=True)
 class Proved:
     """Inductive: true at every depth. `lemmas` are the names of the invariants the proof used beside it."""
 
@@ -45,7 +45,7 @@ class Proved:
     name = "proved"
 
 
-@frozen
+@dataclass(frozen=True)
 class Violated:
     """False, and `trace` shows it."""
 
@@ -53,7 +53,7 @@ class Violated:
     name = "violated"
 
 
-@frozen
+@dataclass(frozen=True)
 class Vacuous:
     """Nothing at all was checked (`is_nothing`), or a state that was asked for was never reached; `reason` says why."""
 
@@ -72,7 +72,7 @@ class Vacuous:
         return vacuous.is_nothing(self.why)
 
 
-@frozen
+@dataclass(frozen=True)
 class Inconclusive:
     """Not known: `reason` says why, for a reader, and `cause` what ended the search: an interrupt, or which limit."""
 
@@ -94,7 +94,7 @@ class Inconclusive:
 Verdict: TypeAlias = Holds | HoldsWithinBounds | Proved | Violated | Vacuous | Inconclusive
 
 
-@frozen
+@dataclass(frozen=True)
 class Induction:
     """A counterexample to induction: states that satisfy every hypothesis, and a step by `action` after which
     `property` is false. It need not be reachable.
@@ -116,7 +116,7 @@ class Induction:
         return induction.in_words(self.property, self.reachable, self.contradicts)
 
 
-@frozen
+@dataclass(frozen=True)
 class Preservation:
     """What one action does to one property. `status` is "preserved", "broken" or "unknown" (`reason` says why)."""
 
@@ -131,7 +131,7 @@ class Preservation:
         return "" if self.why is None else unknown.in_words(self.why)
 
 
-@frozen
+@dataclass(frozen=True)
 class Proof:
     """How far a proof of one property came.
 
@@ -164,7 +164,7 @@ class Proof:
         return "" if self.cti is None or self.status != "not inductive" else self.cti.finding
 
 
-@frozen
+@dataclass(frozen=True)
 class FairAction:
     """Fairness of an action: `strength` is "weak" or "strong", for each value of the arguments `per` apart."""
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Container, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.build import Build
 from quorate.compiler.ir_parts import nodes
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.data.frozen import frozen
 from quorate.formulas import collections as coll
 from quorate.formulas.kinds import Unknowns, terms_of
 from quorate.formulas.statements import SymbolicStep, condition, execute
@@ -23,7 +23,7 @@ from quorate.language.titles import hidden_variables
 from quorate.language.types import MapType, NetworkType, UnionType
 
 
-@frozen
+@dataclass(frozen=True)
 class Symbolic:
     """An unknown state: the value of each variable, and what makes it a state of the types."""
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
 import z3
 
 from quorate.data.errors import Exit, QuorateError
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth, if_, pick, truth
 
 Value = Any
@@ -20,7 +20,7 @@ class CannotEncode(QuorateError):  # noqa: N818 - it says what is so
     site: int | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Maybe:
     """A value that may be absent; then `value` means nothing (None if it never is there)."""
 
@@ -28,7 +28,7 @@ class Maybe:
     value: Value
 
 
-@frozen
+@dataclass(frozen=True)
 class Tagged:
     """A message of one of several kinds: the position of its kind, and for each kind its fields (None if unknown)."""
 
@@ -36,7 +36,7 @@ class Tagged:
     options: tuple[Value, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class BoundedSequence:
     """A sequence: its length, and as many items as it ever has; those from the length on mean nothing."""
 

@@ -7,14 +7,13 @@ that is, `/proc/self/mountinfo` where its files lie (man 7 cgroups). In a contai
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
-
-from quorate.data.frozen import frozen
 
 ROOT = Path("/")
 
 
-@frozen
+@dataclass(frozen=True)
 class Names:
     """The files of a version that tell the limit on memory, how much is taken, and what of it is a cache of files that
     the system gives up when it needs the room."""

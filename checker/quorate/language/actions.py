@@ -8,10 +8,10 @@ import types
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate.data.errors import DeclarationError
-from quorate.data.frozen import frozen
 from quorate.language.contents import Constants, Contents, contents_meant
 from quorate.language.declarations import Declaration, Message, Resolver, Union, declared
 from quorate.language.random_arguments import ChanceError, Random, number
@@ -57,7 +57,7 @@ def without_bounds() -> Iterator[None]:
         _LIFTED.reset(token)
 
 
-@frozen
+@dataclass(frozen=True)
 class _StepMethod:
     """The method of an atomic step. `kind` is "action", "receive" or "init".
 
@@ -93,7 +93,7 @@ class _StepMethod:
         return (self.body.__doc__ or "").strip()
 
 
-@frozen
+@dataclass(frozen=True)
 class Action(_StepMethod):
     """One kind of atomic step at given parameter values. A receive has its `message` and takes it as its first
     argument; `arguments` are the types of the others.
@@ -128,7 +128,7 @@ class Action(_StepMethod):
         return self.fair_where is None or bool(self.fair_where(model, *(arguments[name] for name in self.names)))
 
 
-@frozen
+@dataclass(frozen=True)
 class ActionDeclaration(_StepMethod):
     """An action as the class body has it, its types as they are declared."""
 

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 import types
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.data.frozen import frozen
 from quorate.language.actions import ActionDeclaration
 from quorate.language.params import Expression
 from quorate.language.properties import Property
 from quorate.language.temporal import Condition
 
 
-@frozen
+@dataclass(frozen=True)
 class Question(Property):
     """A question about a condition. `kind` is "chance" (how likely it ever comes true) or "expected" (how long it takes
     until then).

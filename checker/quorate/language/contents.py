@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.data.frozen import frozen
 from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Var
 from quorate.language.types import Type
@@ -17,7 +17,7 @@ COLLECTIONS = (Set, Seq, Bag)
 TABLES = (tuple, list, set, frozenset)
 
 
-@frozen
+@dataclass(frozen=True)
 class Contents:
     """A collection of the state: a variable, or what a map has there for earlier arguments (`self.todo[i]`)."""
 
@@ -58,7 +58,7 @@ class Contents:
         return self.name + "".join(f"[{key}]" for key in self.keys)
 
 
-@frozen
+@dataclass(frozen=True)
 class Constants:
     """The constants in a tuple, list, set or frozenset of the module."""
 

@@ -10,10 +10,10 @@ import enum
 import types
 import typing
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.data.frozen import frozen
 from quorate.language.misdeclared import Explained, no_type
 from quorate.language.params import Constant, Expression, NodeCount, resolve
 from quorate.language.types import (
@@ -292,7 +292,7 @@ class Record(Declaration):
         return RecordConstant(self, tuple(fields.items()))
 
 
-@frozen
+@dataclass(frozen=True)
 class RecordConstant:
     """A record that a class body makes, for an `init=`: its type is known in a model only."""
 

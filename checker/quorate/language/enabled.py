@@ -9,11 +9,11 @@ from __future__ import annotations
 import ast
 import copy
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from types import FunctionType, MethodType
 from typing import Any, assert_never
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.contents import Constants, Contents
 from quorate.language.made_functions import made_function, tree_of
@@ -47,7 +47,7 @@ def guard_of(model: Any, body: object) -> FunctionType:
     return guards[body]
 
 
-@frozen
+@dataclass(frozen=True)
 class _Helper:
     """A Python function that a step calls. `receiver` is the name of the model if the call binds it as `self`."""
 

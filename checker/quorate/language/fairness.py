@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
 from typing import Any, Literal
 
 from quorate.data.errors import DeclarationError, nearest
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action, ActionDeclaration
 
 Where = Callable[..., Any]
 
 
-@frozen
+@dataclass(frozen=True)
 class FairTogether:
     """Actions of which some step is not put off for ever: those `where` is true of, for each value of `per` apart."""
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import ParameterError, UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration
@@ -295,7 +295,7 @@ def _value_types(declared: Declaration) -> Iterator[Declaration]:
         yield from _value_types(part)
 
 
-@frozen
+@dataclass(frozen=True)
 class _SelectByForm:
     """Keeps the actions of a fault that fit the networks of an instance. `needs` has each one's network and forms."""
 
@@ -310,7 +310,7 @@ class _SelectByForm:
         return tuple(action for action in actions if action.name not in unfit)
 
 
-@frozen
+@dataclass(frozen=True)
 class _RefuseStaleResets:
     """Refuses a subclass of the generated class that changes what a crash should reset, but inherits `crash`."""
 

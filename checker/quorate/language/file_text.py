@@ -9,13 +9,12 @@ import itertools
 import linecache
 import tokenize
 from collections.abc import Iterable
+from dataclasses import dataclass
 from io import BytesIO
 from pathlib import Path
 
-from quorate.data.frozen import frozen
 
-
-@frozen
+@dataclass(frozen=True)
 class TextEdit:
     """From byte `start` to `end`, in UTF-8, a text becomes `replacement`."""
 

@@ -16,7 +16,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import decode_source, resolve_name, spec_from_file_location
 from pathlib import Path
@@ -24,7 +24,6 @@ from types import ModuleType
 from typing import Any
 
 from quorate.data.errors import QuorateError
-from quorate.data.frozen import changeable, frozen
 from quorate.host.digest import digest
 from quorate.host.input import content_of, is_piped
 from quorate.language.source_text import compiled, parse
@@ -40,7 +39,7 @@ MOMENT = 1_000_000_000
 INSTALLED = ("site-packages", "dist-packages")
 
 
-@frozen
+@dataclass(frozen=True)
 class LoadedText:
     """The text of a file that stands at a place, and what the file system said of the file before it was read."""
 
@@ -63,7 +62,7 @@ def _stamp(shown: str) -> tuple[int, ...] | None:
     return None if lately else (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)
 
 
-@changeable
+@dataclass
 class LoadedTexts:
     """The files that were loaded together, by the names that messages have for them."""
 
@@ -326,7 +325,7 @@ class _FromText(SourceFileLoader):
         super().exec_module(module)
 
 
-@frozen
+@dataclass(frozen=True)
 class ReplacedFile:
     """Has a copy read in place of a file, while this stands in `sys.meta_path`; itself it finds nothing."""
 

@@ -7,13 +7,13 @@ import linecache
 import sys
 import types
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 
 from quorate.data.errors import Span
-from quorate.data.frozen import frozen
 from quorate.language.source_text import text_of
 
 
-@frozen
+@dataclass(frozen=True)
 class DeclaringStatement:
     """A statement of a class body that gives a name its value."""
 

@@ -6,9 +6,9 @@ What a name means only a type can say: see `quorate.language.meaning`.
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.data.spelling import composed, number_meant
 
 ANY = ("...", "…")
@@ -19,7 +19,7 @@ CLOSING = {"(": ")", "[": "]", "{": "}"}
 WORDS = {"None": None, "True": True, "False": False, **dict.fromkeys(ANY, ...)}
 
 
-@frozen
+@dataclass(frozen=True)
 class PrintedCall:
     """A step, or a record: its name, which a record need not have, and its arguments by position and by name."""
 

@@ -11,11 +11,11 @@ import functools
 import inspect
 import typing
 from collections.abc import Callable
+from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, ParamSpec
 
 from quorate.data.errors import DeclarationError, Span
-from quorate.data.frozen import frozen
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Var
 from quorate.language.places import declaration
@@ -28,7 +28,7 @@ from quorate.language.transform.syntax import call, generator, item, load
 P = ParamSpec("P")
 
 
-@frozen
+@dataclass(frozen=True)
 class Takes:
     """What a rule takes for a parameter, as its annotation says: `Annotated[Any, Takes("a Set", (Set,))]`.
 

@@ -6,11 +6,10 @@ import functools
 import re
 import types
 from collections.abc import Callable, Mapping
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.data.frozen import frozen
 from quorate.data.trace import TEMPORAL
 from quorate.language.temporal import Condition, Formula, Operator
 
@@ -22,7 +21,7 @@ SHORT: Mapping[str, tuple[Operator, ...]] = {
 """The kinds of properties that are formulas about one condition, with the operators in front of it."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Property:
     """A predicate with a name. `kind` is "invariant", "step_invariant", "reachable", "constraint" or one of `TEMPORAL`.
 
@@ -171,7 +170,7 @@ def constraint(predicate: Callable[[Any], bool]) -> Property:
     return Property("constraint", predicate)
 
 
-@frozen
+@dataclass(frozen=True)
 class Violates:
     """The violation expected of a broken variant: the promise or its name, the smallest bounds at which it is found
     (beside the defaults), and bounds that hide it."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, UsageError
-from quorate.data.frozen import frozen
 from quorate.language.actions import ActionDeclaration
 from quorate.language.model import Model
 from quorate.language.properties import Property
@@ -17,7 +17,7 @@ from quorate.language.temporal import Condition
 from quorate.language.types import Compound, NodeValue, Type
 
 
-@frozen
+@dataclass(frozen=True)
 class Refinement(Property):
     """Each run is one of the model `above`, seen through a mapping: the predicate."""
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.frozen import frozen
 from quorate.data.trace import Fault
 from quorate.language.types import Compound, Type
 from quorate.language.types.versions import grows, is_unobservable, ranked
@@ -100,7 +99,7 @@ class State(Mapping[str, Any]):
         }
 
 
-@frozen
+@dataclass(frozen=True)
 class Transition:
     """One possible step from a state: an action, the choice of its arguments, and where it leads.
 

@@ -6,9 +6,8 @@ There is no `next`: whether a run rests for a while makes no difference to any f
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Literal, TypeAlias, assert_never
-
-from quorate.data.frozen import frozen
 
 Condition: TypeAlias = Callable[..., bool]
 Connective: TypeAlias = Literal["not", "and", "or", "implies"]
@@ -17,7 +16,7 @@ Truth: TypeAlias = "bool | None"
 """None if it is not known."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Formula:
     """A condition on states ("is"), or an operator with the formulas that it combines."""
 
@@ -52,7 +51,7 @@ class Formula:
         return f"{name}({', '.join(map(str, self.parts))})"
 
 
-@frozen
+@dataclass(frozen=True)
 class TruthAlongRun:
     """The truth of conditions at each position of a run, of which the last leads back to the one at `loop`."""
 

@@ -11,10 +11,10 @@ from __future__ import annotations
 import ast
 import dataclasses
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from types import FunctionType
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.made_functions import tree_of
 from quorate.language.model import Model, own_classes
@@ -109,7 +109,7 @@ class Subclass:
         return result
 
 
-@frozen
+@dataclass(frozen=True)
 class _ReplaceBodies:
     bodies: Mapping[str, FunctionType]
 

@@ -6,9 +6,10 @@ when the code is loaded; there is no second meaning.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes, parts
-from quorate.data.frozen import frozen
 from quorate.language.types import MapType
 from quorate.machine_code.builder import Builder
 from quorate.machine_code.expressions import ExpressionEmitter, Frame
@@ -48,7 +49,7 @@ def depends_on_cells(condition: ir.Expr, index: int, beforehand: tuple[ir.Fold, 
     return True
 
 
-@frozen
+@dataclass(frozen=True)
 class Pairs:
     """A table of the pairs of values of a cell for which a step invariant holds: a word for each way in which the
     conditions on the old state come out. The bits of the word `still` say whether it holds wherever nothing changes.

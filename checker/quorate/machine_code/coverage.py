@@ -9,16 +9,16 @@ the inner loops of the search, and what they decide shows in their `require`.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
-from quorate.data.frozen import frozen
 
 SITES_PER_WORD = 32
 
 
-@frozen
+@dataclass(frozen=True)
 class Plan:
     """Where the bits of each observed site of one entry point lie: the first word, and the sites in order."""
 

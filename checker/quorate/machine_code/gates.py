@@ -10,11 +10,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from functools import reduce
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import locals_of, nodes, read
-from quorate.data.frozen import frozen
 from quorate.language.types import MapType
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.coverage import Plan
@@ -37,7 +37,7 @@ _TOGETHER = 12
 _PLAIN = (ir.Const, ir.Local, ir.Variable, ir.Field, ir.Index, ir.Operate, ir.Lazy, ir.Convert)
 
 
-@frozen
+@dataclass(frozen=True)
 class Gate:
     """A quick test that an action may be possible in a state: its `conditions`, with some value of the `argument` if
     they read one; and a message in the `bag`, if there is one."""
@@ -75,7 +75,7 @@ def _is_plain(condition: ir.Expr) -> bool:
     return isinstance(condition, _PLAIN) and narrow(condition.type) and all(map(_is_plain, parts))
 
 
-@frozen
+@dataclass(frozen=True)
 class Gates:
     """`function(job, out)` writes `STRIP_CELLS` words for each of the `actions` to its place in `out`: a one for each
     state from `Job.STRIP` on in which that need not be tried."""

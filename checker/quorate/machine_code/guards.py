@@ -14,12 +14,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import locals_of, nodes, read, with_locals, written
-from quorate.data.frozen import frozen
 from quorate.language.types import BagType, IntType, NodeType, SetType, Type
 from quorate.machine_code.silent import silent
 
@@ -27,7 +26,7 @@ LEAST_SIFTED = 4
 """The values that an argument must have for its sieves to save more than they cost."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Filter:
     """A part of the `require` at `site`; the sites `passed` are those of the `require`s between here and there."""
 
@@ -36,7 +35,7 @@ class Filter:
     passed: tuple[int, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class EvaluationOrder:
     """An action in the order of its evaluation: `early[N]` and `filters[N]` once N arguments are chosen, and `rest` as
     part of the step.
@@ -52,7 +51,7 @@ class EvaluationOrder:
     required: tuple[Filter, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class _EarlyPart:
     """Something that the body evaluates once `level` arguments are chosen."""
 

@@ -8,10 +8,10 @@ the bits that a wide set leaves free in its last word.
 from __future__ import annotations
 
 import functools
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -163,7 +163,7 @@ def _equal_parts(kind: Type) -> tuple[Type, int]:
     raise TooWide(f"{kind.describe()} has no packed form")
 
 
-@frozen
+@dataclass(frozen=True)
 class Cells:
     """Where the equal parts of a value lie: `count` of a type, from the word `first` on.
 
@@ -249,7 +249,7 @@ def _pack(fields: tuple[tuple[str, Type], ...], *, shares: bool = False) -> tupl
     return firsts, max(1, len(free))
 
 
-@frozen
+@dataclass(frozen=True)
 class StateLayout:
     """The first bit of each variable in a state, and the words of a state. Variables that are `shared` have others in
     their last word."""
@@ -272,7 +272,7 @@ def state_layout(variables: tuple[tuple[str, Type], ...]) -> StateLayout:
     return StateLayout(firsts, size, shared)
 
 
-@frozen
+@dataclass(frozen=True)
 class LayoutField:
     """One variable in the packed state: its type in words, its bits, the word it starts in and the bit there."""
 
@@ -283,7 +283,7 @@ class LayoutField:
     offset: int
 
 
-@frozen
+@dataclass(frozen=True)
 class LayoutReport:
     """The layout of a state: 64-bit words and the variables in them."""
 

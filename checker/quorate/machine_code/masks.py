@@ -8,12 +8,12 @@ of several actions are equal masks. Its table holds the bits for each value of i
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.coerce import BOOL
 from quorate.compiler.ir_parts import locals_of, nodes, rebuilt
-from quorate.data.frozen import frozen
 from quorate.language.types import MapType, OptionType, RecordType, SetType, Type
 from quorate.machine_code.collections import ranked
 from quorate.machine_code.guards import conjuncts
@@ -28,7 +28,7 @@ MOST_CASES = 1 << 15
 """How often a condition is evaluated to fill its table: less than a millisecond."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Mask:
     """A condition on local 0, the element, which ranges over `element`; locals 1 and up, the keys, have types `keys`.
     Its own quantifiers, if it has any, range over keys; their locals are numbered from -1 down and have types `inner`.
@@ -64,7 +64,7 @@ class Mask:
         return self.rows * len(self.bits) <= MOST_WORDS and cases <= MOST_CASES
 
 
-@frozen
+@dataclass(frozen=True)
 class MaskUse:
     """A mask, and the values of its keys where it is asked."""
 
@@ -72,7 +72,7 @@ class MaskUse:
     keys: tuple[ir.Expr, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Masked:
     """A quantifier over a set of bits.
 

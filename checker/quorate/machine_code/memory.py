@@ -6,7 +6,8 @@ i64; a wide value the address of its words, which nobody writes while it is used
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
+
 from quorate.language.types import (
     BoolType,
     IntType,
@@ -35,7 +36,7 @@ from quorate.machine_code.layout import (
 from quorate.machine_code.module import I64, Value, i64
 
 
-@frozen
+@dataclass(frozen=True)
 class PackedPlace:
     """A packed value in memory: the address of its (first) word and, of a narrow one, the bit it starts at. The last
     word of a wide set may be `shared` with other values."""

@@ -17,10 +17,10 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
-from quorate.data.frozen import frozen
 from quorate.language.types import MapType
 from quorate.machine_code.builder import begin_function
 from quorate.machine_code.cell_pairs import Pairs, depends_on_cells, emit_table
@@ -45,7 +45,7 @@ class StepValue(enum.IntEnum):
     FAULT = 2
 
 
-@frozen
+@dataclass(frozen=True)
 class StepInvariant:
     """An emitted step invariant: its number among the properties, its function, the bits, by word, that it reads of
     the new state, what is asked of the old state beforehand, and a table of `pairs` if it compares cells alone."""

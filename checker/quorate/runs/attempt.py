@@ -7,10 +7,10 @@ import dataclasses
 import itertools
 import types
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import ParameterError, Span
-from quorate.data.frozen import frozen
 from quorate.data.trace import Fault
 from quorate.language.actions import Action, CutOff, Disabled
 from quorate.language.exceptions import fault_of, place_of
@@ -26,7 +26,7 @@ from quorate.runs.prevented import with_cure
 from quorate.runs.reason import Explainer, FailedPart, Reason, show
 
 
-@frozen
+@dataclass(frozen=True)
 class Attempt:
     """What came of a step: exactly one of `state` (it leads there), `blocked` (a `require` or `within` at `span` is
     false, for this reason) and `fault` is set."""

@@ -6,16 +6,15 @@ import ast
 import linecache
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Place
 
 PRECEDENCE = (ast.Lambda, ast.IfExp, ast.Or, ast.And, ast.Not, ast.Compare, ast.BinOp, ast.USub, ast.Attribute)
 """Python's operators, lowest precedence first. All binary operators count as one."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ExplainedText:
     """How the source of one file reads in the explanation: loop variables as their values, parameters as the caller
     wrote them, enum members by their name alone. `places` are the parameters that are given a place of the state."""

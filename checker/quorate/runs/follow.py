@@ -6,10 +6,10 @@ A program's log and a saved counterexample are both followed by these functions.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 
@@ -22,7 +22,7 @@ def anything(_: Any) -> bool:
     return True
 
 
-@frozen
+@dataclass(frozen=True)
 class StepPattern:
     """What is known of a step: its `action`, or None if it may be any; tests of its arguments and of its new state."""
 

@@ -12,12 +12,11 @@ import ast
 import builtins
 import enum
 from collections.abc import Callable, Iterator, KeysView, Mapping, ValuesView
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.data.trace import VIOLATED, Place, Trace
 from quorate.language.actions import ActionDeclaration
 from quorate.language.enabled import bound_guard
@@ -47,7 +46,7 @@ _NOT = ast.UnaryOp(ast.Not(), _NAME)
 Comprehension = ast.GeneratorExp | ast.ListComp | ast.SetComp
 
 
-@frozen
+@dataclass(frozen=True)
 class Reason:
     """What decided an expression: its source with the bound variables replaced by their values, a remark on the values
     read, the bindings a quantifier chose here, what decided the parts, and the places of the state that it reads.
@@ -124,7 +123,7 @@ def because(trace: Trace, reason: Reason | None, *more: str) -> Trace:
     return replace(trace, reasons=(*reason.lines(), *more), decided_by=reason.places())
 
 
-@frozen
+@dataclass(frozen=True)
 class FailedPart:
     """What a part of the text comes to when its evaluation fails, and why it does."""
 

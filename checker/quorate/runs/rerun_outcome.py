@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import Exit, Span
-from quorate.data.frozen import frozen
 from quorate.data.reasons.rerun import (
     WhyBlocked,
     WhyGone,
@@ -19,7 +19,7 @@ from quorate.data.trace import Data, Trace
 from quorate.data.verdict import Violated, exit_code
 
 
-@frozen
+@dataclass(frozen=True)
 class Still:
     """The trace still shows what it showed, or fails on the way: `trace` is how it runs now."""
 
@@ -27,7 +27,7 @@ class Still:
     name = "still"
 
 
-@frozen
+@dataclass(frozen=True)
 class Blocked:
     """Step `number` cannot be taken: `trace` is how it runs until there.
 
@@ -49,7 +49,7 @@ class Blocked:
         return blocked_in_words(self.why)
 
 
-@frozen
+@dataclass(frozen=True)
 class Gone:
     """The trace runs to its end, `trace`, and no longer shows what it showed: `reason` says what is so now."""
 
@@ -64,7 +64,7 @@ class Gone:
         return gone_in_words(self.why)
 
 
-@frozen
+@dataclass(frozen=True)
 class Undecided:
     """Whether it still happens cannot be said: the model has no such action or property any more, or a bound is met."""
 
@@ -81,7 +81,7 @@ class Undecided:
 Outcome: TypeAlias = Still | Blocked | Gone | Undecided
 
 
-@frozen
+@dataclass(frozen=True)
 class Divergence:
     """The first step (`number`; 0 is the start) after which the state is not as recorded, and what differs."""
 
@@ -89,7 +89,7 @@ class Divergence:
     variables: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Rerun:
     """What came of a recorded trace in a model as it is now. `gained` and `lost` are the variables that the model has
     and the trace has not, and the other way round; of the others `divergence` tells."""

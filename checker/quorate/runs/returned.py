@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import Any, TypeAlias
-
-from quorate.data.frozen import frozen
 
 Evaluate: TypeAlias = Callable[[ast.expr, dict[str, Any]], Any]
 """The value of an expression, with the names that it may use. Raises whatever the expression raises."""
 MOST_STEPS = 10_000
 
 
-@frozen
+@dataclass(frozen=True)
 class Returned:
     """The expression that decided the value of a function, whether it `is_negated`, and the names that it can use.
     `chosen` are the loop variables that have a value there, and `written` is what stands for other names of its own."""

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import overload
 
-from quorate.data.frozen import frozen
 from quorate.language.state import State, Transition
 
 
-@frozen
+@dataclass(frozen=True)
 class Run:
     """The state that a run begins in, and its steps, each with the state that it leads to.
 

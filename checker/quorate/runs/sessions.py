@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declared import DatabaseTable
 from quorate.language.database.reading import ADVISORY
@@ -16,7 +16,7 @@ from quorate.language.state import State, Transition
 from quorate.language.types import BoolType, IntType, NodeType, OptionType, Type
 
 
-@frozen
+@dataclass(frozen=True)
 class SessionLine:
     """One line of a session: a statement, or "" where there is none, and what the client is told, or does there.
 
@@ -29,7 +29,7 @@ class SessionLine:
     waits: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class Sessions:
     """`setup` makes the tables as they are at first, `lines` are typed one after the other, `tables` are what to look
     at in the end. `shell` is the program into which all that is typed."""

@@ -11,10 +11,9 @@ has to be looked at again: see `Along.watching` and `Along.is_early`.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from quorate.data.errors import ParameterError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.runs import RestCanFollow, in_words
 from quorate.data.reasons.symmetry import KeptToSequence
 from quorate.data.reasons.unknown import StepNotSeen
@@ -34,7 +33,7 @@ MOST = 60
 """The most steps of a sequence: a number of the language has a bit for each, and one more."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StepSequence:
     """A sequence of steps, and the places in it, from 0, at which any number of others may come."""
 

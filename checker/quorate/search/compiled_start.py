@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
@@ -11,7 +12,6 @@ from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_parts import nodes
 from quorate.data.errors import Span
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.language.types import MapType, Type
@@ -23,7 +23,7 @@ from quorate.machine_code.kernel import MOST_CHOICES, Kernel, build_kernel
 from quorate.search.batches import ExpanderThread
 
 
-@frozen
+@dataclass(frozen=True)
 class CompiledStart:
     """The packed initial states, each once, and how many choices the `within` at a place cut."""
 

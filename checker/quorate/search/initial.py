@@ -5,10 +5,9 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 
 from quorate.data.errors import LoadError, Span
-from quorate.data.frozen import changeable
 from quorate.data.reasons.unknown import Interrupted, LimitReached
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
@@ -24,7 +23,7 @@ MANY_CHOICES = 10_000
 """The choices of arguments of `@init` from which on it pays to compile it."""
 
 
-@changeable
+@dataclass
 class Initial:
     """The packed initial states, how many each constraint dropped, how many choices the `within` at a place cut, and
     why the making of them stopped before its end (None if it did not)."""

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import LimitReached, TooManyToCount
 from quorate.host import container
 
@@ -13,7 +13,7 @@ MOST_COUNTED = 10**16
 """The states that one search may stand for: the steps from them are counted in 64 bits."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Limits:
     """The most distinct states, levels, seconds and bytes a search may take; None is no limit.
 

@@ -7,17 +7,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from dataclasses import field
+from dataclasses import dataclass, field
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import changeable, frozen
 from quorate.data.trace import Fault
 from quorate.language.model import Model, each_initial_state
 from quorate.language.properties import Property
 from quorate.language.state import State, Transition
 
 
-@frozen
+@dataclass(frozen=True)
 class Taken:
     """A step between two states, by their numbers; `violates` names the step invariants that are false of it."""
 
@@ -27,7 +26,7 @@ class Taken:
     violates: tuple[str, ...] = ()
 
 
-@changeable
+@dataclass
 class Space:
     """States in the order in which they were met, and what is known of each by its number.
 

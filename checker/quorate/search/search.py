@@ -10,11 +10,10 @@ from __future__ import annotations
 import ctypes
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING
 
-from quorate.data.frozen import changeable, frozen
 from quorate.data.reasons.unknown import LimitReached
 from quorate.data.results import Progress, Symmetry
 from quorate.host.patience import Patience
@@ -36,7 +35,7 @@ LONG_SECONDS = 0.3
 """Processor time after which a search is long: then optimised code is worth its compilation."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Violation:
     """A failure that the search found: its state, and the property (None: a fault, or a deadlock).
 
@@ -64,7 +63,7 @@ class _Anew(Exception):  # noqa: N818 - an outcome, not an error
         self.canonical = canonical
 
 
-@changeable
+@dataclass
 class Tally:
     """Counts of a search; the lists, by action, by site, by constraint, are filled in when it ends."""
 

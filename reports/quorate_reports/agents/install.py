@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
-from quorate.data.frozen import frozen
 from quorate_reports.cli.options import argument
 from quorate_reports.cli.saving import write_file
 from quorate_reports.text.text_page import TextPage
@@ -22,7 +22,7 @@ NOTE = """\
 """What agents are told that read no skills."""
 
 
-@frozen
+@dataclass(frozen=True)
 class AgentOptions:
     """Put a skill into a project, which teaches coding agents to model a design with Quorate, and a line about it into
     AGENTS.md. Done again, it brings the skill up to date.

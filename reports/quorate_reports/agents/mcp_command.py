@@ -5,16 +5,16 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
-from quorate.data.frozen import frozen
 from quorate_reports.cli.options import LIMITS, argument, max_time, option
 from quorate_reports.cli.quantities import parse_bytes, parse_seconds
 from quorate_reports.text.text_page import TextPage
 
 
-@frozen
+@dataclass(frozen=True)
 class McpOptions:
     """Serve Quorate's tools to a coding agent, over standard input and output, as the Model Context Protocol has it.
 

@@ -10,10 +10,10 @@ import signal
 import sys
 from asyncio.subprocess import DEVNULL, PIPE, STDOUT, Process
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit
-from quorate.data.frozen import frozen
 
 LOOK = 0.1
 """How often the memory is looked at, in seconds."""
@@ -22,7 +22,7 @@ MOST_BYTES = 200_000
 PAGE = os.sysconf("SC_PAGE_SIZE") if hasattr(os, "sysconf") else 4096
 
 
-@frozen
+@dataclass(frozen=True)
 class ToolLimits:
     """What a command may take: `seconds`, and `memory` in bytes for all its processes together."""
 
@@ -30,7 +30,7 @@ class ToolLimits:
     memory: int = 4_000_000_000
 
 
-@frozen
+@dataclass(frozen=True)
 class Done:
     """What a command came to: its exit code, and what it wrote."""
 

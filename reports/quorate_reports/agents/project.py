@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.language.finder import shipped_names, split_spec
 
 OF_GIT = re.compile(r"[\w./@^~][\w./@^~-]*")
 """A revision, which is no option."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Project:
     """The folder, without links in its path."""
 

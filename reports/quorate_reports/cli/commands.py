@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import importlib
+from dataclasses import dataclass
 from types import ModuleType
 from typing import Any
 
-from quorate.data.frozen import frozen
 
-
-@frozen
+@dataclass(frozen=True)
 class Command:
     """A command: a line about it, and the module with its `run` and the class of its options."""
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import Field, fields
+from dataclasses import Field, dataclass, fields
 from pathlib import Path
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.language.fault_mixins import FAULTS
 from quorate.language.finder import shipped_names
 from quorate_reports.cli.commands import COMMANDS
@@ -20,7 +19,7 @@ from quorate_reports.text.text_page import TextPage
 SHELLS = ("bash", "zsh", "fish")
 
 
-@frozen
+@dataclass(frozen=True)
 class CompletionOptions:
     """Print what makes a shell complete commands, options, models, their parameters and their properties.
 

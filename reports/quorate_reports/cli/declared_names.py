@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 import importlib.util
 from collections.abc import Iterator
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from quorate.data.frozen import frozen
 from quorate.language.finder import file_meant, shipped_place, split_spec
 
 PARAMETERS = {"Param", "Bound"}
@@ -18,7 +18,7 @@ PROPERTIES = {
 }  # fmt: skip
 
 
-@frozen
+@dataclass(frozen=True)
 class Declared:
     """The names that a model declares, in source order, those of its bases first."""
 
@@ -75,7 +75,7 @@ def _file_of(module: str, folder: Path) -> Path | None:
     return None
 
 
-@frozen
+@dataclass(frozen=True)
 class _ModelText:
     """The syntax tree of a file."""
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import inspect
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import QuorateError
-from quorate.data.frozen import frozen
 from quorate.language.finder import find_model, shipped_names, split_spec, variants
 from quorate_reports.cli.options import TextOrJson, argument, is_json, report_format
 from quorate_reports.text.styled import Part
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from quorate.language.params import Param
 
 
-@frozen
+@dataclass(frozen=True)
 class ExamplesOptions:
     """List the protocols that come with Quorate, or show one: its parameters, properties and broken variants."""
 
@@ -29,7 +29,7 @@ class ExamplesOptions:
     format: TextOrJson = report_format()
 
 
-@frozen
+@dataclass(frozen=True)
 class Listed:
     """A shipped model by name: its class, or the error that keeps it from loading."""
 

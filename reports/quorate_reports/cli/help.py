@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
-from dataclasses import MISSING, Field, fields
+from dataclasses import MISSING, Field, dataclass, fields
 from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate_reports.cli.commands import COMMANDS, JOBS, Command
 from quorate_reports.cli.options import ENGINE, LIMITS, OUTPUT, argument
 from quorate_reports.text.text_page import NEW, TextPage, write_prose
@@ -20,7 +19,7 @@ WIDEST = 26
 """How wide the column of options may become."""
 
 
-@frozen
+@dataclass(frozen=True)
 class HelpOptions:
     """Show what a command does and its options, or how a model is written."""
 

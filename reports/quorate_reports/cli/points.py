@@ -6,10 +6,10 @@ import itertools
 import math
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import ParameterError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.spelling import number_meant
 from quorate.language.params import unknown_parameter
 
@@ -24,7 +24,7 @@ LARGEST = 2**61
 """The largest integer of the language, and minus the smallest."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Points:
     """The parameter values to check with. `swept` names the parameters that vary; without any there is one point."""
 

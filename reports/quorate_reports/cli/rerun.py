@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
+
 from quorate.data.trace import Trace
 from quorate.runs.rerun import rerun
 from quorate.runs.rerun_outcome import Rerun
@@ -10,7 +11,7 @@ from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.revisions import model_at
 
 
-@frozen
+@dataclass(frozen=True)
 class SavedRerun:
     """What came of a trace when it was run again, and the parameters of it that the model no longer has."""
 

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_file_location
 from pathlib import Path
@@ -15,7 +16,6 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.language.finder import split_spec
 from quorate.language.loading import OWN, PREFIX, found_after
 from quorate_reports.cli.faults import Faults, find_faulty
@@ -110,7 +110,7 @@ def _stands_below(folder: Path, module: ModuleType) -> bool:
     return origin is not None and not own and Path(origin).is_relative_to(folder)
 
 
-@frozen
+@dataclass(frozen=True)
 class _Elsewhere:
     """Finds the modules of one folder in another one."""
 

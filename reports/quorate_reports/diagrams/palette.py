@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
 
 FONT = "system-ui,DejaVu Sans,Helvetica,Arial,sans-serif"
 MONO = "ui-monospace,DejaVu Sans Mono,Menlo,Consolas,monospace"
 
 
-@frozen
+@dataclass(frozen=True)
 class Palette:
     """The colours by what they stand for: `node` for what nodes do, `shared` for variables, `bad` for a violating step.
     A page is `paper`, drawings and cards on it are `ground`.

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, Trace
 from quorate_reports.formats.itf import DESCRIPTION, refuse_growth
 from quorate_reports.text.wording import failing
@@ -20,7 +20,7 @@ UNIT = "U_OF_UNIT"
 """The value of what has none, of the type UNIT."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ApalacheType:
     """A type by its text, and how a value of it is written."""
 

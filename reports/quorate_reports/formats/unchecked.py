@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 
 from quorate.data.errors import QuorateError
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data
 
 
-@frozen
+@dataclass(frozen=True)
 class Unchecked:
     """The model and the parameters that could not be checked, and why."""
 

@@ -7,11 +7,10 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
 from quorate.data.errors import ParameterError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, StepData, Trace
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, data_of
@@ -32,7 +31,7 @@ REASONS = 3
 """How many choices of a disabled action's arguments say why not."""
 
 
-@frozen
+@dataclass(frozen=True)
 class OfferedStep:
     """A step that the model offers in a state: the `path` through it and what it changes, or why it leads nowhere: a
     bound `cut` it, or it fails (`fault`). One that `is_idle` leaves everything as it is."""
@@ -45,7 +44,7 @@ class OfferedStep:
     is_idle: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class BlockedAction:
     """An action some choices of which cannot be taken: the first few, each with what it needs, and how many `more`."""
 
@@ -54,7 +53,7 @@ class BlockedAction:
     more: int = 0
 
 
-@frozen
+@dataclass(frozen=True)
 class OfferedSteps:
     """What can happen in a state, and what cannot."""
 

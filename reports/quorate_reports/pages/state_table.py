@@ -6,9 +6,9 @@ What changed against the state before is marked, down to the elements of sets.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Literal
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data
 from quorate_reports.text.values import printable, show
 
@@ -18,7 +18,7 @@ SHORT = 44
 """A collection whose text is no longer stands on one line."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Item:
     """An element of a listed collection: there as before, "new", or "gone"."""
 
@@ -26,7 +26,7 @@ class Item:
     mark: Literal["same", "new", "gone"] = "same"
 
 
-@frozen
+@dataclass(frozen=True)
 class Cell:
     """A value. `old` is the text of what it was, if that is another; a long collection has `items` too."""
 
@@ -35,7 +35,7 @@ class Cell:
     items: tuple[Item, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class TableRow:
     """A variable with its cells: one, or one for each key of its table."""
 
@@ -44,7 +44,7 @@ class TableRow:
     changed: bool
 
 
-@frozen
+@dataclass(frozen=True)
 class StateTable:
     """Rows under the keys of their maps, or, without keys, rows of one cell."""
 

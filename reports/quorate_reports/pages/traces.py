@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from markupsafe import Markup
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Fault, Trace
 from quorate.language.model import Model
 from quorate_reports.diagrams.sequence.diagram import sequence
@@ -21,7 +21,7 @@ from quorate_reports.text.view import View
 from quorate_reports.text.wording import GOOD_KINDS
 
 
-@frozen
+@dataclass(frozen=True)
 class StepView:
     """A step, what it changed, and the whole state after it, with what can happen `next`.
 
@@ -38,7 +38,7 @@ class StepView:
     is_told: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class TraceView:
     """A trace with its name among those of the page. `loop` is the index of the state where a lasso's loop begins;
     `returns` says that the last state is that one again. `title` says what it shows, `reasons` why that is so."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.trace import TEMPORAL
 from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous
@@ -20,7 +20,7 @@ MIN_SUMMARY = 16
 """A docstring is left out where fewer columns than this remain for it."""
 
 
-@frozen
+@dataclass(frozen=True)
 class PropertyGroup:
     """Properties under one heading. `noun` and `plural` count them in a sentence; `remark` follows the heading."""
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import islice
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.styled import Part
 from quorate_reports.text.text_page import BAD, NEW, QUIET, TextPage
@@ -28,7 +27,7 @@ LONGEST = 400
 """How much of a single value is shown."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TraceLine:
     """A line of a trace: its mark, the call, and what it assigned, each with a style."""
 

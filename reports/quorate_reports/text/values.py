@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, StepData
 
 
@@ -93,7 +93,7 @@ def in_lines(name: str, data: Data, width: int) -> list[str]:
     return [" ".join(filter(None, line)) for line in in_full(name, data, width)]
 
 
-@frozen
+@dataclass(frozen=True)
 class Change:
     """One difference between two states, at a place such as `role[s1]`.
 

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import accumulate
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.values import Change, changes
 
@@ -14,7 +13,7 @@ TIME = "time"
 """What the number of ticks is called."""
 
 
-@frozen
+@dataclass(frozen=True)
 class View:
     """The states of a trace as they are to be shown, one for each step.
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
 
 HEADER = "import random\nfrom enum import Enum\nfrom quorate import *\n\n\n"
 """What every example begins with."""
@@ -31,7 +31,7 @@ class Election(Model):
 """The model that the methods among the examples belong to."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Entry:
     """One kind of mistake: its code, what is wrong in a few words, why, the cure, and an example.
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Diagnostic, listed
-from quorate.data.frozen import frozen
 
 # -- commands
 
@@ -16,7 +16,7 @@ Goal: TypeAlias = Literal[
 ]  # fmt: skip
 
 
-@frozen
+@dataclass(frozen=True)
 class NextStep:
     """The next thing to do: a command that works as it is printed."""
 
@@ -66,7 +66,7 @@ def lead(step: NextStep) -> str:
 # -- notes
 
 
-@frozen
+@dataclass(frozen=True)
 class BrokenOnPurpose:
     """The model is a variant with a known bug, by which it violates `property`. That was not found: it shows `at` other
     parameters, or should have been found at these (None)."""
@@ -76,66 +76,66 @@ class BrokenOnPurpose:
     at: str | None
 
 
-@frozen
+@dataclass(frozen=True)
 class Untaken:
     """These actions were never taken, though no parameter switches them off."""
 
     actions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class LacksProperty:
     """The model says nothing that could be violated; it has this variable."""
 
     variable: str
 
 
-@frozen
+@dataclass(frozen=True)
 class LargestVariable:
     """The variable with most values, which makes the search large."""
 
     variable: str
 
 
-@frozen
+@dataclass(frozen=True)
 class CheckDecides:
     """Random walks do not look at these properties of runs."""
 
     properties: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class ProveTakesLonger:
     """z3 had little time beside the search."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotInBaseline:
     """The suite has so many checks that its baseline lacks."""
 
     checks: int
 
 
-@frozen
+@dataclass(frozen=True)
 class BaselineDiffers:
     """Models behave otherwise than when the baseline was written, and nothing else is wrong."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverCalled:
     """A method that looks like a step or an invariant, and lacks its decorator."""
 
     remark: Diagnostic
 
 
-@frozen
+@dataclass(frozen=True)
 class BigLeftOut:
     """So many big checks of the suite did not run."""
 
     checks: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Stale:
     """The baseline in `file` has a check that the suite has no longer."""
 

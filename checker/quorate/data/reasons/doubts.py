@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 
 # -- the design
 
 
-@frozen
+@dataclass(frozen=True)
 class BreaksPromise:
     """The check of the model found a run that breaks this promise, after so many steps."""
 
@@ -19,28 +19,28 @@ class BreaksPromise:
     steps: int
 
 
-@frozen
+@dataclass(frozen=True)
 class NotDecided:
     """The check of the model came to no answer, or had nothing to look at; `why` says so."""
 
     why: str
 
 
-@frozen
+@dataclass(frozen=True)
 class DeadActions:
     """These actions are possible in no state."""
 
     actions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Idle:
     """Something in the text has no effect; `what` says so."""
 
     what: str
 
 
-@frozen
+@dataclass(frozen=True)
 class HiddenByBound:
     """Some steps beyond a bound this promise is broken, and the search ends at the bound."""
 
@@ -48,7 +48,7 @@ class HiddenByBound:
     bound: str
 
 
-@frozen
+@dataclass(frozen=True)
 class BrokenAt:
     """The promise is broken as soon as one parameter has the next value, and nobody has written that down."""
 
@@ -59,19 +59,19 @@ class BrokenAt:
 # -- its promises
 
 
-@frozen
+@dataclass(frozen=True)
 class NothingPromised:
     """No property could ever be violated."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TrueByDefinition:
     """The types alone make these promises true, whatever the steps do."""
 
     promises: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class NoticesNothing:
     """No small mistake in the text breaks these promises; so many were tried."""
 
@@ -79,7 +79,7 @@ class NoticesNothing:
     tried: int
 
 
-@frozen
+@dataclass(frozen=True)
 class NotAllTried:
     """It was not found out whether these promises notice anything: so many mistakes were tried in the time."""
 
@@ -90,7 +90,7 @@ class NotAllTried:
 # -- the tests of its code
 
 
-@frozen
+@dataclass(frozen=True)
 class TestEnds:
     """A test did not pass: it "failed", was "skipped", or there was an "error"."""
 
@@ -98,14 +98,14 @@ class TestEnds:
     outcome: str
 
 
-@frozen
+@dataclass(frozen=True)
 class WithoutSchedules:
     """No test in these files has a model as its judge."""
 
     files: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class OfAnotherModel:
     """The judge of a test is another model."""
 
@@ -113,28 +113,28 @@ class OfAnotherModel:
     model: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NothingIsLate:
     """All runs of a test are the same: nothing in it takes time."""
 
     test: str
 
 
-@frozen
+@dataclass(frozen=True)
 class TakesStepsItself:
     """A test reports all steps itself, and none is taken by the code."""
 
     test: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverSeen:
     """The code never took these actions."""
 
     actions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class NobodyReports:
     """The adapter hides these actions, nobody reported them, and a promise rests on what they do."""
 

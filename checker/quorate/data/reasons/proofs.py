@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
-from quorate.data.frozen import frozen
 from quorate.data.reasons import unknown
 from quorate.data.trace import Trace
 
 # -- for any number of nodes
 
 
-@frozen
+@dataclass(frozen=True)
 class NoProofAtStart:
     """z3 has no proof that a property is true of all initial states."""
 
@@ -19,7 +19,7 @@ class NoProofAtStart:
     why: unknown.WhyUnknown
 
 
-@frozen
+@dataclass(frozen=True)
 class NoProofAfter:
     """z3 has no proof that a property is true after each step by `action`."""
 
@@ -28,7 +28,7 @@ class NoProofAfter:
     why: unknown.WhyUnknown
 
 
-@frozen
+@dataclass(frozen=True)
 class LemmaUnproved:
     """The proof of a property rests on a lemma that has none."""
 
@@ -54,7 +54,7 @@ def gap_in_words(gap: Gap) -> str:
 # -- lemmas
 
 
-@frozen
+@dataclass(frozen=True)
 class NothingRulesOut:
     """`action` breaks a property in the state that `trace` begins with, and nothing in the model's own words says why
     that state cannot be."""
@@ -64,7 +64,7 @@ class NothingRulesOut:
     trace: Trace
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyForValues:
     """A property is proved for `model`. For any number there is no proof after `action`; empty: at the start."""
 
@@ -73,12 +73,12 @@ class OnlyForValues:
     action: str
 
 
-@frozen
+@dataclass(frozen=True)
 class LemmasTimedOut:
     """The time for the search was over."""
 
 
-@frozen
+@dataclass(frozen=True)
 class LemmasUnconfirmed:
     """What was found does not prove the properties once more in the time that is left."""
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any, TypeAlias, assert_never
 
-from quorate.data.frozen import frozen
 
-
-@frozen
+@dataclass(frozen=True)
 class StateDiffers:
     """The step is possible, and leads to another state: for each variable its name, what was seen, and what the model
     has."""
@@ -15,26 +14,26 @@ class StateDiffers:
     variables: tuple[tuple[str, Any, Any], ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class StepBlocked:
     """The step needs a condition that is false."""
 
     condition: str
 
 
-@frozen
+@dataclass(frozen=True)
 class StepFails:
     """The step raises something in the model, too."""
 
     message: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoSuchMessage:
     """The step takes a message that is not on its way."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NoSuchValue:
     """An argument of the step never has this value in the model, but one of some `kind`."""
 
@@ -42,7 +41,7 @@ class NoSuchValue:
     kind: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoSuchArguments:
     """Each argument may have its value, and not all of them there."""
 

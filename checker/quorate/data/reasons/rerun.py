@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.frozen import frozen
 from quorate.data.reasons import real_code
 
 # -- a step cannot be taken
 
 
-@frozen
+@dataclass(frozen=True)
 class NoStepThere:
     """The trace does not name the step, and none leads to its next state."""
 
 
-@frozen
+@dataclass(frozen=True)
 class DroppedByConstraint:
     """The step leads to a state that a constraint leaves out."""
 
@@ -41,7 +41,7 @@ def blocked_in_words(why: WhyBlocked) -> str:
 # -- it runs to its end
 
 
-@frozen
+@dataclass(frozen=True)
 class TrueNow:
     """A property that was false is true: after the last step, in the whole run, or of a run that goes on for ever."""
 
@@ -49,35 +49,35 @@ class TrueNow:
     where: Literal["after the step", "all along", "of it"]
 
 
-@frozen
+@dataclass(frozen=True)
 class FalseBefore:
     """The step breaks nothing, for the property is false before it."""
 
     property: str
 
 
-@frozen
+@dataclass(frozen=True)
 class ReachableNow:
     """What was out of reach can be reached from the last state."""
 
     property: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NotAskedFor:
     """The last state is not one that a `@reachable` property asks for."""
 
     property: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoDeadlock:
     """The last state can be left by `action`."""
 
     action: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoLongerFails:
     """A step by an action does not fail, or a property can be evaluated (`is_property`)."""
 
@@ -85,12 +85,12 @@ class NoLongerFails:
     is_property: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class ViolatesNothing:
     """It was a run of which nothing was said, and no property is false of it."""
 
 
-@frozen
+@dataclass(frozen=True)
 class LoopIsOpen:
     """The run does not come back to the state in which its loop begins; these variables differ. States count from 1."""
 
@@ -98,7 +98,7 @@ class LoopIsOpen:
     variables: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class LoopIsUnfair:
     """The loop puts off an action that is fair."""
 
@@ -146,12 +146,12 @@ def gone_in_words(why: WhyGone) -> str:
 # -- nobody can say
 
 
-@frozen
+@dataclass(frozen=True)
 class OtherModel:
     """The model has none of the variables of the trace."""
 
 
-@frozen
+@dataclass(frozen=True)
 class LacksName:
     """The model has no such action, property, or either of them; `near` asks whether another was meant."""
 
@@ -161,7 +161,7 @@ class LacksName:
     near: str | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class OtherKind:
     """The property is of another kind than when the trace was saved."""
 
@@ -170,45 +170,45 @@ class OtherKind:
     recorded: str
 
 
-@frozen
+@dataclass(frozen=True)
 class LacksStart:
     """The model has no initial state."""
 
     model: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoSuchState:
     """The trace starts in a state that the model does not have: what is wrong with it."""
 
     wrong: str
 
 
-@frozen
+@dataclass(frozen=True)
 class UnknownTrace:
     """Another version of Quorate made the trace, of a `kind` that this one does not know."""
 
     kind: str
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyCutStep:
     """The last state is left by `action` only, which a bound cuts."""
 
     action: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoFaultRecorded:
     """The trace is of a failing step, and does not say of which."""
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyCheckOverflows:
     """Native Python computes with numbers that machine code cannot hold."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ReachLeftOpen:
     """Whether the property can be reached would take more than so many states, or bounds leave it open."""
 
@@ -216,7 +216,7 @@ class ReachLeftOpen:
     most: int
 
 
-@frozen
+@dataclass(frozen=True)
 class NoLoop:
     """The trace has no loop, and the property is of whole runs."""
 

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 from quorate.data.reasons import unknown
 
 MOST_NAMED = 3
 
 
-@frozen
+@dataclass(frozen=True)
 class TrueInTime:
     """The search did not see everything: bounds of the model, `conditions`, or something else (`why`) ended it. Each
     run makes the property true before."""
@@ -20,12 +20,12 @@ class TrueInTime:
     why: unknown.WhyUnknown | None
 
 
-@frozen
+@dataclass(frozen=True)
 class RunIsStuck:
     """The run has come to a state that no step changes."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverTaken:
     """These steps, or actions, could be taken: where the run stops (`at_the_end`), in every state of the loop
     (`always`), or in some; and they never are."""
@@ -34,7 +34,7 @@ class NeverTaken:
     where: Literal["at the end", "always", "again and again"]
 
 
-@frozen
+@dataclass(frozen=True)
 class FairnessHelps:
     """More fairness would rule out every counterexample. `changes` has, for each declaration, the actions that need it;
     `verdict` is what the check would report then."""
@@ -43,31 +43,31 @@ class FairnessHelps:
     verdict: Literal["holds", "holds within bounds", "inconclusive"]
 
 
-@frozen
+@dataclass(frozen=True)
 class NoFairnessHelps:
     """The property fails, however fair the actions are."""
 
 
-@frozen
+@dataclass(frozen=True)
 class LostForEver:
     """From so many states a condition cannot be reached any more."""
 
     states: int
 
 
-@frozen
+@dataclass(frozen=True)
 class RestCanFollow:
     """The run ends before a sequence of steps does that it was kept to, and could take the rest."""
 
 
-@frozen
+@dataclass(frozen=True)
 class WouldBeExcluded:
     """A proof would not look at the state from which a step breaks a property, if these others were proved along."""
 
     by: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class NotItsStart:
     """The run begins where another model does not, with these values of its variables."""
 
@@ -75,7 +75,7 @@ class NotItsStart:
     values: tuple[tuple[str, str], ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class NotItsStep:
     """The last step is none of another model. There it would change these variables, from one value to another."""
 
@@ -83,7 +83,7 @@ class NotItsStep:
     changes: tuple[tuple[str, str, str], ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class PutsOff:
     """Another model does not put this action off for ever."""
 

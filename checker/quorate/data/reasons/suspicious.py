@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import Diagnostic, Span
-from quorate.data.frozen import frozen
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverHappened:
     """An action was never taken; perhaps because bounds of the model cut it each time."""
 
@@ -17,14 +17,14 @@ class NeverHappened:
     is_cut: bool
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverChanges:
     """A variable has one value in all states."""
 
     variable: str
 
 
-@frozen
+@dataclass(frozen=True)
 class OverNothing:
     """A property says something of each of several things, and there never are any."""
 

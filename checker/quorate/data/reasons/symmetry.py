@@ -2,37 +2,37 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 
 # -- it was not to look at fewer
 
 
-@frozen
+@dataclass(frozen=True)
 class TurnedOff:
     """Whoever called wants every state."""
 
 
-@frozen
+@dataclass(frozen=True)
 class KeptToSequence:
     """The steps that the search was kept to may name nodes."""
 
 
-@frozen
+@dataclass(frozen=True)
 class AskedOfRuns:
     """These properties are of whole runs, which may come back to another state than they left."""
 
     properties: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class AuditsAll:
     """The audit looks at the states again, each as it is."""
 
 
-@frozen
+@dataclass(frozen=True)
 class SearchIsSmall:
     """It pays from so many states on."""
 
@@ -42,22 +42,22 @@ class SearchIsSmall:
 # -- it does not help
 
 
-@frozen
+@dataclass(frozen=True)
 class NoSymmetricNodes:
     """The model has no type of nodes that are interchangeable."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TooFewNodes:
     """They have so few orders that it does not pay."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TooManyNodes:
     """They have more orders than can be tried."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TooManyOrdersInOneState:
     """In some state more than eight nodes look alike, and are not interchangeable: their orders are too many to try."""
 
@@ -65,7 +65,7 @@ class TooManyOrdersInOneState:
 # -- the nodes are not interchangeable
 
 
-@frozen
+@dataclass(frozen=True)
 class StartsDiffer:
     """The initial states are not the same when nodes of these types are exchanged."""
 
@@ -77,7 +77,7 @@ HowTold: TypeAlias = Literal[
 ]
 
 
-@frozen
+@dataclass(frozen=True)
 class TellsApart:
     """An action or a property, `part`, tells nodes of a type apart, or seems to."""
 
@@ -86,7 +86,7 @@ class TellsApart:
     how: HowTold
 
 
-@frozen
+@dataclass(frozen=True)
 class ToldApart:
     """Parts of the model tell nodes apart."""
 

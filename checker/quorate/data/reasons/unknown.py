@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.frozen import frozen
 from quorate.data.reasons import unproved
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
 Cause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
 
 
-@frozen
+@dataclass(frozen=True)
 class Interrupted:
     """By Ctrl-C, or by whoever called; perhaps while the initial states were made (`at_start`)."""
 
     at_start: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class LimitReached:
     """A limit was reached: so many states, levels, seconds or bytes. `at` says what was under way: the initial states,
     the search, the graph of all steps that properties of runs need, or the second look at states of `--audit`."""
@@ -28,14 +28,14 @@ class LimitReached:
     at: Literal["start", "search", "graph", "audit"] = "search"
 
 
-@frozen
+@dataclass(frozen=True)
 class TooManyToCount:
     """There are more states than the counters hold."""
 
     most: int
 
 
-@frozen
+@dataclass(frozen=True)
 class OutOfMemory:
     """The system refused memory, and may have `said` why; perhaps to the graph of all steps."""
 
@@ -43,7 +43,7 @@ class OutOfMemory:
     for_graph: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class DiskFails:
     """A file of the search in the folder `path` cannot be written or read; None for `said`: the disk is full."""
 
@@ -51,24 +51,24 @@ class DiskFails:
     said: str | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class NoWorkersLeft:
     """The processes or machines that searched are gone."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StoppedAtViolation:
     """Something is violated, and nobody asked to go on."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StoppedAtFault:
     """A step by `action` fails, so that the search could not go on."""
 
     action: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NumberTooLarge:
     """A number at a line goes beyond what machine code computes with."""
 
@@ -76,7 +76,7 @@ class NumberTooLarge:
     line: int
 
 
-@frozen
+@dataclass(frozen=True)
 class NotEvaluated:
     """A property cannot be evaluated in some state, so that the states after it were not looked at."""
 
@@ -85,14 +85,14 @@ GIVEN_STEPS = "the_given_steps"
 """The condition that keeps a search to the steps that it is to go along."""
 
 
-@frozen
+@dataclass(frozen=True)
 class BoundsMet:
     """Bounds of the model left out what would decide a property of runs."""
 
     conditions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class RunsGoOn:
     """What ended the search (`why`) leaves a property of runs open. `kind` is that of the property."""
 
@@ -100,12 +100,12 @@ class RunsGoOn:
     kind: str
 
 
-@frozen
+@dataclass(frozen=True)
 class FormulaTooLong:
     """A temporal formula speaks of too many things that are to come."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StepNotSeen:
     """A search along a sequence of steps ended (`why`) before this one happened; they are counted from 1."""
 
@@ -114,17 +114,17 @@ class StepNotSeen:
     step: str
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyInOtherRuns:
     """Something fails in runs that do not take all steps of a sequence, behind which the search could not go on."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotByWalks:
     """Random walks do not look at properties of whole runs."""
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyWalks:
     """There were `count` random walks, which never see everything; perhaps fewer than were to be taken."""
 
@@ -133,7 +133,7 @@ class OnlyWalks:
     is_interrupted: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class SolverStopped:
     """What ended (`why`) a search by z3, which had looked at all runs of so many states."""
 

@@ -2,89 +2,89 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 
 
-@frozen
+@dataclass(frozen=True)
 class NoTimeLeft:
     """The time for all questions was over before this one was answered."""
 
 
-@frozen
+@dataclass(frozen=True)
 class QueryTimedOut:
     """The solver did not answer one question in its time."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotDoneBeside:
     """z3 was asked beside a search, and not waited for any longer."""
 
 
-@frozen
+@dataclass(frozen=True)
 class SolverDied:
     """The process of the solver ended by itself."""
 
 
-@frozen
+@dataclass(frozen=True)
 class SolverSaid:
     """The solver gives a reason of its own."""
 
     text: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoFormula:
     """`what` of the model has no formula."""
 
     what: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NumberMayOverflow:
     """z3 finds a step after which a number is too large for machine code."""
 
 
-@frozen
+@dataclass(frozen=True)
 class MayBeBroken:
     """z3 finds a state that may break it; for any number of nodes it cannot say more."""
 
 
-@frozen
+@dataclass(frozen=True)
 class BrokenElsewhere:
     """Another step breaks it, or may, so that this one was not asked about."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotAsked:
     """Nobody came to ask."""
 
 
-@frozen
+@dataclass(frozen=True)
 class RestsOnUnproved:
     """Every step keeps it if some other invariants hold, which are not proved."""
 
 
-@frozen
+@dataclass(frozen=True)
 class FalseNearStart:
     """It is violated, by an initial state or a few steps later."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ReachableFailure:
     """A reachable step fails, and the induction covers only steps that succeed."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotInductive:
     """A step by `action` breaks it, from a state that may not be reachable."""
 
     action: str
 
 
-@frozen
+@dataclass(frozen=True)
 class ProvedForOne:
     """Proved for the model with the parameters in use, and not for every value of `unbounded`."""
 
@@ -92,7 +92,7 @@ class ProvedForOne:
     unbounded: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class LongerRuns:
     """z3 was asked about runs of so many states only."""
 

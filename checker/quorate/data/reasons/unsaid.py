@@ -3,46 +3,46 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 
 
-@frozen
+@dataclass(frozen=True)
 class NoFault:
     """What becomes of it when this fails: "crash", "loss", "duplication" or "partition"."""
 
     kind: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoProgress:
     """There is no promise that anything ever happens."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Larger:
     """What becomes of it with more than that."""
 
     parameters: Mapping[str, object]
 
 
-@frozen
+@dataclass(frozen=True)
 class BehindBounds:
     """What happens behind these bounds, beyond a few steps."""
 
     bounds: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class SwitchedOff:
     """A parameter keeps these actions from happening."""
 
     actions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class KnownLimit:
     """The model is not meant for these values, and says so under a `name`: that of a variant or of a limit."""
 
@@ -51,14 +51,14 @@ class KnownLimit:
     name: str
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyLarger:
     """These promises could be broken at larger values only."""
 
     promises: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Unnoticed:
     """Whether these promises notice mistakes: so many were tried, and there are more."""
 
@@ -66,7 +66,7 @@ class Unnoticed:
     tried: int
 
 
-@frozen
+@dataclass(frozen=True)
 class NoCode:
     """Whether any code does what the design says."""
 

@@ -2,29 +2,29 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import NOTHING, listed
-from quorate.data.frozen import frozen
 
 # -- there was something to check
 
 
-@frozen
+@dataclass(frozen=True)
 class NeverReached:
     """No state that was looked at is as a `@reachable` property asks; bounds of the model may have left some out."""
 
     within_bounds: bool
 
 
-@frozen
+@dataclass(frozen=True)
 class PremiseNeverTrue:
     """What a property of runs waits for, the condition of this name, never begins."""
 
     condition: str
 
 
-@frozen
+@dataclass(frozen=True)
 class ActionsNeverTaken:
     """What was proved holds for any number of nodes, and so does that these actions can never be taken."""
 
@@ -34,31 +34,31 @@ class ActionsNeverTaken:
 # -- there was nothing
 
 
-@frozen
+@dataclass(frozen=True)
 class NothingAsked:
     """Nobody asked for anything."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NoInitialState:
     """The model does not begin."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NoStep:
     """Nothing is ever possible; perhaps because of the bounds of the model."""
 
     is_cut: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class NothingChanges:
     """These actions can be taken, and leave everything as it is; no other is ever possible."""
 
     actions: tuple[str, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class StepImpossible:
     """A step of a sequence never happens after those before it; they are counted from 1."""
 
@@ -66,19 +66,19 @@ class StepImpossible:
     step: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoPropertyChosen:
     """The model has properties, and none of them was asked for."""
 
 
-@frozen
+@dataclass(frozen=True)
 class OnlyOfRuns:
     """All properties of the model are of whole runs, and only `check` decides them."""
 
     model: str
 
 
-@frozen
+@dataclass(frozen=True)
 class NoProperty:
     """The model has no property; the methods `forgotten` look like invariants without their decorator."""
 
@@ -86,7 +86,7 @@ class NoProperty:
     forgotten: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class NoInvariant:
     """There is nothing to prove."""
 

@@ -6,7 +6,6 @@ import ast
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from quorate.data.frozen import frozen
 from quorate.language.blocks import BlockLeft
 from quorate.language.database.reading import TableQuery
 
@@ -24,7 +23,7 @@ class StepPlace:
     node: Any
 
 
-@frozen
+@dataclass(frozen=True)
 class CutStep:
     """A step that a method was cut into: the arguments that it has besides the client, and its text."""
 

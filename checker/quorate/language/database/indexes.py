@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.language.database.declared import DatabaseTable, RowReference
 from quorate.language.declarations import Declaration, Int, Members, Node, Option
 
 
-@frozen
+@dataclass(frozen=True)
 class TableIndex:
     """An index of one column, whose values are of a type."""
 
@@ -28,7 +28,7 @@ class TableIndex:
         return self.is_unique and self.column != "id"
 
 
-@frozen
+@dataclass(frozen=True)
 class IndexedCondition:
     """What a condition says of an index: `compares` a value with it."""
 

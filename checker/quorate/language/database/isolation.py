@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
 
 
-@frozen
+@dataclass(frozen=True)
 class Isolation:
     """A level of isolation.
 

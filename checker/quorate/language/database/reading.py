@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from quorate.data.errors import listed, nearest
-from quorate.data.frozen import frozen
 from quorate.language.database.declared import DatabaseTable
 from quorate.language.database.instead import of_method
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option
@@ -28,7 +27,7 @@ ADVISORY = "advisory_locks"
 Kind = Literal["row", "rows", "number", "flag", "value"]
 
 
-@frozen
+@dataclass(frozen=True)
 class LastingName:
     """A name of a method that outlives a statement: a `row` or some `rows` of a table, a `number` of rows, a `flag`, or
     a `value` of some type."""
@@ -47,7 +46,7 @@ class LastingName:
         return 0 if self.kind == "number" else None
 
 
-@frozen
+@dataclass(frozen=True)
 class TableQuery:
     """A statement: what it `does` with the rows for which `where` is true, in terms of `row_` and its id `r_`.
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.language.database import innodb_locks, serializable, sqlite
 from quorate.language.database.declared import DatabaseTable
 from quorate.language.database.indexes import indexes_of
@@ -95,7 +95,7 @@ return v == w
 """
 
 
-@frozen
+@dataclass(frozen=True)
 class DatabaseTraits:
     """What the transactions of a model need besides rows and locks."""
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import ast
 import keyword
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.language.blocks import BlockLeft
 from quorate.language.method_mistakes import StatementMistake
 
 WRITE = 'write yield "waiting", with the name of the step that goes on there'
 
 
-@frozen
+@dataclass(frozen=True)
 class YieldPlace:
     """A place where a process waits. `after` is what comes next; `chosen` has what each name is chosen from.
 

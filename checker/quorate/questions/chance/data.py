@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from fractions import Fraction
 
-from quorate.data.frozen import frozen
 from quorate.data.shown import Shown
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Inconclusive
 
 
-@frozen
+@dataclass(frozen=True)
 class Estimate:
     """A number that lies between `low` and `high`. `exact` is the number itself, where it is known."""
 
@@ -20,7 +20,7 @@ class Estimate:
     exact: Fraction | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Answer:
     """The answer to one question of a model.
 
@@ -48,7 +48,7 @@ class Answer:
         return next((number for number, (least, _) in enumerate(self.curve) if least.low >= chance), None)
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class ChanceResult(Shown):
     """The answers to the questions of a model, in the order of its text. `result["all_know"]` is the one to `all_know`.
 

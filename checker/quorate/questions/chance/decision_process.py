@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
-
-from quorate.data.frozen import frozen
 
 if TYPE_CHECKING:
     from scipy.sparse import csr_array
@@ -29,7 +27,7 @@ class Schedule(enum.Enum):
     UNIFORM = "uniform"  # chance too: each choice is as likely as its rate says
 
 
-@frozen
+@dataclass(frozen=True)
 class DecisionProcess:
     """The choices of all states, in the order of the states.
 

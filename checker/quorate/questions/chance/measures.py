@@ -7,12 +7,11 @@ bound as low, and the upper one as high, as anything behind them could.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 from fractions import Fraction
 
 import numpy as np
 
-from quorate.data.frozen import frozen
 from quorate.questions.chance.decision_process import DecisionProcess, Floats, Ints, Schedule, Subset
 from quorate.questions.chance.equations import Equations
 from quorate.questions.chance.exact import solution
@@ -21,7 +20,7 @@ MOST_EXACT = 5_000
 """The most equations that are solved in fractions too."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Bounds:
     """For each state, the least and the greatest that the value can be; and the value itself for those in `exact`."""
 

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Protocol
 
 import numpy as np
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Trace
 from quorate.host.patience import Patience
 from quorate.questions.diff.joined import Ids, pairs
 
 
-@frozen
+@dataclass(frozen=True)
 class Side:
     """What one of two versions has that the other lacks.
 
@@ -28,7 +28,7 @@ class Side:
     trace: Trace | None
 
 
-@frozen
+@dataclass(frozen=True)
 class Difference:
     """How the behaviours of two versions differ. `gained` is what the new one has alone, `lost` what the old one has.
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.language.database.declared import DatabaseTable
 from quorate.language.database.reading import IDS
 from quorate.questions.mend.edits import Edit, MethodText
 
 
-@frozen
+@dataclass(frozen=True)
 class _RowRead:
     """A row that a method reads: its name there, its table, and what was asked of it."""
 

@@ -7,10 +7,9 @@ import functools
 import itertools
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.types import IntType, MapType, NodeType, RecordType
 from quorate.questions.mend.among_many import COMPARE, narrowed, of_this_one
@@ -28,7 +27,7 @@ HIDES = 3.0
 """What it costs to note otherwise what nobody reads but the promises."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Candidate:
     """A change. `size` is what it costs its reader, `keeps` the share of known good steps that it leaves possible.
     Where its `conditions` are true at each call, it changes nothing."""

@@ -9,12 +9,11 @@ import itertools
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import field
+from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.types import NetworkType, Type
 from quorate.questions.mend.edits import MethodText, bound_in, expression
@@ -33,7 +32,7 @@ OPPOSITE: Mapping[type[ast.cmpop], type[ast.cmpop]] = {
 }  # fmt: skip
 
 
-@frozen
+@dataclass(frozen=True)
 class Condition:
     """A condition for a method, which is false somewhere in the failure. `size` is what it costs its reader, `keeps`
     the share of good steps in which it is true."""
@@ -50,7 +49,7 @@ class Condition:
         return truths is None or not all(truths)
 
 
-@frozen
+@dataclass(frozen=True)
 class _Known:
     """A condition in the text of the model, in a function that calls the model `me`, and the other names it needs."""
 

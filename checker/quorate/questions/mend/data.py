@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate.data.shown import Shown
 from quorate.language.file_text import FileText, TextEdit, short_diff
 
@@ -22,7 +22,7 @@ sent; what is lost is sent again; a message is kept until it is answered, and ma
 before the step ends."""
 
 
-@frozen
+@dataclass(frozen=True)
 class FileChange:
     """What a change does to one file."""
 
@@ -42,7 +42,7 @@ class FileChange:
         return short_diff(FileText(self.path).text, self.after())
 
 
-@frozen
+@dataclass(frozen=True)
 class MendPlace:
     """Where a change is: in `method`, at `line` of its file, there is `text` then; or `without` the method."""
 
@@ -59,7 +59,7 @@ class MendPlace:
         return f"{self.text}, line {self.line}" if self.is_gone else f"in {self.method}, line {self.line}: {self.text}"
 
 
-@frozen
+@dataclass(frozen=True)
 class Mend:
     """A small change of a model after which it keeps every promise.
 
@@ -85,7 +85,7 @@ class Mend:
         return "; ".join(place.text for place in self.places)
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class MendResult(Shown):
     """The changes that mend a model, the best first. `broken` names the promise that it breaks, or what else is wrong;
     `tried` counts the changes that were looked at, and `stopped` says why not all were, or is empty.

@@ -8,12 +8,12 @@ import functools
 import itertools
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, Literal, TypeAlias
 
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import LoadError, Span
-from quorate.data.frozen import frozen
 from quorate.language.actions import require
 from quorate.language.source_text import run_text, text_of
 
@@ -26,7 +26,7 @@ NEVER = "require(False)"
 How: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared"]
 
 
-@frozen
+@dataclass(frozen=True)
 class Edit:
     """One change in a method. `part` is a statement or an expression, by its number in the order of `ast.walk`. The
     text `new` stands before or after it, or instead of it; or it is a condition, and the statement happens only if it
@@ -47,7 +47,7 @@ APART = ("fair", "declared")
 """How edits are made that no method has in it: each such change is compiled by itself."""
 
 
-@frozen
+@dataclass(frozen=True)
 class VariableText:
     """The declaration of a variable in its file."""
 

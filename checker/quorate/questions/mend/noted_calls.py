@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.model import Model, version_of
 from quorate.language.state import State
@@ -21,7 +21,7 @@ MOST_GOOD = 40
 """The good steps in which a call of a method is noted."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NotedCall:
     """A call of a method: the model as it was, frozen, and the arguments by name. `good` is the number of the step, if
     that broke no promise; None in a failure."""

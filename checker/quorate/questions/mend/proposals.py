@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.frozen import frozen
 from quorate.language.params import one_larger
 from quorate.questions.mend.candidates import Candidate
 from quorate.questions.mend.data import Mend
@@ -36,7 +36,7 @@ MOST_CLOSE = 1_000_000
 """The states of a changed model that is compared closely. Of a larger one only its size is known."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Outlook:
     """What can come about: the kinds of runs, the values of variables, and how many steps lead to another state."""
 
@@ -45,7 +45,7 @@ class Outlook:
     moves: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Found:
     """A candidate that keeps every promise, and what it costs. `keeps` is how much of what goes well is left."""
 

@@ -6,7 +6,7 @@ import ctypes
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
 from operator import and_
 from pathlib import Path
@@ -16,7 +16,6 @@ from typing import Self, TypeAlias
 from quorate.compiler.build import Build
 from quorate.compiler.ir import Site
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import Interrupted
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
@@ -43,7 +42,7 @@ GoodStep: TypeAlias = tuple[Words, int, Words]
 """A packed state, the number of an action, and the state that it leads to."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Failure:
     """A run to where a promise is broken: its packed states with the switch at 0, and the number of the action of each
     step. The last has none if it fails, at `site`. `broken` says what is wrong there. A run that `goes_on` breaks a
@@ -56,7 +55,7 @@ class Failure:
     site: Site | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class Judgement:
     """What a search of all states found of one change: a `failure`, or else why it is no answer (`unknown`), or what
     the model still does: its states, and the steps by action. Only the same states have the same `digest`."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 import ast
 import itertools
 from collections.abc import Callable, Container, Iterator, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from quorate.compiler.source import Sources
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declared import Database, DatabaseTable, Transaction
 from quorate.language.database.reading import QueryReader
@@ -25,7 +25,7 @@ from quorate.questions.mend.writing import Unwritten, places, written
 from quorate.search.limits import Limits
 
 
-@frozen
+@dataclass(frozen=True)
 class SaferTransaction:
     """A transaction with some edits, and what it is in the class then. `cost` is as in `Mend`."""
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import enum
 import itertools
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import GIVEN
 from quorate.language.model import Model, own_classes
 from quorate.language.params import Expression
@@ -32,7 +32,7 @@ Sized: TypeAlias = Iterator[tuple[str, float]]
 """Texts, each with what it costs its reader: about the number of things that it names."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Term:
     """Something that has a value at a place of the text. `size` is what it costs its reader."""
 

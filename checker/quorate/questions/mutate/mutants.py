@@ -10,9 +10,9 @@ import ast
 import inspect
 import sys
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.data.frozen import frozen
 from quorate.language.actions import ActionDeclaration
 from quorate.language.database.declared import Transaction
 from quorate.language.file_text import FileText, TextEdit, changed_lines, short_diff
@@ -31,7 +31,7 @@ WRITES = ("add", "discard", "append", "extend", "pop", "clear", "send", "update"
 OPPOSITE = {"src": "dst", "dst": "src"}
 
 
-@frozen
+@dataclass(frozen=True)
 class Mutant:
     """One change: in the text of `module` (at `path`), in `method`, the text in UTF-8 from byte `start` to `end`
     becomes `replacement`. `operator` says in a word or two what was done."""

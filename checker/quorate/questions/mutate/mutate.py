@@ -8,6 +8,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
+from dataclasses import dataclass
 from enum import Enum
 from multiprocessing.connection import Connection, wait
 from pathlib import Path
@@ -15,7 +16,6 @@ from typing import Any, Literal, TypeAlias
 
 from quorate.compiler.build import Build
 from quorate.data.errors import InternalError, LoadError, NothingCheckedError, QuorateError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code
 from quorate.host.processes import start
@@ -35,7 +35,7 @@ GRACE_SECONDS = 20.0
 """What a mutant may take beyond its time, for compiling, before its process is ended."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Judged:
     """What became of a mutant.
 
@@ -54,7 +54,7 @@ class Judged:
     broken: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class Score:
     """All mutants of a model at some parameters. `left_out` were not run: there are more than were asked for."""
 
@@ -74,7 +74,7 @@ class Score:
         return self.count("killed") / total if total else None
 
 
-@frozen
+@dataclass(frozen=True)
 class Setting:
     """How the model and each of its mutants is checked: `spec` as on the command line, faults and parameters."""
 

@@ -6,12 +6,12 @@ import dataclasses
 import operator
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_parts import nodes
-from quorate.data.frozen import frozen
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
 from quorate.data.verdict import Proof
 from quorate.formulas.statements import SymbolicStep
@@ -21,7 +21,7 @@ from quorate.language.params import Computed, Param
 from quorate.questions.prove.kept_proofs import PROVED
 
 
-@frozen
+@dataclass(frozen=True)
 class Assumptions:
     """The assumptions that the proofs of one induction share."""
 

@@ -6,11 +6,11 @@ import dataclasses
 import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.compiler.build import Build, build_of
 from quorate.data.errors import NothingCheckedError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.proofs import LemmasUnconfirmed, WhyNoLemmas, in_words
 from quorate.data.results import FoundLemma, ProofResult
 from quorate.data.verdict import Proved
@@ -25,7 +25,7 @@ from quorate.questions.prove.prove import prove, skipped_properties
 from quorate.questions.prove.reachable import Spaces
 
 
-@frozen
+@dataclass(frozen=True)
 class LemmaSearch:
     """What a search for lemmas came to.
 

@@ -6,13 +6,12 @@ import dataclasses
 import itertools
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, get_args
 
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError
-from quorate.data.frozen import changeable
 from quorate.data.reasons.unknown import WhyUnknown
 from quorate.data.results import FoundLemma
 from quorate.data.trace import StepData, Trace
@@ -28,7 +27,7 @@ REASONS = {made.__name__: made for made in get_args(WhyUnknown)}
 """Why a proof has no answer, by the name of its class."""
 
 
-@changeable
+@dataclass
 class Kept:
     """What earlier checks brought: proofs, by the names of their properties; for how many seconds the last one waited
     for more in vain (`waited`); why z3 cannot be asked at all (`refused`); and the lemmas that a search `found`."""

@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING
 from quorate.compiler.build import Build, build_of
 from quorate.compiler.never_enabled import switched_off
 from quorate.data.errors import LoadError, ParameterError, nearest
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unproved import ProvedForOne, ReachableFailure
 from quorate.data.reasons.vacuous import (
     ActionsNeverTaken,
@@ -181,7 +180,7 @@ def _failed(chosen: Sequence[Property], build: Build, trace: Trace) -> ProofResu
     )
 
 
-@frozen
+@dataclass(frozen=True)
 class ProofAttempt:
     """What some hypotheses prove. `anywhere` is what they prove for any number, and `build` the model at the values for
     which the rest was asked; `known` has the results on the properties, `along` those on lemmas."""

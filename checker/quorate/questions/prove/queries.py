@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Literal, Protocol, assert_never
 
 import z3
 
 from quorate.compiler.build import Build
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import Interrupted, WhyUnknown
 from quorate.data.reasons.unproved import NotAsked, NumberMayOverflow, QueryTimedOut, SolverSaid
 from quorate.formulas.encoding import Encoding, Symbolic
@@ -29,7 +29,7 @@ FAILURE_STEPS = 3_000_000
 """z3's `rlimit` for showing that one action cannot fail. It counts solver steps, so it is deterministic."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Query:
     """A question about the property with number `goal`.
 
@@ -51,7 +51,7 @@ class Query:
     ways: tuple[bool, ...] = (True, False)
 
 
-@frozen
+@dataclass(frozen=True)
 class QueryAnswer:
     """`status` is "yes", "no" or "unknown". `core` are the hypotheses that a "yes" rests on; `states`, in data form, a
     shortest run of states that shows a "no"; `why` is there for an "unknown".

@@ -6,14 +6,15 @@ be an unstated assumption.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from quorate.compiler import ir
-from quorate.data.frozen import frozen
 from quorate.data.results import PossibleFailure
 from quorate.questions.prove.induction import Pool, Prover
 from quorate.questions.prove.queries import Query, QueryAnswer
 
 
-@frozen
+@dataclass(frozen=True)
 class FailureProof:
     """The outcome of the obligation. `open` has the first failure that is not excluded, and is empty for a proof.
     The proof rests on the properties named in `lemmas`, and on the constraint clauses numbered in `clauses`."""

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import ParameterError, nearest
-from quorate.data.frozen import frozen
 from quorate.data.reasons.real_code import (
     NoSuchArguments,
     NoSuchMessage,
@@ -72,7 +72,7 @@ class Event:
         return all(name in known and fits(known[name], value) for name, value in self.arguments.items())
 
 
-@frozen
+@dataclass(frozen=True)
 class Diverges:
     """The model cannot follow the log beyond `event`. `events` were followed before it.
 

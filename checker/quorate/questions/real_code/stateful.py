@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, cast
 
 from hypothesis import Phase, Verbosity, settings
@@ -12,7 +13,6 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
 from quorate.data.errors import NothingCheckedError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.real_code import in_words
 from quorate.language.model import Model, instance
 from quorate.questions.real_code.adapter import Adapter, NotAsTheModel, arguments_of, driven_by
@@ -56,7 +56,7 @@ def stateful(adapter: type[Adapter] | Model | type[Model], program: type | None 
     return DrivenProgram
 
 
-@frozen
+@dataclass(frozen=True)
 class ProgramCall:
     """A step of the model, as the adapter is asked for it."""
 
@@ -92,7 +92,7 @@ class Allowed:
         return self._known[judge.position]
 
 
-@frozen
+@dataclass(frozen=True)
 class ProgramFailure:
     """Steps from the start, and how the program differs from the model after the last of them, or what it raises."""
 

@@ -6,10 +6,10 @@ import enum
 import sys
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import dataclass
 from itertools import islice
 from typing import Any, TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action, Disabled
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -22,7 +22,7 @@ MOST_STATES = 5_000
 Kind: TypeAlias = tuple[Any, ...]
 
 
-@frozen
+@dataclass(frozen=True)
 class Tour:
     """The steps of a test. The last may be one that the model forbids; it leads to no state."""
 
@@ -35,7 +35,7 @@ class Tour:
         return self.steps[-1].state is not None
 
 
-@frozen
+@dataclass(frozen=True)
 class Ending:
     """A step that a tour may end with, and what kinds it is of: one tour of each kind is enough."""
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from quorate.data.frozen import frozen
+from dataclasses import dataclass
+
 from quorate.language.state import Transition
 
 
-@frozen
+@dataclass(frozen=True)
 class UnreportedStep:
     """A step that nobody reported, taken between two lines of a log; `after` is 0 before the first one."""
 
@@ -15,7 +16,7 @@ class UnreportedStep:
     before: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Story:
     """The fewest `steps` that have to be added to so many `events` of a log, to make them possible. `ends` is the line
     that no story explains; None if there is none."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.compiler.build import Build
 from quorate.compiler.ir_parts import read, written
-from quorate.data.frozen import frozen
 from quorate.data.reasons.doubts import (
     Doubt,
     NeverSeen,
@@ -20,7 +20,7 @@ from quorate.data.reasons.doubts import (
 )
 
 
-@frozen
+@dataclass(frozen=True)
 class TestedCode:
     """A test that judges code by a model: the name of that and its `file`, how many `runs` there were and how many
     `different` ones, and for each action that was taken the files of the code that led to it. `never` are the actions

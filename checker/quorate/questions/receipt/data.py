@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import Exit
-from quorate.data.frozen import frozen
 from quorate.data.reasons.doubts import Doubt
 from quorate.data.reasons.unsaid import Unsaid
 from quorate.data.results import CheckResult, ProofResult
@@ -14,7 +14,7 @@ from quorate.questions.mutate.mutate import Judged
 from quorate.questions.receipt.code import TestedCode
 
 
-@frozen
+@dataclass(frozen=True)
 class Teeth:
     """How many of the small mistakes that were `tried` the promises notice, and one that they do not."""
 
@@ -23,7 +23,7 @@ class Teeth:
     missed: Judged | None
 
 
-@frozen
+@dataclass(frozen=True)
 class Receipt:
     """What is known of a design. Each of the `doubts` costs it the ✓; `unsaid` is what nobody has looked at.
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import enum
 import inspect
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
 
 from quorate.compiler.build import Build
 from quorate.data.errors import QuorateError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.doubts import BrokenAt
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
@@ -26,7 +26,7 @@ SECONDS = 5.0
 """The most for each of these searches. One that does not come to its end says nothing against the design."""
 
 
-@frozen
+@dataclass(frozen=True)
 class NextValues:
     """What the searches at the next values found. `broken` are failures that nobody has written down, `known` those of
     which a variant of the model tells, by its name; `holds` has the values at which every promise is kept, and

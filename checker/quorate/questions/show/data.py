@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import dataclass, field
 
-from quorate.data.frozen import frozen
 from quorate.data.shown import Shown
 from quorate.data.trace import Data, Fault
 
@@ -16,7 +15,7 @@ where a lasso stays for ever. It is in the given trace. A bound cuts steps from 
 are hidden, for they are not shown. It is no state, but stands for a step that fails."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StateNode:
     """A state, or several that are merged. `flags` says of how many each flag of `FLAGS` is true.
 
@@ -38,7 +37,7 @@ class StateNode:
     others: Mapping[str, int] = field(default_factory=dict)
 
 
-@frozen
+@dataclass(frozen=True)
 class StateEdge:
     """A step between two nodes, by their ids; between merged ones `steps` steps by one action, without `arguments`.
 
@@ -54,7 +53,7 @@ class StateEdge:
     violates: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True, repr=False)
 class StateGraph(Shown):
     """The graph of a model at its parameters. `group_by` are the expressions that states are merged by.
 

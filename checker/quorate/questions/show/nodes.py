@@ -5,10 +5,9 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import changeable
 from quorate.data.trace import Data, Fault
 from quorate.language.state import State
 from quorate.questions.show.data import FLAGS, StateEdge, StateNode
@@ -51,7 +50,7 @@ def single(marks: Marks) -> Parts:
     return (*nodes, *failing.values()), tuple(edges)
 
 
-@changeable
+@dataclass
 class _Group:
     """States with the same values of all expressions."""
 
@@ -73,7 +72,7 @@ class _Group:
         )
 
 
-@changeable
+@dataclass
 class _Bundle:
     """Steps by one action between two groups."""
 

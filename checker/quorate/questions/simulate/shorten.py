@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import closing, suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import pairwise
 from operator import eq
 
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.state import State, Transition
@@ -25,7 +24,7 @@ MOST_STEPS = 3_000
 """How many steps native Python takes to find out which are needed."""
 
 
-@frozen
+@dataclass(frozen=True)
 class WalkFailure:
     """The packed states up to a violation, whose own `state` is without meaning."""
 

@@ -9,13 +9,12 @@ from __future__ import annotations
 import ctypes
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import chain, islice, repeat, takewhile
 from operator import add, or_
 from queue import SimpleQueue
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.machine_code.fan_out import fan_out
 from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.machine_code.kernel import ADDRESS, Kernel
@@ -29,7 +28,7 @@ ROOM = 1 << 14
 WORD = ctypes.c_int64
 
 
-@frozen
+@dataclass(frozen=True)
 class Sight:
     """What was seen in a walk after so many steps: a violation, or a state that a `@reachable` property asks for. The
     `state` of the violation is without meaning."""
@@ -39,7 +38,7 @@ class Sight:
     violation: Violation
 
 
-@frozen
+@dataclass(frozen=True)
 class WalkResults:
     """What a block of walks saw. `found` is the first failure, if there was one; `witnesses` are by property.
 
@@ -91,7 +90,7 @@ def _sizes(kernel: Kernel) -> tuple[int, ...]:
     return 2 * actions, len(system.sites), len(system.constraints), observed, actions, kernel.layout.words
 
 
-@frozen
+@dataclass(frozen=True)
 class WalkBlock:
     """Walks that are taken side by side: `count` of them, from number `first` on. Each begins in any one of the packed
     states `starts`, which lie behind a `stage`. The actions with the numbers `rare` are taken seldom."""

@@ -8,7 +8,7 @@ import os
 import pickle
 import tempfile
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import numpy as np
@@ -16,7 +16,6 @@ import numpy as np
 import quorate.host.cache
 from quorate.compiler import ir
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.types import NodeType
 from quorate.machine_code.job import Job
 from quorate.machine_code.kernel import EMITTERS, Kernel, build_kernel
@@ -28,7 +27,7 @@ from quorate.search.symmetry.canonical import CanonicalForm
 from quorate.search.visited import SIFT_ARGUMENTS, build_search
 
 
-@frozen
+@dataclass(frozen=True)
 class Work:
     """The part of a task that all have in common: the folder, the file there that has the compiled `model`, the version
     of Quorate that wrote it, how many states a task may have in memory (`room`), and how many it reads at once (a

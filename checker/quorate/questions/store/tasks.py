@@ -14,7 +14,6 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.data.frozen import frozen
 from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.questions.store.arrays import Arrays, State, States, row
 from quorate.questions.store.census import UNKNOWN, Census, are_apart
@@ -27,7 +26,7 @@ PAGES = 32
 """About so many pages of a file make a block. The smaller they are, the more of them a new level need not look at."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StatesPart:
     """A file of sorted states: the `count` of them, in how many `blocks` tasks read them, how many states they stand
     for (`size`), the first and the last."""
@@ -40,7 +39,7 @@ class StatesPart:
     last: State
 
 
-@frozen
+@dataclass(frozen=True)
 class Sighting:
     """Something that ends the search, or a state that was asked for, and the state in which it was seen."""
 

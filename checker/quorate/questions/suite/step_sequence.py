@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from quorate.compiler.build import Build
 from quorate.data.errors import NothingCheckedError, ParameterError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import StoppedAtFault
 from quorate.data.results import Progress
 from quorate.data.trace import Trace
@@ -21,7 +20,7 @@ from quorate.search.exploration import Exploration, Narrator
 from quorate.search.limits import Limits, memory_to_use
 
 
-@frozen
+@dataclass(frozen=True)
 class SequenceResult:
     """How far a model can follow a sequence of some `length`: `steps` were followed. If that is all, `run` shows how.
 

@@ -7,10 +7,10 @@ Wolper, Simple on-the-fly automatic verification of linear temporal logic, 1995)
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, NamedTuple, TypeAlias, assert_never
 
 from quorate.data.errors import InternalError
-from quorate.data.frozen import frozen
 from quorate.language.temporal import Formula
 
 Term: TypeAlias = tuple[Any, ...]
@@ -38,7 +38,7 @@ class Move(NamedTuple):
     earned: int
 
 
-@frozen
+@dataclass(frozen=True)
 class Automaton:
     """`start` reads the first state of a run, `moves[state]` the next one. A run is accepted if it earns each of the
     `marks`, a bit each, again and again. `stays[state]` says that a run may be accepted without ever leaving for good

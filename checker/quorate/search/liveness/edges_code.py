@@ -12,12 +12,11 @@ import hashlib
 import math
 from collections.abc import Callable, Mapping
 from contextlib import nullcontext
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.compiler import ir
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.language.types import versions_in
 from quorate.machine_code.builder import Builder, begin_function
 from quorate.machine_code.constraints import unless_allowed
@@ -48,7 +47,7 @@ _CUT = 1 << 63
 _CHUNK = 1024
 
 
-@frozen
+@dataclass(frozen=True)
 class Label:
     """The labels of one action: `size` of them from `base` on, numbered by the values of the arguments in `parts`:
     each its position among the action's choices and how many values it has, the last one counting fastest."""

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import NDArray
 
 from quorate.compiler import ir
-from quorate.data.frozen import frozen
 from quorate.language.actions import Action
 from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
@@ -19,7 +19,7 @@ MOST_VISITS = 200_000_000
 """The edges that may be looked at to find out which fairness a property needs, all trials together: some seconds."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Demand:
     """What is asked of one action: "weak" or "strong" fairness or none, for each value of the arguments `per` apart."""
 

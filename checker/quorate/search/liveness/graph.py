@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -11,7 +12,6 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.data.errors import REPORT, InternalError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.unknown import LimitReached
 from quorate.machine_code.job import Finding, Job, Live
 from quorate.search.batches import BLOCK
@@ -33,7 +33,7 @@ STATE_BYTES = 30
 components."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Fairness:
     """Which steps may not be put off for ever: the group of each label (0: none), and of each group whether its
     fairness is strong. Group 0 is not used."""

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import itertools
+from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import NDArray
 
 from quorate.data.errors import REPORT, InternalError
-from quorate.data.frozen import frozen
 from quorate.search.liveness.graph import Earned, Fairness, Graph, GraphSearch, Subset
 from quorate.search.search import ROOT
 
@@ -16,7 +16,7 @@ MOST_ENTRIES = 16
 """How many states of the loop's component, all equally near, are tried as the place where the loop begins."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Lasso:
     """`prefix` are the states from an initial one to where the loop begins. `loop` has its steps, each with its label
     and the state it leads to, the last one back to the beginning. It has no steps if the run stops there."""

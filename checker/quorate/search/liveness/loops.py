@@ -7,12 +7,12 @@ most formulas, the graph is enough; for others the product of both is made.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.data.frozen import frozen
 from quorate.language.temporal import Condition, Formula
 from quorate.machine_code.job import Live
 from quorate.search.liveness.automaton import Automaton, Move, automaton
@@ -20,7 +20,7 @@ from quorate.search.liveness.graph import Earned, Fairness, Graph, Subset
 from quorate.search.liveness.product import Letters, Product
 
 
-@frozen
+@dataclass(frozen=True)
 class LoopQuestion:
     """Is there a fair loop `inside` a part of a graph that has `earned` what is `needed`, to which the `roots` lead
     (None: its states are reachable anyway)?

@@ -5,10 +5,10 @@ arrow for each message.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, StepData, Trace
 from quorate_reports.diagrams.sequence.flights import IN_NETWORK, Fate, Flight, failing_step, flights, is_message
 from quorate_reports.diagrams.sequence.followed import FollowedVariable, following, messages_in
@@ -39,7 +39,7 @@ HEALED = ""
 """Stands for the node of what ends a partition, which has none."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Lane:
     """A node, or a shared `variable`, or, with neither, all that happens on no node."""
 
@@ -48,7 +48,7 @@ class Lane:
     variable: FollowedVariable | None = None
 
 
-@frozen
+@dataclass(frozen=True)
 class DiagramRow:
     """A step and the state it leads to. `label` is its number, or "start"; `fails` says that it leads nowhere.
 
@@ -76,7 +76,7 @@ class DiagramRow:
     is_guess: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class Arrow:
     """A message between two rows, by their indices; `fate`, and where `start` and `end` are None, as in `Flight`.
 
@@ -104,7 +104,7 @@ class Arrow:
         return self.end is not None and self.end - (self.start or 0) > 1
 
 
-@frozen
+@dataclass(frozen=True)
 class Stretch:
     """Rows in which a lane is "down" (crashed) or "apart" (on the other side of a partition): from `start` up to
     `end`, or to the end of the diagram."""
@@ -115,7 +115,7 @@ class Stretch:
     end: int | None
 
 
-@frozen
+@dataclass(frozen=True)
 class Diagram:
     """A sequence diagram. `claim` is what it shows, `doc` what the author says of that, `reasons` say why it is so: the
     first of them is a condition that `is_false`, or the message of a step that fails. `subject` is the model.

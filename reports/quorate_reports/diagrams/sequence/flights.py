@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from quorate.data.frozen import changeable, frozen
 from quorate.data.trace import Data, StepData, Trace
 
 Fate = Literal["received", "again", "kept", "lost", "in flight"]
@@ -19,7 +18,7 @@ ANYBODY = ""
 """Stands for whichever node has taken a message."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Flight:
     """A message on its way from the step that sent it to the one that took it; both are indices of states.
 
@@ -34,7 +33,7 @@ class Flight:
     fate: Fate
 
 
-@changeable
+@dataclass
 class _PendingSend:
     """A message that was sent, and those who took it."""
 

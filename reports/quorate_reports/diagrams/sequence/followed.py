@@ -5,8 +5,8 @@ shared ones as lanes, a flag of the nodes as a wide stretch of their lanes.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data, Place, Trace
 from quorate_reports.diagrams.sequence.flights import is_message
 from quorate_reports.text.columns import columns_of
@@ -20,7 +20,7 @@ MOST_LANES = 3
 WIDEST_VALUE = 16
 
 
-@frozen
+@dataclass(frozen=True)
 class FollowedVariable:
     """A place in the state, its name, such as `charges` or `role[s1]`, and its value as text in each row."""
 
@@ -64,7 +64,7 @@ class FollowedVariable:
         return row > 0 and self.at(row) != self.at(row - 1)
 
 
-@frozen
+@dataclass(frozen=True)
 class Following:
     """What a diagram follows. `flag` is a variable that says yes or no of each node."""
 

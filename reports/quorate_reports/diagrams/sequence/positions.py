@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import cached_property
 
-from quorate.data.frozen import frozen
 from quorate_reports.diagrams.pieces import Line, Piece, change_pieces, named_pieces, wrapped
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
 from quorate_reports.diagrams.sequence.followed import FollowedVariable
@@ -38,7 +38,7 @@ STUB = 26
 """The length of the arrow of a message that nobody takes."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ArrowPath:
     """The way of an arrow, and where its label is. `opens` says that its beginning is not in the trace."""
 
@@ -49,7 +49,7 @@ class ArrowPath:
     opens: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class DiagramPositions:
     """Coordinates in pixels. `tops` has the top of each row, and the bottom of the last; `centres` where its step is.
 

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Literal
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Data
 from quorate.questions.show.data import StateEdge, StateGraph, StateNode
 from quorate_reports.diagrams.pieces import folded
@@ -31,7 +30,7 @@ LEGEND: dict[Look, str] = {
 """What the looks mean that no word in a node explains."""
 
 
-@frozen
+@dataclass(frozen=True)
 class DrawnNode:
     """A node as it is drawn. `lines` say what its variables are, shortened, and whether the way there has just changed
     them; `whole` is all that can be said of it. `others` are the steps that lead to nodes which are not drawn."""
@@ -46,7 +45,7 @@ class DrawnNode:
     others: tuple[str, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class DrawnEdge:
     """All steps between two nodes as one arrow: the first few as `lines`, and the `whole` list. It `is_back` if it
     leads nearer to where the graph begins."""
@@ -59,7 +58,7 @@ class DrawnEdge:
     is_back: bool
 
 
-@frozen
+@dataclass(frozen=True)
 class GraphDrawing:
     """A state graph as it is drawn. `remarks` are sentences for the legend, `looks` are those that it explains."""
 

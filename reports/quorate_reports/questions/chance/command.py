@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 
 import quorate
 from quorate.data.errors import Exit, UsageError, listed
-from quorate.data.frozen import frozen
 from quorate.host.input import text_of
 from quorate.language.model import Model
 from quorate_reports.cli.faults import Faults, find_faulty
@@ -39,7 +39,7 @@ from quorate_reports.text.text_page import BAD, TextPage
 from quorate_reports.text.values import show
 
 
-@frozen
+@dataclass(frozen=True)
 class ChanceOptions:
     """Answer what a model asks under @chance and @expected: how likely something is, and how long it takes.
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
 from html import escape
 
-from quorate.data.frozen import frozen
 from quorate_reports.diagrams.palette import DARK, FONT, LIGHT, Palette
 
 LEFT, TOP, WIDTH, HEIGHT, BELOW = 70, 52, 520, 260, 56
@@ -15,7 +15,7 @@ COLOURS = ("node", "good", "warn", "bad", "soft")
 """Of one curve after the other, by their names in the palette."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Curve:
     """A named curve: for each place on the axis below, the least and the greatest value there. Infinity is left out."""
 

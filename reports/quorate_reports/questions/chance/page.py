@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from markupsafe import Markup
 
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.questions.chance.data import ChanceResult
 from quorate_reports.pages.environment import embedded_json, render
@@ -14,7 +15,7 @@ from quorate_reports.questions.chance.text import ends, notes, value
 from quorate_reports.text.values import printable, show
 
 
-@frozen
+@dataclass(frozen=True)
 class AnswerView:
     """An answer as the page shows it."""
 

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import Goal, NextStep
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
@@ -111,7 +110,7 @@ def picture(files: Sequence[Path]) -> list[NextStep]:
     return [] if saved is None else [NextStep("see it", shlex.join(["quorate", "show", *where]))]
 
 
-@frozen
+@dataclass(frozen=True)
 class _ModelOptions:
     """The options that all commands have which take a model."""
 
@@ -119,14 +118,14 @@ class _ModelOptions:
     parameters: tuple[str, ...] = parameters()
 
 
-@frozen
+@dataclass(frozen=True)
 class _SameModel(_ModelOptions):
     """What a check is about."""
 
     faults: Faults | None = faults()
 
 
-@frozen
+@dataclass(frozen=True)
 class _SameCheck(_ModelOptions):
     """What a check asks, without how it searches."""
 

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import quorate
 from quorate.compiler.build import Build
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import BrokenOnPurpose, NeverCalled, Note, Untaken
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated
@@ -39,7 +38,7 @@ FEW = 200_000
 """How many states a sweep looks at to find out what becomes of the other properties, once one is violated."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Checked:
     """One check that was made: its result, the command that does it again, and the files it left. In the folder `store`
     lies a search that can go on.

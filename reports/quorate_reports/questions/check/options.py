@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, TypeAlias
 
-from quorate.data.frozen import frozen
 from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.options import (
     ENGINE,
@@ -26,7 +26,7 @@ from quorate_reports.cli.options import (
 CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
 
 
-@frozen
+@dataclass(frozen=True)
 class CheckOptions:
     """Explore every reachable state of a model.
 

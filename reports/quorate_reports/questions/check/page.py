@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import PurePath
 
 from markupsafe import Markup
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import Note, in_words
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
@@ -35,7 +35,7 @@ from quorate_reports.text.wording import (
 )
 
 
-@frozen
+@dataclass(frozen=True)
 class PropertyRow:
     """A property in the table: its verdict and what z3 says, each with its tone; `trace` is the name of its trace."""
 
@@ -50,7 +50,7 @@ class PropertyRow:
     trace: str | None
 
 
-@frozen
+@dataclass(frozen=True)
 class ActionRow:
     """An action in the table of coverage, with a bar for its steps."""
 
@@ -60,7 +60,7 @@ class ActionRow:
     share: Markup
 
 
-@frozen
+@dataclass(frozen=True)
 class ConditionRow:
     """A condition with something strange about it."""
 

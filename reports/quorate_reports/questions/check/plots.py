@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from markupsafe import Markup
-
-from quorate.data.frozen import frozen
 
 MOST_BARS = 160
 HEIGHT = 100
 
 
-@frozen
+@dataclass(frozen=True)
 class LevelPlot:
     """States at each depth: the drawing, what it says in a sentence, and the numbers at its axes."""
 

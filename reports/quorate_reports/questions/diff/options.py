@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.options import (
     LIMITS,
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 SPECIFICATION = "TLA+"
 
 
-@frozen
+@dataclass(frozen=True)
 class DiffOptions:
     """Compare two versions of a model: what only one of them does, with a shortest example of each.
 

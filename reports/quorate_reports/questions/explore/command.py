@@ -7,12 +7,12 @@ import socket
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
+from dataclasses import dataclass
 
 from starlette.applications import Starlette
 
 import quorate
 from quorate.data.errors import QuorateError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.results import CheckResult, Progress
 from quorate.language.model import Model
 from quorate_reports.cli.faults import Faults, find_faulty
@@ -31,7 +31,7 @@ CHECK_TIME = "60s"
 """How long the check beside may take, if nothing else is said."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ExploreOptions:
     """Walk through a model in a browser, step by step, until Ctrl-C.
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode
 
 from markupsafe import Markup
 
 from quorate.data.errors import QuorateError, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.trace import Fault, Trace
 from quorate.language.model import Model
 from quorate.language.state import State
@@ -27,7 +27,7 @@ LONGEST = 1000
 """Characters of an expression."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Truth:
     """What a property is in a state: "true", "false" or "undefined", and why."""
 
@@ -38,7 +38,7 @@ class Truth:
     why: str = ""
 
 
-@frozen
+@dataclass(frozen=True)
 class Evaluated:
     """What came of an expression: its value, and why; or why it was refused."""
 
@@ -48,7 +48,7 @@ class Evaluated:
     is_refused: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class FoundTrace:
     """A trace that the check beside has found: what it shows, and the way to its end."""
 
@@ -58,7 +58,7 @@ class FoundTrace:
     path: str
 
 
-@frozen
+@dataclass(frozen=True)
 class Background:
     """How the check beside stands. `found` are its traces, in the order of the report."""
 
@@ -68,7 +68,7 @@ class Background:
     found: tuple[Trace, ...] = ()
 
 
-@frozen
+@dataclass(frozen=True)
 class PageRequest:
     """What an address asks for: the `page` at the end of a path, or without it only how the check beside stands."""
 

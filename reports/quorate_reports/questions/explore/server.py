@@ -7,6 +7,7 @@ import contextlib
 import ipaddress
 import re
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -17,7 +18,6 @@ from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from starlette.routing import Route
 
 from quorate.data.errors import InternalError, UsageError
-from quorate.data.frozen import frozen
 from quorate_reports.pages.choices import ModelExplorer
 from quorate_reports.questions.explore.bounded_answers import BoundedAnswers
 from quorate_reports.questions.explore.page import Background, PageRequest, answered, refusal_html
@@ -34,7 +34,7 @@ HEADERS = {
 }
 
 
-@frozen
+@dataclass(frozen=True)
 class HostNames:
     """The values of the header `Host` that mean this server.
 

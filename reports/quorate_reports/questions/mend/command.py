@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, UsageError
-from quorate.data.frozen import frozen
 from quorate.host.interrupt import Interrupt
 from quorate.language.finder import find_model
 from quorate_reports.cli.faults import Faults
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 REPORT = "mend.json"
 
 
-@frozen
+@dataclass(frozen=True)
 class MendOptions:
     """Look for the smallest changes of a model's text after which it keeps every promise.
 

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from html import escape
 
-from quorate.data.frozen import frozen
 from quorate.questions.mend.data import Mend, MendResult
 from quorate_reports.pages.environment import render
 from quorate_reports.questions.mend.text import cost_of, headline, notes
 from quorate_reports.text.values import printable, show
 
 
-@frozen
+@dataclass(frozen=True)
 class MendView:
     """A change as the page shows it."""
 

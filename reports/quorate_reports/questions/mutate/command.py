@@ -6,11 +6,11 @@ import json
 import os
 import sys
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import NOTHING, Exit, UsageError
-from quorate.data.frozen import frozen
 from quorate.host.processes import default_workers
 from quorate.language.finder import find_model
 from quorate_reports.cli.faults import Faults
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from quorate.questions.mutate.mutate import Fate, Judged, Score
 
 
-@frozen
+@dataclass(frozen=True)
 class MutateOptions:
     """Change the text of a model a little, many times over, and see whether its properties notice.
 

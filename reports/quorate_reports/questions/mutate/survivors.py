@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from quorate.data.errors import UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate_reports.questions.suite.entries import read_list, read_toml
 from quorate_reports.questions.suite.keys import word_of
 
@@ -22,7 +21,7 @@ Change: TypeAlias = tuple[str, str, str]
 """A method, the lines that the change takes away, and those that it puts there, without their indentation."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Survivors:
     """The reasons by changes; `parameters` and `at_most` are those that the mutation is to be run with."""
 

@@ -7,17 +7,17 @@ import shlex
 import shutil
 import sys
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from quorate.data.errors import Exit, UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.language.finder import find_model, shipped_names
 from quorate_reports.cli.options import argument, option
 from quorate_reports.cli.starter_models import STARTERS, starter
 from quorate_reports.text.text_page import WARN, TextPage
 
 
-@frozen
+@dataclass(frozen=True)
 class NewOptions:
     """Write a small model with a bug to find, or an editable copy of a shipped protocol. Nothing is overwritten.
 

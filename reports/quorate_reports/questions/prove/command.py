@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import quorate
 from quorate.data.errors import Exit, ParameterError, UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.data.results import CheckResult, FoundLemma, ProofResult, SkippedProperty
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
@@ -56,7 +56,7 @@ DEPTH = 10
 """The states of the longest runs that a bounded search looks at, if nothing else is said."""
 
 
-@frozen
+@dataclass(frozen=True)
 class ProveOptions:
     """Prove that the invariants of a model hold in runs of any length, with z3, for any number of nodes if it can be.
 

@@ -6,11 +6,11 @@ import json
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, listed
-from quorate.data.frozen import frozen
 from quorate.data.reasons.real_code import in_words
 from quorate.host.input import Lines
 from quorate.language.model import instance
@@ -35,7 +35,7 @@ SHORT = 100
 """Those of a line that was skipped."""
 
 
-@frozen
+@dataclass(frozen=True)
 class CheckLogOptions:
     """Check whether a program's log is a behaviour of the model; if not, show the first line that does not fit.
 

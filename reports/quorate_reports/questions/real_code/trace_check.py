@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.finder import find_function
 from quorate.questions.real_code.adapter import Adapter
 from quorate_reports.cli.faults import Faults, find_faulty
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from quorate.questions.real_code.logs.follow import Answer
 
 
-@frozen
+@dataclass(frozen=True)
 class TraceCheckOptions:
     """Check whether a program's log is a behaviour of the model. `quorate check-log` does the same with an adapter."""
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, assert_never
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.finder import find_model, split_spec
 from quorate.questions.mutate.mutate import Setting
 from quorate.questions.receipt.data import Receipt
@@ -48,7 +48,7 @@ FILE = "receipt.json"
 ReceiptFormat: TypeAlias = Literal["text", "markdown", "json"]
 
 
-@frozen
+@dataclass(frozen=True)
 class ReceiptOptions:
     """Say on one page what is known about a design and its code, and what is not.
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from quorate.data.errors import listed
-from quorate.data.frozen import frozen
 from quorate.data.reasons import doubts
 from quorate.data.reasons.doubts import Doubt, NotAllTried, NoticesNothing, TrueByDefinition
 from quorate.data.results import ProofResult
@@ -24,7 +24,7 @@ LONGEST = 60
 """The most letters of a line of a model that a row shows."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Row:
     """What is known of a topic, the doubts about it, and what to do about each."""
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import MISSING, fields
+from dataclasses import MISSING, dataclass, fields
 from pathlib import Path
 from typing import TypeVar
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.host.input import content_of, is_piped
 from quorate.language.finder import split_spec
 from quorate_reports.cli.faults import Faults
@@ -22,7 +21,7 @@ Known = TypeVar("Known", bound=str)
 FORMATS = ("text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
 
 
-@frozen
+@dataclass(frozen=True)
 class ShowOptions:
     """Show the last failure, a trace that was saved, or the states of a model.
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.data.trace import Trace
 from quorate.runs.rerun_outcome import Undecided
 from quorate_reports.cli.faults import Faults
@@ -22,7 +22,7 @@ from quorate_reports.questions.show.trace_command import show_trace
 from quorate_reports.text.text_page import TextPage
 
 
-@frozen
+@dataclass(frozen=True)
 class ReplayOptions:
     """Say whether a saved failure still happens in the model as it is now. `quorate show TRACE --model MODEL` does."""
 

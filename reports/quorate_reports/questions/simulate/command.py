@@ -6,12 +6,11 @@ import json
 import sys
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import quorate
 from quorate.data.errors import Exit, UsageError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import NextStep
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Vacuous, Violated
@@ -46,7 +45,7 @@ from quorate_reports.text.result import violations, write_check, write_headline
 from quorate_reports.text.text_page import BAD, TextPage
 
 
-@frozen
+@dataclass(frozen=True)
 class SimulateOptions:
     """Take random walks through a model that is too large for `check`.
 

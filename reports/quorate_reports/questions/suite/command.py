@@ -6,12 +6,11 @@ import fnmatch
 import json
 import time
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import NothingCheckedError, UsageError
-from quorate.data.frozen import frozen
 from quorate.host.processes import default_workers
 from quorate_reports.cli.options import arguments, command_line, folder, max_time, option, quiet, report_format
 from quorate_reports.cli.quantities import parse_count, parse_seconds
@@ -37,7 +36,7 @@ Baseline: TypeAlias = Mapping[str, BaselineCounts]
 SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 
 
-@frozen
+@dataclass(frozen=True)
 class TestOptions:
     """Run suites of checks, and compare the results with the expected verdicts and with the baseline.
 

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 
 import quorate
-from quorate.data.frozen import frozen
 from quorate.data.results import CheckResult, ProofResult
 from quorate.language.model import Model
 
 
-@frozen
+@dataclass(frozen=True)
 class EarlierCheck:
     """The result of a check, with what a test wants to say of it."""
 
@@ -38,7 +38,7 @@ class EarlierCheck:
         return self
 
 
-@frozen
+@dataclass(frozen=True)
 class EarlierProof:
     """The result of a proof, with what a test wants to say of it."""
 

@@ -7,12 +7,11 @@ import re
 import shlex
 import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import field, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Literal
 
 from quorate.data.errors import UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.data.spelling import plain_letter
 from quorate.host.input import is_piped, text_of
 from quorate.language.finder import split_spec
@@ -28,7 +27,7 @@ TRACES = "traces"
 """The folder beside a suite whose traces must not happen any more."""
 
 
-@frozen
+@dataclass(frozen=True)
 class SuiteEntry:
     """One check of a suite: what is asked, as on the command line, and what is expected (None: anything good).
 
@@ -144,7 +143,7 @@ def tell_apart(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
     return found
 
 
-@frozen
+@dataclass(frozen=True)
 class Suite:
     """The checks of a suite, and its file. `protocol` names a shipped suite, which has no baseline."""
 

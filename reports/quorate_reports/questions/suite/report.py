@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from xml.sax.saxutils import escape, quoteattr
 
 from quorate.data.errors import Exit
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import Stale, in_words
 from quorate.language.finder import split_spec
 from quorate_reports.formats.github import command
@@ -18,7 +18,7 @@ from quorate_reports.text.values import printable
 from quorate_reports.text.wording import count, duration
 
 
-@frozen
+@dataclass(frozen=True)
 class SuiteReport:
     """Outcomes in the order of the suite. `stale` are the checks of the baseline that the suite has no longer, `new`
     those of the suite that a baseline lacks; `left_out` counts the big ones that did not run."""

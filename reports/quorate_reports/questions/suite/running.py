@@ -8,12 +8,11 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeAlias
 
 from quorate.data.errors import NOTHING, Exit, QuorateError, UsageError, nearest
-from quorate.data.frozen import frozen
 from quorate.data.results import CheckResult, Progress, ProofResult, PropertyResult
 from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
@@ -31,7 +30,7 @@ Tell: TypeAlias = Callable[[str, Progress | None], None]
 """Is told the name of each check that begins, and a few times a second how far it is."""
 
 
-@frozen
+@dataclass(frozen=True)
 class BaselineCounts:
     """The counts of a check, as a baseline keeps them. `actions` has for each the states it was enabled in and the
     steps it generated; `properties` the verdict on each; `coverage` what is strange about the
@@ -54,7 +53,7 @@ class BaselineCounts:
     stopped_early: bool = False
 
 
-@frozen
+@dataclass(frozen=True)
 class Outcome:
     """The outcome of one entry. `problems` says where it is not what was expected, `differences` where not what the
     baseline has; `facts` is None for a proof, and where the check failed with an `error`."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.data.frozen import frozen
 from quorate.data.reasons.advice import BaselineDiffers, BigLeftOut, NotInBaseline, Stale, in_words
 from quorate.data.trace import Trace
 from quorate_reports.cli.faults import find_faulty
@@ -27,7 +27,7 @@ MAX_FINDINGS = 8
 """How many findings of one check are printed. The other report formats list them all."""
 
 
-@frozen
+@dataclass(frozen=True)
 class TextReport:
     """A writer of suite results: violations first, then other failures, the tables and the summary.
 

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_conditions
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.properties import Property
 
 
-@frozen
+@dataclass(frozen=True)
 class CompiledInvariant:
     """An invariant or step invariant of a model instance; `compiled` is its IR, whose sites are in `system`."""
 

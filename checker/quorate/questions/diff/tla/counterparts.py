@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
 from quorate.data.errors import UsageError, listed
-from quorate.data.frozen import frozen
 from quorate.questions.diff.joined import Ids, numbered
 from quorate.questions.diff.tla.positions import NOTHING, Position, natural, plain
 from quorate.questions.diff.tla.program_counters import PC, parted
@@ -17,7 +17,7 @@ from quorate.questions.diff.tla.terms import Term, printed
 from quorate.questions.diff.tla.values import Value
 
 
-@frozen
+@dataclass(frozen=True)
 class Counterparts:
     """The variables and names of a specification, with those of a model that were taken for the same.
 

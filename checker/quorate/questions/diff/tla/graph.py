@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
 
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.host.input import Lines
 from quorate.questions.diff.joined import Ids
 from quorate.questions.diff.tla.values import Value, read_value
@@ -20,7 +20,7 @@ STEP = re.compile(rf"(-?\d+) -> (-?\d+)(?: {LABEL})?")
 VARIABLE = re.compile(r"(?:^|\n)(?:/\\ )?(\w+) = ")
 
 
-@frozen
+@dataclass(frozen=True)
 class SpecificationGraph:
     """The states and steps that TLC has found. States have numbers in the order of a breadth-first search.
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import enum
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.data.errors import UsageError
-from quorate.data.frozen import frozen
 from quorate.language.state import data_of
 from quorate.language.types import Compound, NodeValue
 from quorate.questions.diff.tla.values import TlaFunction
@@ -16,14 +16,14 @@ from quorate.questions.diff.tla.values import TlaFunction
 Term: TypeAlias = "bool | int | str | tuple[Term, ...] | frozenset[Term] | TlaFunction | TlaBag | TlaRecord | None"
 
 
-@frozen
+@dataclass(frozen=True)
 class TlaBag:
     """A bag, as pairs of an element and how often it is there."""
 
     counts: frozenset[tuple[Any, int]]
 
 
-@frozen
+@dataclass(frozen=True)
 class TlaRecord:
     """A record or message, with its fields in order. `tag` is the name of its type, if there may be several."""
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import functools
 import re
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 
 Value: TypeAlias = "bool | int | str | tuple[Value, ...] | frozenset[Value] | TlaFunction"
 """A string and a model value are both a text: TLC compares neither with the other. Sequences are tuples."""
@@ -16,7 +16,7 @@ Value: TypeAlias = "bool | int | str | tuple[Value, ...] | frozenset[Value] | Tl
 TOKEN = re.compile(r'\s*("(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|\.\.|-?\d+(?!\w)|\w+|[{}\[\](),])')
 
 
-@frozen
+@dataclass(frozen=True)
 class TlaFunction:
     """A function, as pairs of an argument and its value. A record is one whose arguments are texts."""
 

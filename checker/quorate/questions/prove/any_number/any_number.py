@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import field
+from dataclasses import dataclass, field
 from functools import partial
 
 from quorate.compiler.build import Build
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.data.frozen import frozen
 from quorate.data.reasons.proofs import Gap, LemmaUnproved, NoProofAfter, NoProofAtStart
 from quorate.data.reasons.unproved import BrokenElsewhere
 from quorate.data.results import PropertyResult
@@ -31,7 +30,7 @@ from quorate.questions.prove.workers import answering
 NOT_ASKED = QueryAnswer("unknown", 0.0, why=BrokenElsewhere())
 
 
-@frozen
+@dataclass(frozen=True)
 class ForAny:
     """What was proved for every value of some `parameters`: goals, and what they rest on. `refused` says what has no
     formula; `idle` names the actions that can never be taken where the hypotheses hold; `gaps` says where z3 has no

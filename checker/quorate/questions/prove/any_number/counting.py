@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth, and_, less, not_, or_
 from quorate.formulas.values import CannotEncode
 from quorate.language.types import NodeType
@@ -27,7 +27,7 @@ Group = tuple[list[Any], Truth, Number]
 """Things that are counted: a variable for each part of one, what must be true of it, and how often it counts."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Count:
     """The number of things in some groups, so many times, and a constant more."""
 

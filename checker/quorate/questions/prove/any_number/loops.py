@@ -7,13 +7,13 @@ turns do nothing but add to a set.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import z3
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes, parts
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import or_
 from quorate.formulas.values import CannotEncode, Maybe
 from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType, Type
@@ -24,7 +24,7 @@ Spot = tuple[Any, ...]
 the fields."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Write:
     """A change of a place in the state: the keys that lead there, and for one element of a set or bag the element.
     `adds` says that it only puts an element into a set."""

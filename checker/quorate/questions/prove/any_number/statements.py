@@ -7,13 +7,13 @@ of the model's.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import z3
 
 from quorate.compiler import ir
 from quorate.compiler.ir_parts import nodes
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Truth, and_, if_, less, not_, or_
 from quorate.formulas.values import CannotEncode
 from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType
@@ -35,7 +35,7 @@ from quorate.questions.prove.any_number.values import AnySequence, SentMessage, 
 from quorate.questions.prove.any_number.world import World
 
 
-@frozen
+@dataclass(frozen=True)
 class AnyStep:
     """What an action does: if it can be taken, `after` is the state it leads to.
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 import hashlib
 import itertools
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 import z3
 
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth, and_, not_, or_, truth
 from quorate.language.types import NodeType
 from quorate.questions.prove.any_number.leads import known
@@ -37,7 +37,7 @@ Share: TypeAlias = Any
 """What a thing adds to a total: a number, or whether it counts."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Total:
     """A total over all things that are told by values of some sorts: a constant, and the share of a thing."""
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any, NoReturn
 
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Number, Truth
 from quorate.formulas.values import CannotEncode
 from quorate.questions.prove.any_number.facts import Facts
@@ -19,7 +19,7 @@ Element = tuple[list[Any], Truth, Value, Number]
 """Elements of one shape: their variables, the condition that one is present, its value, and its multiplicity."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Unordered:
     """A list as a multiset. Each operation that depends on positions raises CannotEncode."""
 

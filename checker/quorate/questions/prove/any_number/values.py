@@ -5,18 +5,18 @@ from __future__ import annotations
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 import z3
 
-from quorate.data.frozen import frozen
 from quorate.formulas.terms import Truth, and_, if_, not_, or_, truth
 from quorate.formulas.values import Maybe
 
 Value: TypeAlias = Any
 
 
-@frozen
+@dataclass(frozen=True)
 class SentMessage:
     """A message of a known kind, by its position among those of a network."""
 
@@ -24,7 +24,7 @@ class SentMessage:
     fields: Value
 
 
-@frozen
+@dataclass(frozen=True)
 class OneOf:
     """A record of a type that is not known: the position of its type, and what its fields are if it has each."""
 
@@ -48,7 +48,7 @@ def _told_apart(value: SentMessage | OneOf) -> OneOf:
     return OneOf(value.kind, tuple(value.fields if place == value.kind else None for place in range(value.kind + 1)))
 
 
-@frozen
+@dataclass(frozen=True)
 class AnySequence:
     """A sequence: how long it is, and what is at a place, from 0."""
 

@@ -7,8 +7,8 @@ import itertools
 import math
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 
-from quorate.data.frozen import frozen
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -32,7 +32,7 @@ VARIABLE = re.compile(r"(?<![\w.'])[a-ln-z](?!\w)(?!=[^=])")
 """A bound variable in a text: neither `m`, nor an attribute, nor the name of an argument or of a place."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Atom:
     """A condition in Python over `m`. `names` are the bound variables in it, `weight` says how hard it is to read."""
 

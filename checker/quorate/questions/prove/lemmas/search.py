@@ -10,11 +10,11 @@ from __future__ import annotations
 import copy
 import itertools
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
 
-from quorate.data.frozen import frozen
 from quorate.language.properties import Property
 from quorate.language.types import Type
 from quorate.questions.prove.lemmas.clauses import ClauseFinder
@@ -32,7 +32,7 @@ NEARLY_AS_EASY, MOST_RIVALS = 1.5, 6
 TRADING_SECONDS = 0.5
 
 
-@frozen
+@dataclass(frozen=True)
 class Odd:
     """A step by `action` that breaks a property, from a state that no clause rules out: both states as data."""
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 
 from quorate.compiler.build import Build
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.types import NodeType
@@ -25,7 +25,7 @@ from quorate.questions.prove.lemmas.vocabulary import Clause, Phrase, atoms_of, 
 COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
 
 
-@frozen
+@dataclass(frozen=True)
 class CountOfNodes:
     """A phrase that counts nodes: `member` says that one counts, the node last. `text` has a place for what else
     counts."""

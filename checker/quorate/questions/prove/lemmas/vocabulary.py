@@ -10,11 +10,11 @@ import itertools
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError
-from quorate.data.frozen import frozen
 from quorate.data.results import FoundLemma
 from quorate.language.model import Model
 from quorate.language.properties import Property
@@ -32,7 +32,7 @@ Clause: TypeAlias = tuple[Literal, ...]
 HEADER = "from quorate import invariant\n\n\n"
 
 
-@frozen
+@dataclass(frozen=True)
 class Phrase:
     """A condition out of the model's text, with a place `{0}` for each free variable, which have these types. One
     that is `rich` is said with the richer words only."""

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import chain, islice
 from typing import TypeAlias
 
 from quorate.data.errors import NothingCheckedError
-from quorate.data.frozen import frozen
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.questions.real_code.event import Diverges, Event
@@ -28,7 +27,7 @@ MOST_EXPLAINED = 200
 """So many events before a failure, and behind it, are explained together."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Conforms:
     """The log is a behaviour of the model, which may be in so many states at its end, and was in `most` at once. The
     log never takes the actions `never`. If it was judged one by one, that were `nodes`."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import QuorateError, UsageError
-from quorate.data.frozen import frozen
 from quorate.questions.real_code.adapter import Adapter
 from quorate.questions.real_code.logs.line import AN_OBJECT, LogEvent, event_of, read
 from quorate.questions.real_code.logs.names import NodeNames
@@ -20,7 +20,7 @@ MOST_UNREAD = 1_000
 """So many lines of text may come before the first object: the rest of a message whose beginning is in an older file."""
 
 
-@frozen
+@dataclass(frozen=True)
 class SkippedLine:
     """A line that cannot be read, though all is well with the log."""
 

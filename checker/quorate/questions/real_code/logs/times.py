@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Mapping
+from dataclasses import dataclass
 from datetime import datetime
 from statistics import median
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.questions.real_code.event import Event
 from quorate.questions.real_code.logs.line import LogEvent
 
@@ -20,7 +20,7 @@ MANY = 10_000
 """So many durations of a step are enough to know it."""
 
 
-@frozen
+@dataclass(frozen=True)
 class StepTimes:
     """How often a step was seen, and half of the times it took at most so many `seconds`."""
 

@@ -11,11 +11,10 @@ import types
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 from functools import partial
 from threading import Thread
 from typing import Any, TypeAlias
-
-from quorate.data.frozen import frozen
 
 Known: TypeAlias = dict[int, Any]
 """What is looked for, and its methods, by identity."""
@@ -31,7 +30,7 @@ WAYS = (tuple, types.BuiltinFunctionType)
 """Those through which others hold a thing."""
 
 
-@frozen
+@dataclass(frozen=True)
 class PutAway:
     """Where a thing was put away, or one of its methods."""
 

@@ -6,10 +6,10 @@ import os
 import re
 import shlex
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.data.frozen import frozen
 from quorate.questions.real_code.schedules.fixtures import OF_RUNS, FixtureOfRun
 
 REPLAY = "QUORATE_SCHEDULE"
@@ -22,7 +22,7 @@ NEVER = "actions that the code never took"
 """What is said in the report of a test that passes."""
 
 
-@frozen
+@dataclass(frozen=True)
 class RunningTest:
     """`request` is pytest's fixture of that name; None if somebody calls the test as a function."""
 

@@ -9,10 +9,10 @@ import os
 import sys
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import NothingCheckedError, QuorateError, listed
-from quorate.data.frozen import frozen
 from quorate.language.model import instance
 from quorate.questions.real_code.adapter import Adapter
 from quorate.questions.real_code.judge import Judge, Rules
@@ -35,7 +35,7 @@ REPEATS = 5
 """How often a schedule runs again before its failure is told; once, if it is long."""
 
 
-@frozen
+@dataclass(frozen=True)
 class Ended:
     """The end of a run: its failure, if it has one, the accidents, what the judge heard, and how many callbacks ran."""
 
