@@ -17,7 +17,7 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.machinery import ModuleSpec, NamespaceLoader, SourceFileLoader
 from importlib.util import decode_source, resolve_name, spec_from_file_location
 from pathlib import Path
 from types import ModuleType
@@ -157,7 +157,9 @@ class Imports:
         files = {entry.name.removesuffix(".py") for entry in folder.iterdir()}
         names = {*files, self.package.partition(".")[0]} - {*OWN, "__main__"}
         for name, module in list(sys.modules.items()):
-            if name.partition(".")[0] in names and _is_users(getattr(module, "__file__", None)):
+            if _is_namespace(module) and any(Path(one, name, "__init__.py").is_file() for one in (folder, self.root)):
+                self.aside[name] = sys.modules.pop(name)
+            elif name.partition(".")[0] in names and _is_users(getattr(module, "__file__", None)):
                 texts = vars(module).get(RECORD)
                 if texts is None or not Path(module.__file__ or "").resolve().is_relative_to(folder):
                     self.aside[name] = sys.modules.pop(name)
@@ -183,10 +185,13 @@ class Imports:
             # a file in a package may import it by its name
             path = [self.root]
         found = found_after(self, name, path, target)
-        is_sibling = found is None and path is None and bool(self.package)
-        if is_sibling:
-            # as under `python -m package.module`, the modules next to the package can be imported too
-            found = found_after(self, name, [self.root], target)
+        is_sibling = False
+        if self.package and path is None and (found is None or found.origin is None):
+            # as under `python -m package.module`, the modules next to the package can be imported too, and they take
+            # precedence over a folder without `__init__.py` elsewhere on the path
+            sibling = found_after(self, name, [self.root], target)
+            is_sibling = sibling is not None and (found is None or sibling.origin is not None)
+            found = sibling if is_sibling else found
         if found is None or name.partition(".")[0] in OWN:
             return found
         beside = is_sibling or self._is_beside(name, found)
@@ -387,6 +392,11 @@ def _forget_changed() -> None:
             if package is not None and vars(package).get(child) is module:
                 # where `from package import child` looks first
                 delattr(package, child)
+
+
+def _is_namespace(module: ModuleType) -> bool:
+    """Return True for a namespace package: a folder without `__init__.py`."""
+    return isinstance(getattr(module, "__dict__", {}).get("__loader__"), NamespaceLoader)
 
 
 def _is_users(file: str | None) -> bool:

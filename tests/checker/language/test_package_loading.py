@@ -1,5 +1,7 @@
 """A model in a package loads by the path of its file, or of the package, as it does by its dotted name."""
 
+import importlib
+import sys
 from pathlib import Path
 
 import pytest
@@ -69,3 +71,18 @@ def test_a_misspelled_model_is_compared_with_imported_models_too(spec):
 
 def test_a_shipped_module_with_subclasses_still_means_its_named_model():
     assert find_model("quorate_models.gossip") is find_model("gossip")
+
+
+@pytest.mark.parametrize("is_imported", [False, True])
+@pytest.mark.parametrize("model", ["mine/model.py", "mine/proto/model.py"])
+def test_a_plain_folder_on_the_path_does_not_hide_a_package_of_the_model(model, is_imported, monkeypatch):
+    """In Quorate's checkout, the folder `invariants` hid the package of that name in a copied protocol."""
+    files = {"elsewhere/rules/notes.txt": "", "mine/rules/__init__.py": "TOP = 2", "mine/proto/__init__.py": ""}
+    write(files | {model: MODEL.format(imports="from rules import TOP")})
+    monkeypatch.syspath_prepend("elsewhere")
+    try:
+        if is_imported:
+            importlib.import_module("rules")
+        assert find_model(model).top == 2
+    finally:
+        sys.modules.pop("rules", None)
