@@ -288,7 +288,9 @@ class Writer(Statements):
                 extra = [(self.fresh("a"), kind)]
                 drawn = f"{extra[0][0]}={table}"
             arguments = [*self.anchors(), *extra]
-            is_drawn = drawn and ("=P" in drawn or "=elements(v" in drawn or "=elements(other" in drawn or self.chance(20))
+            is_drawn = drawn and (
+                "=P" in drawn or "=elements(v" in drawn or "=elements(other" in drawn or self.chance(20)
+            )
             chosen = self.declared(self.anchors()) + f", {drawn}" if is_drawn else self.declared(arguments)
             fairness = self.fairness()
             if self.network and position and self.chance(60):

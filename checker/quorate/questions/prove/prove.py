@@ -299,7 +299,7 @@ class Proving:
         sizes = [name for name in parameters if name not in rest]
         if not sizes:
             return None
-        found = failing(build, sizes, [prop.name for prop in left], self.spaces, self.deadline)
+        found = failing(build, sizes, [prop.name for prop in left], self.spaces, self.deadline, is_suspect=True)
         return None if found is None else found[0]
 
     def look(self, build: Build, found: ProofAttempt, seconds: float) -> Looking | None:

@@ -296,3 +296,8 @@ def test_a_model_that_compiles_only_with_values_is_refused_and_not_an_error():
     assert attempt(Levels).goals
     [refusal] = attempt(CountsPairs).refused
     assert "how many values Pair has" in refusal.message
+
+
+def test_a_claim_that_is_false_only_from_five_nodes_on_is_found_violated():
+    result = quorate.prove(Power, for_any=["nodes"])
+    assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)

@@ -15,6 +15,8 @@ from quorate.search.native_search import NativeSearch, TooLargeError
 
 FURTHEST = 3
 """How far the sizes that are searched lie above the smallest, all bounds together."""
+FURTHEST_ALONE, MOST_STATES_FURTHER = 6, 2_000
+"""After a failed proof a single size is raised this far, as long as its state spaces are this small."""
 MOST_SIZES, MOST_STATES = 20, 200_000
 """How many sizes are searched at most. The search ends with the first that has more states: larger ones have more."""
 SECONDS, SLACK = 10.0, 20
@@ -23,12 +25,12 @@ MOST_TRIED = 1_000
 """How many steps native Python may try at one size. It takes as long for them as the compiler for the model."""
 
 
-def smallest(build: Build, bounds: Sequence[str]) -> Iterator[Build]:
+def smallest(build: Build, bounds: Sequence[str], furthest: int = FURTHEST) -> Iterator[Build]:
     """The model at the smallest values of some bounds, the smallest of all first; without those at which it is none."""
     declared = {**build.model.parameters(), **build.model._node_counts()}
     least = [declared[name].minimum or 0 for name in bounds]
-    further = itertools.product(range(FURTHEST + 1), repeat=len(bounds))
-    for more in sorted((one for one in further if sum(one) <= FURTHEST), key=sum):
+    further = itertools.product(range(furthest + 1), repeat=len(bounds))
+    for more in sorted((one for one in further if sum(one) <= furthest), key=sum):
         values = {name: low + above for name, low, above in zip(bounds, least, more, strict=True)}
         try:
             made = build.at(values)
@@ -39,18 +41,27 @@ def smallest(build: Build, bounds: Sequence[str]) -> Iterator[Build]:
 
 
 def failing(
-    build: Build, bounds: Sequence[str], names: Collection[str], spaces: Spaces, deadline: float | None
+    build: Build,
+    bounds: Sequence[str],
+    names: Collection[str],
+    spaces: Spaces,
+    deadline: float | None,
+    *,
+    is_suspect: bool = False,
 ) -> tuple[Build, str] | None:
     """The smallest values of some bounds at which a search finds one of some properties false, and which it is. None if
-    there are none among the smallest, or it takes longer than `SECONDS`."""
+    there are none among the smallest, or it takes longer than `SECONDS`. A property that `is_suspect`, because its proof
+    failed, is searched further."""
     until, enough = min(time.perf_counter() + SLACK * SECONDS, deadline or math.inf), time.process_time() + SECONDS
-    for made in itertools.islice(smallest(build, bounds), MOST_SIZES):
+    furthest = FURTHEST_ALONE if is_suspect and len(bounds) == 1 else FURTHEST
+    for number, made in enumerate(itertools.islice(smallest(build, bounds, furthest), MOST_SIZES)):
         left = until - time.perf_counter()
         if left <= 0 or time.process_time() > enough or spaces.interrupted():
             return None
         if _is_fine(made.model, names, spaces.interrupted):
             continue
-        reachable = spaces.of(made, left, MOST_STATES)
+        is_further = len(bounds) == 1 and number > FURTHEST
+        reachable = spaces.of(made, left, MOST_STATES_FURTHER if is_further else MOST_STATES)
         try:
             name = reachable.first_violated(names)
         except LoadError:
