@@ -2,11 +2,11 @@
 too. There the function that tries all orders calls itself, and once had one place for the states of all its calls."""
 
 import sys
-from types import SimpleNamespace
 
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, action, check, invariant, require
+from quorate.machine_code.jit import backend
 from quorate.search.symmetry import canonical_code, symmetry
 
 
@@ -92,7 +92,7 @@ def test_graphs_with_loops_whose_colours_are_kept():
 
 @pytest.mark.skipif(sys.platform == "emscripten", reason="a browser has no LLVM")
 def test_a_processor_without_wide_vectors_finds_the_same(monkeypatch, tmp_path):
-    monkeypatch.setattr("llvmlite.binding.get_host_cpu_name", lambda: "generic")
-    monkeypatch.setattr("llvmlite.binding.get_host_cpu_features", lambda: SimpleNamespace(flatten=str))
+    generic = backend().host_target()._replace(cpu="generic", features="")
+    monkeypatch.setattr(backend(), "host_target", lambda: generic)
     found = check(Notes, deadlock=True, cache_dir=tmp_path)
     assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)

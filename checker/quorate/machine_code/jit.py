@@ -7,9 +7,11 @@ where it cannot be read or written, the module is compiled and nothing is said.
 from __future__ import annotations
 
 import ctypes
+import os
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 from quorate.data.errors import InternalError
@@ -17,16 +19,24 @@ from quorate.host.cache import keep
 from quorate.host.digest import digest
 from quorate.machine_code.module import Module
 
-if sys.platform == "emscripten":
-    # a browser, where there is no LLVM, and Python itself is WebAssembly
-    from quorate.machine_code.wasm import library as machine
-else:
-    from quorate.machine_code import native as machine
-
 # The first bytes of a cache entry; a change of its format changes them.
-MAGIC = b"quorate-object-2\n"
+MAGIC = b"quorate-object-3\n"
 PREPARE = "quorate_prepare"
+NO_OPTIMIZE = "QUORATE_NO_OPTIMIZE"
+"""The environment variable that, set to 1, skips LLVM's optimizer: for test suites with many small models."""
 _DIGITS = len(digest(b""))
+
+
+def backend() -> ModuleType:
+    """Import the module that compiles and loads code. Raises UsageError on an unsupported platform."""
+    if sys.platform == "emscripten":
+        # a browser has no LLVM, and Python itself is WebAssembly there
+        from quorate.machine_code.wasm import library
+
+        return library
+    from quorate.machine_code import llvm
+
+    return llvm
 
 
 class Compiled:
@@ -39,7 +49,7 @@ class Compiled:
     def __init__(self, object_code: bytes, *, quick: bool = False) -> None:
         """Load `object_code` into this process. Raises InternalError when it is rejected."""
         self.object_code, self.quick = object_code, quick
-        self._address = machine.load(object_code)
+        self._address: Callable[[str], int] = backend().load(object_code)
         prepare = self._address(PREPARE)
         if prepare:
             ctypes.CFUNCTYPE(None)(prepare)()
@@ -70,6 +80,12 @@ def compile_module(
     of a protocol, a successor costs half as much, and the compilation several times as much. Raises InternalError when
     the module is not valid.
     """
+    machine = backend()
+    if not quick and machine.OPTIMISES and os.environ.get(NO_OPTIMIZE) == "1":
+        compiled = compile_module(emit, key, cache_dir, quick=True, unroll=unroll)
+        # no better code will come, so callers must not ask again
+        compiled.quick = False
+        return compiled
     quick = quick and machine.OPTIMISES
     cached = load_cached(key, cache_dir, quick=quick)
     if cached is not None:
@@ -93,7 +109,7 @@ def load_cached(key: str, cache_dir: Path | None, *, quick: bool = False) -> Com
 
 
 def _entry_path(key: str, cache_dir: Path, quick: bool) -> Path:
-    name = digest(f"{key}\n{machine.machine_key()}")
+    name = digest(f"{key}\n{backend().machine_key()}")
     return cache_dir / f"{name}{'.quick' if quick else ''}.object"
 
 

@@ -1,52 +1,157 @@
-"""LLVM: object code for this machine, from LLVM text."""
+"""The LLVM back end: compiles LLVM IR to object code for the host, and loads object code with LLVM's JIT (MCJIT).
+
+Importing this module raises UsageError on a platform where llvmlite is missing or does not load.
+"""
 
 from __future__ import annotations
 
 import functools
-import sys
-from typing import Any
+import os
+import platform
+import threading
+import weakref
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
-from llvmlite import binding as llvm
+from quorate.data.errors import InternalError, UsageError
 
-from quorate.data.errors import InternalError
+
+def _unsupported(cause: Exception) -> UsageError:
+    return UsageError(
+        f"Quorate needs llvmlite to compile models, and it does not work on this platform "
+        f"({platform.system()} {platform.machine()}, Python {platform.python_version()}): {cause}",
+        hint="reinstall llvmlite; it has wheels for Linux with glibc, macOS and Windows, on x86-64 and ARM64",
+    )
+
+
+try:
+    import llvmlite
+    from llvmlite import binding as llvm
+
+    llvm.initialize_native_target()
+    llvm.initialize_native_asmprinter()
+except (ImportError, OSError) as error:
+    raise _unsupported(error) from error
+
+OPTIMISES = True
+"""Whether this back end has an optimizer that `quick` can skip."""
+
+# llvmlite serializes calls into LLVM with a lock of its own. A child that is forked while another thread holds that
+# lock would block forever, so every call is made under this lock too, and `fork` waits for it.
+_LOCK = threading.RLock()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_LOCK.acquire, after_in_parent=_LOCK.release, after_in_child=_LOCK.release)
+
+
+class Target(NamedTuple):
+    """The system and CPU that code is compiled for."""
+
+    triple: str
+    cpu: str
+    features: str
+
+
+@functools.cache
+def host_target() -> Target:
+    """Return the target of this process, as LLVM detects it."""
+    with _LOCK:
+        return Target(llvm.get_process_triple(), llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten())
+
+
+def machine_key() -> str:
+    """Return everything besides the module that its object code depends on."""
+    return f"llvmlite {llvmlite.__version__} {' '.join(host_target())}"
 
 
 def object_code(text: str, *, quick: bool, unroll: bool) -> bytes:
-    """Verify, optimise unless `quick`, and assemble LLVM text. Raises InternalError if it is not valid."""
+    """Verify LLVM IR, optimize it unless `quick`, and compile it. Raises InternalError if the IR is not valid."""
+    with _LOCK:
+        return _compile(text, quick=quick, unroll=unroll)
+
+
+def load(object_code: bytes) -> Callable[[str], int]:
+    """Load object code into this process, and return a function from symbol names to addresses (0 if undefined).
+
+    The code stays loaded as long as that function is referenced. Raises UsageError if executable memory is denied.
+    """
+    with _LOCK:
+        _require_executable_memory()
+        engine = _link(object_code)
+
+    def address_of(name: str) -> int:
+        with _LOCK:
+            return int(engine.get_function_address(name))
+
+    # not at exit, when a daemon thread may still be running the code
+    weakref.finalize(address_of, _unload, engine).atexit = False
+    return address_of
+
+
+def _compile(text: str, *, quick: bool, unroll: bool) -> bytes:
     machine = _target_machine(quick=quick)
     try:
-        # A context of its own: nothing is shared with another thread's compile, and all is freed afterwards.
-        parsed = llvm.parse_assembly(text, context=llvm.create_context())
-        parsed.triple = machine.triple
-        parsed.data_layout = str(machine.target_data)
-        parsed.verify()
+        # in a context of its own, the module's types and constants are freed with it
+        module = llvm.parse_assembly(text, context=llvm.create_context())
+        module.triple = machine.triple
+        module.data_layout = str(machine.target_data)
+        module.verify()
     except RuntimeError as error:
         raise InternalError(f"the emitted LLVM code is not valid: {error}") from error
     if not quick:
         options = llvm.create_pipeline_tuning_options(speed_level=2)
         options.loop_unrolling = unroll
         passes = llvm.create_pass_builder(machine, options)
-        passes.getModulePassManager().run(parsed, passes)
-    made: bytes = machine.emit_object(parsed)
-    return made
+        passes.getModulePassManager().run(module, passes)
+    return bytes(machine.emit_object(module))
 
 
-@functools.cache
-def _initialise() -> None:
-    # Both may be called again, and from any thread: llvmlite lets one thread at a time into LLVM.
-    llvm.initialize_native_target()
-    llvm.initialize_native_asmprinter()
+def _link(object_code: bytes) -> Any:
+    """Return an execution engine that holds the code. Each object has its own, since objects share symbol names."""
+    machine = _target_machine(quick=True)
+    placeholder = llvm.parse_assembly("")
+    placeholder.triple = machine.triple
+    try:
+        engine = llvm.create_mcjit_compiler(placeholder, machine)
+    except RuntimeError as error:
+        raise _unsupported(error) from error
+    # the engine consults its object cache before it compiles a module, and links what the cache returns
+    engine.set_object_cache(getbuffer_func=lambda _: object_code)
+    engine.finalize_object()
+    return engine
 
 
-def _target_machine(*, quick: bool = False) -> Any:
-    _initialise()
-    triple = llvm.get_process_triple()
-    # the one format that `linking` knows
-    target = llvm.Target.from_triple(f"{triple}-elf" if sys.platform == "darwin" else triple)
-    return target.create_target_machine(
-        cpu=llvm.get_host_cpu_name(),
-        features=llvm.get_host_cpu_features().flatten(),
-        opt=0 if quick else 2,
-        reloc="pic",
-        codemodel="small",
-    )
+def _unload(engine: Any) -> None:
+    with _LOCK:
+        engine.close()
+
+
+def _require_executable_memory() -> None:
+    # the engine ignores this failure, and the first call would crash the process
+    try:
+        llvm.check_jit_execution()
+    except OSError as error:
+        raise UsageError(
+            "this system denies executable memory, which Quorate needs to run compiled models",
+            hint="allow it: MemoryDenyWriteExecute=no for a systemd service, the execmem boolean for SELinux",
+        ) from error
+
+
+def _target_machine(*, quick: bool) -> Any:
+    """Return a target machine with the settings that MCJIT supports on every system.
+
+    The JIT's default code model reaches any address, so it does not matter how far apart the sections, the C library
+    and Windows' stack probe `__chkstk` are mapped. With it llvmlite also selects ELF on Windows, where MCJIT needs it.
+    """
+    triple, cpu, features = host_target()
+    try:
+        target = llvm.Target.from_triple(triple)
+        return target.create_target_machine(
+            cpu=cpu,
+            features=features,
+            opt=0 if quick else 2,
+            reloc="static" if target.name.startswith("x86") else "default",
+            codemodel="jitdefault",
+            jit=True,
+        )
+    except RuntimeError as error:
+        raise _unsupported(error) from error

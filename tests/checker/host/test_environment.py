@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-from types import SimpleNamespace
 
 import pytest
 
@@ -11,7 +10,6 @@ import quorate
 from quorate import Int, Model, action, require
 from quorate.data.errors import UsageError
 from quorate.host import cache
-from quorate.machine_code import native
 
 ASSERTS = """
 from quorate import Int, Model, action
@@ -47,9 +45,23 @@ def test_a_user_without_a_home_has_no_cache(monkeypatch, tmp_path):
 
 
 def test_memory_that_cannot_run_code(monkeypatch):
-    monkeypatch.setattr(native, "_library", lambda: SimpleNamespace(mprotect=lambda *_: -1))
-    with pytest.raises(UsageError):
+    def denied():
+        raise PermissionError(13, "cannot allocate executable memory")
+
+    monkeypatch.setattr("llvmlite.binding.check_jit_execution", denied)
+    with pytest.raises(UsageError, match="denies executable memory"):
         quorate.check(Tap, properties=[])
+
+
+@pytest.mark.parametrize("llvmlite", ["raise ImportError('not installed')", "raise OSError('no shared library')"])
+def test_an_unsupported_platform_gets_one_message(llvmlite, tmp_path):
+    (tmp_path / "llvmlite.py").write_text(llvmlite)
+    (tmp_path / "counter.py").write_text(ASSERTS)
+    program = [sys.executable, "-m", "quorate", "check", "counter.py"]
+    done = subprocess.run(program, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == UsageError.exit_code
+    assert done.stderr.count("needs llvmlite") == 1
+    assert "Traceback" not in done.stderr
 
 
 @pytest.mark.parametrize("level", ["1", "2"])

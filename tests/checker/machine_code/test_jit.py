@@ -2,6 +2,8 @@
 
 import ctypes
 import gc
+import os
+import signal
 import threading
 from functools import partial
 from pathlib import Path
@@ -9,8 +11,9 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import InternalError
+from quorate.machine_code import llvm
 from quorate.machine_code.builder import begin_function
-from quorate.machine_code.jit import Compiled, compile_module, load_cached
+from quorate.machine_code.jit import NO_OPTIMIZE, Compiled, compile_module, load_cached
 from quorate.machine_code.module import I1, I64, POINTER, VOID, Module, boolean, i64
 
 I = ctypes.c_int64  # noqa: E741
@@ -28,6 +31,11 @@ def sum_below(extra: int = 0) -> Module:
         total.add(i)
     b.ret(total.get())
     return module
+
+
+@pytest.fixture(autouse=True)
+def optimizer_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv(NO_OPTIMIZE, raising=False)
 
 
 def call(compiled: Compiled, argument: int) -> int:
@@ -125,6 +133,64 @@ def test_cached_code_is_found_by_its_key_only(tmp_path: Path) -> None:
     assert call(found, 5) == 1006
     assert load_cached("two", tmp_path) is None
     assert load_cached("one", None) is None
+
+
+@pytest.mark.parametrize("part", llvm.Target._fields)
+def test_code_for_another_target_is_not_loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, part: str) -> None:
+    """A cache that was shared with an emulated CPU ended in SIGILL, because its key came from /proc/cpuinfo."""
+    compile_module(sum_below, "one", tmp_path)
+    other = llvm.host_target()._replace(**{part: "other"})
+    monkeypatch.setattr(llvm, "host_target", lambda: other)
+    assert load_cached("one", tmp_path) is None
+
+
+def test_skipping_the_optimizer_does_not_poison_the_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    unoptimized = compile_module(sum_below, "", None, quick=True).object_code
+    monkeypatch.setenv(NO_OPTIMIZE, "1")
+    compiled = compile_module(sum_below, "one", tmp_path)
+    assert (compiled.object_code, compiled.quick, call(compiled, 5)) == (unoptimized, False, 6)
+    monkeypatch.delenv(NO_OPTIMIZE)
+    assert compile_module(sum_below, "one", tmp_path).object_code != unoptimized
+
+
+def test_a_stack_frame_of_many_pages() -> None:
+    """On Windows such a function calls `__chkstk`, which the JIT has to resolve."""
+    text = """define i64 @f(i64 %n) nounwind {
+        %frame = alloca [8192 x i64]
+        %cell = getelementptr i64, ptr %frame, i64 %n
+        store volatile i64 %n, ptr %cell
+        %value = load volatile i64, ptr %cell
+        ret i64 %value
+    }"""
+    assert call(compile_module(lambda: text, "", None), 7) == 7
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
+    compiled, stop = compile_module(sum_below, "", None), threading.Event()
+
+    def keep_compiling() -> None:
+        while not stop.wait(0.001):
+            compile_module(sum_below, "", None)
+
+    thread = threading.Thread(target=keep_compiling)
+    thread.start()
+    statuses = []
+    for _ in range(5):
+        child = os.fork()
+        if child == 0:
+            try:
+                # a deadlock ends in SIGALRM
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)
+                signal.alarm(20)
+                os._exit(call(Compiled(compiled.object_code), 5))
+            finally:
+                os._exit(1)
+        statuses.append(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
+    stop.set()
+    thread.join()
+    assert statuses == [6] * 5
 
 
 def test_the_cache_is_used_instead_of_compiling(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ import pytest
 
 from quorate import check
 from quorate.data.errors import InternalError
-from quorate.machine_code import native
+from quorate.machine_code import llvm
 from quorate.machine_code.wasm.library import object_code
 from quorate_models.gossip import Gossip
 from quorate_models.raft import Raft
@@ -67,11 +67,10 @@ def test_all_that_a_check_compiles_is_known(model, monkeypatch, tmp_path):
     def translated(text, *, quick, unroll):
         texts.append(text)
         assert object_code(text).startswith(MAGIC)
-        return native.object_code(text, quick=True, unroll=False)
+        return llvm.object_code(text, quick=True, unroll=False)
 
-    monkeypatch.setattr(
-        "quorate.machine_code.jit.machine", SimpleNamespace(**{**vars(native), "object_code": translated})
-    )
+    backend = SimpleNamespace(**{**vars(llvm), "object_code": translated})
+    monkeypatch.setattr("quorate.machine_code.jit.backend", lambda: backend)
     check(model, cache_dir=tmp_path, with_digest=True, threads=1)
     assert len(texts) > 2
 
