@@ -50,8 +50,8 @@ def failing(
     is_suspect: bool = False,
 ) -> tuple[Build, str] | None:
     """The smallest values of some bounds at which a search finds one of some properties false, and which it is. None if
-    there are none among the smallest, or it takes longer than `SECONDS`. A property that `is_suspect`, because its proof
-    failed, is searched further."""
+    there are none among the smallest, or it takes longer than `SECONDS`. A property that `is_suspect`, because its
+    proof failed, is searched further."""
     until, enough = min(time.perf_counter() + SLACK * SECONDS, deadline or math.inf), time.process_time() + SECONDS
     furthest = FURTHEST_ALONE if is_suspect and len(bounds) == 1 else FURTHEST
     for number, made in enumerate(itertools.islice(smallest(build, bounds, furthest), MOST_SIZES)):
