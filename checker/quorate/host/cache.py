@@ -49,11 +49,25 @@ def _python_files(folder: str) -> Iterator[tuple[str, int, int]]:
 
 
 def default_cache_dir() -> Path:
-    """Where compiled models are kept. For a user without a home it is a place where nothing can be."""
-    usual = "~/Library/Caches" if sys.platform == "darwin" else "~/.cache"
-    folder = Path(os.environ.get("XDG_CACHE_HOME", "").strip() or os.path.expanduser(usual))  # noqa: PTH111
-    # without a home the ~ is left in it
-    return folder / "quorate" if folder.is_absolute() else NOWHERE
+    """Return the folder for compiled models: under XDG_CACHE_HOME on every system, or else the user's cache folder.
+
+    For a user without a home folder it is `NOWHERE`.
+    """
+    configured = os.environ.get("XDG_CACHE_HOME", "").strip()
+    folder = Path(configured, "quorate") if configured else _user_cache_dir()
+    return folder if folder.is_absolute() else NOWHERE
+
+
+def _user_cache_dir() -> Path:
+    if sys.platform == "emscripten":
+        # the playground does not bundle platformdirs
+        return Path.home() / ".cache" / "quorate"
+    import platformdirs
+
+    try:
+        return platformdirs.user_cache_path("quorate", appauthor=False)
+    except (OSError, RuntimeError, ValueError):
+        return NOWHERE
 
 
 def keep(path: Path, content: bytes) -> None:

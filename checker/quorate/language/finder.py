@@ -14,12 +14,13 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import DeclarationError, Diagnostic, LoadError, ParameterError, Span, UsageError, nearest
 from quorate.data.spelling import plain_letter
-from quorate.host.entry_points import EntryPoint, entry_points
 from quorate.host.input import STANDARD, called, content_of
 from quorate.language.loading import Imports, load_file
 from quorate.language.misdeclared import declaration_error, name_cure
 
 if TYPE_CHECKING:
+    from importlib.metadata import EntryPoint
+
     from quorate.language.model import Model
     from quorate.language.properties import Property
 
@@ -134,7 +135,7 @@ def shipped_names() -> tuple[str, ...]:
 def shipped_place(name: str) -> tuple[str, str] | None:
     """The module and the class that an installed model stands in."""
     entry = _entry_points().get(name)
-    return None if entry is None else (entry.module, entry.attribute)
+    return None if entry is None else (entry.module, entry.attr or "")
 
 
 def shipped_models() -> list[tuple[str, type[Model]]]:
@@ -171,13 +172,16 @@ def _varied_by(variant: type[Model]) -> type[Model] | None:
 
 def _installed(entry: EntryPoint, name: str = "") -> type[Model]:
     """The model of an entry point, or the class of that name beside it."""
-    return _choose(_import(entry.module), name or entry.attribute, entry.name)
+    return _choose(_import(entry.module), name or entry.attr or "", entry.name)
 
 
 @functools.cache
 def _entry_points() -> dict[str, EntryPoint]:
+    # slow to import, and not needed for a model in a file
+    from importlib.metadata import entry_points
+
     found: dict[str, EntryPoint] = {}
-    for entry in entry_points(GROUP):
+    for entry in entry_points(group=GROUP):
         found.setdefault(entry.name, entry)
     return found
 
@@ -262,7 +266,7 @@ def _choose(module: ModuleType, name: str, place: str) -> type[Model]:
     mains = [model for model in own if model.expected is None] or own
     if len(mains) > 1:
         # a module with a model that is installed by name means that model
-        named = [entry.attribute for entry in _entry_points().values() if entry.module == module.__name__]
+        named = [entry.attr for entry in _entry_points().values() if entry.module == module.__name__]
         mains = [model for model in mains if [model.__name__] == named] or mains
     if len(mains) == 1:
         return mains[0]

@@ -92,8 +92,8 @@ def _note_local_copies(options: object, errors: TextPage) -> None:
 
     for spec in filter(None, [getattr(options, "model", None), *getattr(options, "suites", ())]):
         name = split_spec(spec)[0]
-        copy = local_module(name.replace("-", "_")) if name in shipped_names() else None
-        if copy is not None and not Path(name, "quorate.toml").is_file():
+        copy = local_module(name.replace("-", "_"))
+        if copy is not None and name in shipped_names() and not Path(name, "quorate.toml").is_file():
             path = f"./{copy.parent}" if copy.name == "__init__.py" else copy
             errors.line(("note: ", WARN), f"{name} is the shipped protocol, not {path} in this folder", wraps=False)
 

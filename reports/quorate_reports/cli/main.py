@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import atexit
 import gc
 import os
 import sys
 from contextlib import suppress
 from pathlib import Path
-from typing import NoReturn
 
 # `quorate.data.errors.Exit` is not loaded yet
 INCONCLUSIVE = 20
@@ -22,9 +20,6 @@ def main() -> None:
     gc.set_threshold(OBJECTS)
     try:
         # imported here, so that an interrupt while it loads ends as cleanly as any other
-        from quorate_reports.cli.own_modules import take_the_short_way
-
-        take_the_short_way()
         from quorate.host.interrupt import Interrupt
 
         # from here on the first Ctrl-C is noted for the search, which ends with what it has; a second one ends all
@@ -35,18 +30,22 @@ def main() -> None:
     except KeyboardInterrupt:
         sys.stderr.write("interrupted\n")
         code = INCONCLUSIVE
-    _end(code)
+    _flush_streams()
+    sys.exit(code)
 
 
-def _end(code: int) -> NoReturn:
-    """End the process at once. Python would take all its objects apart first, for a sixth of the time of a short
-    check."""
-    atexit._run_exitfuncs()
+def _flush_streams() -> None:
+    """Flush the standard streams, and discard output that cannot be written.
+
+    The command has already reported a closed pipe or a full disk. If Python's own flush at exit failed, it would print
+    a second message and replace the exit code with 120.
+    """
     for stream in (sys.stdout, sys.stderr):
-        # a reader who has gone, or a full disk, has been told of already
-        with suppress(OSError, ValueError):
+        try:
             stream.flush()
-    os._exit(code)
+        except (OSError, ValueError):
+            with suppress(OSError, ValueError), Path(os.devnull).open("wb") as nowhere:
+                os.dup2(nowhere.fileno(), stream.fileno())
 
 
 def _open_missing_streams() -> None:

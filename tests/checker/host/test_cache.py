@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -46,3 +47,10 @@ def test_files_that_nobody_wrote_are_not_read_again(digest, tmp_path, monkeypatc
     before = digest()
     monkeypatch.setattr(Path, "read_bytes", lambda path: pytest.fail(f"{path} is read"))
     assert digest() == before
+
+
+@pytest.mark.parametrize("platform", ["linux", "darwin", "win32"])
+def test_xdg_cache_home_is_used_on_every_system(platform, tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr(cache, "sys", SimpleNamespace(platform=platform))
+    assert cache.default_cache_dir() == tmp_path / "quorate"

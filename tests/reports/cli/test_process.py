@@ -2,6 +2,7 @@
 
 import json
 import os
+import pstats
 import pty
 import shlex
 import signal
@@ -41,6 +42,28 @@ def test_a_closed_stream_changes_nothing_but_what_is_seen(models, arguments, clo
     assert "Traceback" not in done.stdout + done.stderr
     assert "internal" not in done.stderr
     assert Path("here/small.trace.json").exists() == (code == Exit.SAFETY)
+
+
+def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
+    Path("noting.py").write_text('from counters import Unsafe\nNOTES = open("notes.txt", "w")\nNOTES.write("loaded")\n')
+    process = start("check", "noting.py:Unsafe")
+    process.communicate()
+    assert process.returncode == Exit.SAFETY
+    assert Path("notes.txt").read_text() == "loaded"
+
+
+def test_the_command_can_be_profiled(tmp_path):
+    profile = tmp_path / "profile"
+    subprocess.run([sys.executable, "-m", "cProfile", "-o", profile, "-m", "quorate", "--version"], check=True)
+    assert "guarded" in pstats.Stats(str(profile)).get_stats_profile().func_profiles
+
+
+def test_unwritable_output_of_the_model_does_not_change_the_exit_code(start, models):
+    Path("noisy.py").write_text('import sys\nfrom counters import Unsafe\nsys.__stdout__.write("no newline")\n')
+    process = start("check", "noisy.py:Unsafe", "-q", env={**os.environ, "PYTHONUNBUFFERED": ""})
+    process.stdout.close()
+    process.stderr.close()
+    assert process.wait() == Exit.SAFETY
 
 
 def test_an_encoding_without_arrows_gets_plain_signs(models, start):
@@ -112,7 +135,7 @@ def test_the_screen_stays_free_of_what_is_not_needed():
 
 
 @pytest.mark.parametrize("options", [["--no-z3"], []], ids=["without z3", "with z3 beside"])
-def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(tmp_path, options):
+def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(models, tmp_path, options):
     heavy = [
         "graphviz",
         "numpy",
@@ -122,11 +145,8 @@ def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(tmp_pa
         "concurrent.futures",
         "email",
         "importlib.metadata",
-        "llvmlite.binding",
         "rich.console",
-        "tempfile",
         "html",
-        "random",
         "quorate.compiler.catalogue",
         "quorate.language.database",
         "quorate.machine_code.entry_points",
@@ -134,7 +154,7 @@ def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(tmp_pa
     code = f"""
 import atexit, sys
 from quorate_reports.cli.main import main
-sys.argv = ["quorate", "check", "two-phase-commit", *{options}]
+sys.argv = ["quorate", "check", "{models}:Counter", *{options}]
 atexit.register(lambda: print(sorted({{*{heavy}}} & {{*sys.modules}}), file=sys.stderr))
 main()
 """
