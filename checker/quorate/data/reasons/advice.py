@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Diagnostic, listed
+from quorate.data.fieldless import Fieldless
 
 # -- commands
 
@@ -104,8 +105,7 @@ class CheckDecides:
     properties: tuple[str, ...]
 
 
-@dataclass(frozen=True)
-class ProveTakesLonger:
+class ProveTakesLonger(Fieldless):
     """z3 had little time beside the search."""
 
 
@@ -116,8 +116,7 @@ class NotInBaseline:
     checks: int
 
 
-@dataclass(frozen=True)
-class BaselineDiffers:
+class BaselineDiffers(Fieldless):
     """Models behave otherwise than when the baseline was written, and nothing else is wrong."""
 
 

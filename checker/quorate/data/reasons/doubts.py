@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
+from quorate.data.fieldless import Fieldless
 
 # -- the design
 
@@ -59,8 +60,7 @@ class BrokenAt:
 # -- its promises
 
 
-@dataclass(frozen=True)
-class NothingPromised:
+class NothingPromised(Fieldless):
     """No property could ever be violated."""
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
+from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import unknown
 from quorate.data.trace import Trace
 
@@ -73,13 +74,11 @@ class OnlyForValues:
     action: str
 
 
-@dataclass(frozen=True)
-class LemmasTimedOut:
+class LemmasTimedOut(Fieldless):
     """The time for the search was over."""
 
 
-@dataclass(frozen=True)
-class LemmasUnconfirmed:
+class LemmasUnconfirmed(Fieldless):
     """What was found does not prove the properties once more in the time that is left."""
 
 

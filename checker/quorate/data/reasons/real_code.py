@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, TypeAlias, assert_never
 
+from quorate.data.fieldless import Fieldless
+
 
 @dataclass(frozen=True)
 class StateDiffers:
@@ -28,8 +30,7 @@ class StepFails:
     message: str
 
 
-@dataclass(frozen=True)
-class NoSuchMessage:
+class NoSuchMessage(Fieldless):
     """The step takes a message that is not on its way."""
 
 
@@ -41,8 +42,7 @@ class NoSuchValue:
     kind: str
 
 
-@dataclass(frozen=True)
-class NoSuchArguments:
+class NoSuchArguments(Fieldless):
     """Each argument may have its value, and not all of them there."""
 
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
+from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import real_code
 
 # -- a step cannot be taken
 
 
-@dataclass(frozen=True)
-class NoStepThere:
+class NoStepThere(Fieldless):
     """The trace does not name the step, and none leads to its next state."""
 
 
@@ -85,8 +85,7 @@ class NoLongerFails:
     is_property: bool = False
 
 
-@dataclass(frozen=True)
-class ViolatesNothing:
+class ViolatesNothing(Fieldless):
     """It was a run of which nothing was said, and no property is false of it."""
 
 
@@ -146,8 +145,7 @@ def gone_in_words(why: WhyGone) -> str:
 # -- nobody can say
 
 
-@dataclass(frozen=True)
-class OtherModel:
+class OtherModel(Fieldless):
     """The model has none of the variables of the trace."""
 
 
@@ -198,13 +196,11 @@ class OnlyCutStep:
     action: str
 
 
-@dataclass(frozen=True)
-class NoFaultRecorded:
+class NoFaultRecorded(Fieldless):
     """The trace is of a failing step, and does not say of which."""
 
 
-@dataclass(frozen=True)
-class OnlyCheckOverflows:
+class OnlyCheckOverflows(Fieldless):
     """Native Python computes with numbers that machine code cannot hold."""
 
 
@@ -216,8 +212,7 @@ class ReachLeftOpen:
     most: int
 
 
-@dataclass(frozen=True)
-class NoLoop:
+class NoLoop(Fieldless):
     """The trace has no loop, and the property is of whole runs."""
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import listed
+from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import unknown
 
 MOST_NAMED = 3
@@ -20,8 +21,7 @@ class TrueInTime:
     why: unknown.WhyUnknown | None
 
 
-@dataclass(frozen=True)
-class RunIsStuck:
+class RunIsStuck(Fieldless):
     """The run has come to a state that no step changes."""
 
 
@@ -43,8 +43,7 @@ class FairnessHelps:
     verdict: Literal["holds", "holds within bounds", "inconclusive"]
 
 
-@dataclass(frozen=True)
-class NoFairnessHelps:
+class NoFairnessHelps(Fieldless):
     """The property fails, however fair the actions are."""
 
 
@@ -55,8 +54,7 @@ class LostForEver:
     states: int
 
 
-@dataclass(frozen=True)
-class RestCanFollow:
+class RestCanFollow(Fieldless):
     """The run ends before a sequence of steps does that it was kept to, and could take the rest."""
 
 

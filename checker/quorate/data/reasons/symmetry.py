@@ -6,17 +6,16 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import listed
+from quorate.data.fieldless import Fieldless
 
 # -- it was not to look at fewer
 
 
-@dataclass(frozen=True)
-class TurnedOff:
+class TurnedOff(Fieldless):
     """Whoever called wants every state."""
 
 
-@dataclass(frozen=True)
-class KeptToSequence:
+class KeptToSequence(Fieldless):
     """The steps that the search was kept to may name nodes."""
 
 
@@ -27,8 +26,7 @@ class AskedOfRuns:
     properties: tuple[str, ...]
 
 
-@dataclass(frozen=True)
-class AuditsAll:
+class AuditsAll(Fieldless):
     """The audit looks at the states again, each as it is."""
 
 
@@ -42,23 +40,19 @@ class SearchIsSmall:
 # -- it does not help
 
 
-@dataclass(frozen=True)
-class NoSymmetricNodes:
+class NoSymmetricNodes(Fieldless):
     """The model has no type of nodes that are interchangeable."""
 
 
-@dataclass(frozen=True)
-class TooFewNodes:
+class TooFewNodes(Fieldless):
     """They have so few orders that it does not pay."""
 
 
-@dataclass(frozen=True)
-class TooManyNodes:
+class TooManyNodes(Fieldless):
     """They have more orders than can be tried."""
 
 
-@dataclass(frozen=True)
-class TooManyOrdersInOneState:
+class TooManyOrdersInOneState(Fieldless):
     """In some state more than eight nodes look alike, and are not interchangeable: their orders are too many to try."""
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
+from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import unproved
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
@@ -51,13 +52,11 @@ class DiskFails:
     said: str | None = None
 
 
-@dataclass(frozen=True)
-class NoWorkersLeft:
+class NoWorkersLeft(Fieldless):
     """The processes or machines that searched are gone."""
 
 
-@dataclass(frozen=True)
-class StoppedAtViolation:
+class StoppedAtViolation(Fieldless):
     """Something is violated, and nobody asked to go on."""
 
 
@@ -76,8 +75,7 @@ class NumberTooLarge:
     line: int
 
 
-@dataclass(frozen=True)
-class NotEvaluated:
+class NotEvaluated(Fieldless):
     """A property cannot be evaluated in some state, so that the states after it were not looked at."""
 
 
@@ -100,8 +98,7 @@ class RunsGoOn:
     kind: str
 
 
-@dataclass(frozen=True)
-class FormulaTooLong:
+class FormulaTooLong(Fieldless):
     """A temporal formula speaks of too many things that are to come."""
 
 
@@ -114,13 +111,11 @@ class StepNotSeen:
     step: str
 
 
-@dataclass(frozen=True)
-class OnlyInOtherRuns:
+class OnlyInOtherRuns(Fieldless):
     """Something fails in runs that do not take all steps of a sequence, behind which the search could not go on."""
 
 
-@dataclass(frozen=True)
-class NotByWalks:
+class NotByWalks(Fieldless):
     """Random walks do not look at properties of whole runs."""
 
 

@@ -6,25 +6,22 @@ from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
+from quorate.data.fieldless import Fieldless
 
 
-@dataclass(frozen=True)
-class NoTimeLeft:
+class NoTimeLeft(Fieldless):
     """The time for all questions was over before this one was answered."""
 
 
-@dataclass(frozen=True)
-class QueryTimedOut:
+class QueryTimedOut(Fieldless):
     """The solver did not answer one question in its time."""
 
 
-@dataclass(frozen=True)
-class NotDoneBeside:
+class NotDoneBeside(Fieldless):
     """z3 was asked beside a search, and not waited for any longer."""
 
 
-@dataclass(frozen=True)
-class SolverDied:
+class SolverDied(Fieldless):
     """The process of the solver ended by itself."""
 
 
@@ -42,38 +39,31 @@ class NoFormula:
     what: str
 
 
-@dataclass(frozen=True)
-class NumberMayOverflow:
+class NumberMayOverflow(Fieldless):
     """z3 finds a step after which a number is too large for machine code."""
 
 
-@dataclass(frozen=True)
-class MayBeBroken:
+class MayBeBroken(Fieldless):
     """z3 finds a state that may break it; for any number of nodes it cannot say more."""
 
 
-@dataclass(frozen=True)
-class BrokenElsewhere:
+class BrokenElsewhere(Fieldless):
     """Another step breaks it, or may, so that this one was not asked about."""
 
 
-@dataclass(frozen=True)
-class NotAsked:
+class NotAsked(Fieldless):
     """Nobody came to ask."""
 
 
-@dataclass(frozen=True)
-class RestsOnUnproved:
+class RestsOnUnproved(Fieldless):
     """Every step keeps it if some other invariants hold, which are not proved."""
 
 
-@dataclass(frozen=True)
-class FalseNearStart:
+class FalseNearStart(Fieldless):
     """It is violated, by an initial state or a few steps later."""
 
 
-@dataclass(frozen=True)
-class ReachableFailure:
+class ReachableFailure(Fieldless):
     """A reachable step fails, and the induction covers only steps that succeed."""
 
 

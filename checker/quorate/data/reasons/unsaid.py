@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import listed
+from quorate.data.fieldless import Fieldless
 
 
 @dataclass(frozen=True)
@@ -16,8 +17,7 @@ class NoFault:
     kind: str
 
 
-@dataclass(frozen=True)
-class NoProgress:
+class NoProgress(Fieldless):
     """There is no promise that anything ever happens."""
 
 
@@ -66,8 +66,7 @@ class Unnoticed:
     tried: int
 
 
-@dataclass(frozen=True)
-class NoCode:
+class NoCode(Fieldless):
     """Whether any code does what the design says."""
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
 from quorate.data.errors import NOTHING, listed
+from quorate.data.fieldless import Fieldless
 
 # -- there was something to check
 
@@ -34,13 +35,11 @@ class ActionsNeverTaken:
 # -- there was nothing
 
 
-@dataclass(frozen=True)
-class NothingAsked:
+class NothingAsked(Fieldless):
     """Nobody asked for anything."""
 
 
-@dataclass(frozen=True)
-class NoInitialState:
+class NoInitialState(Fieldless):
     """The model does not begin."""
 
 
@@ -66,8 +65,7 @@ class StepImpossible:
     step: str
 
 
-@dataclass(frozen=True)
-class NoPropertyChosen:
+class NoPropertyChosen(Fieldless):
     """The model has properties, and none of them was asked for."""
 
 
@@ -86,8 +84,7 @@ class NoProperty:
     forgotten: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
-class NoInvariant:
+class NoInvariant(Fieldless):
     """There is nothing to prove."""
 
 
