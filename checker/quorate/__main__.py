@@ -14,6 +14,5 @@ def main() -> None:
     command.load()()
 
 
-# a process that a suite starts imports this module too
 if __name__ == "__main__":
     main()

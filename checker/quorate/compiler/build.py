@@ -33,6 +33,10 @@ class Build:
         self.space: Any = None
         """The search that found all states, a `quorate.search.exploration.Exploration`; None if none is kept."""
 
+    def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """A spawned process compiles the model again: see `quorate.host.transfer`."""
+        return (self.model, self.cache_dir), {}
+
     def __enter__(self) -> Self:
         self._closing = ExitStack()
         return self

@@ -1,4 +1,4 @@
-"""The processes that Quorate starts: how many, how they begin, and that none outlives the one that started it."""
+"""Child processes: how many to use, how they start, what they consume, and that none outlives its parent."""
 
 from __future__ import annotations
 
@@ -6,67 +6,103 @@ import gc
 import math
 import os
 import signal
+import sys
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
-from quorate.data.errors import REPORT, InternalError, QuorateError
+from quorate.data.errors import REPORT, InternalError, QuorateError, UsageError
 from quorate.host import container
 from quorate.host.patience import without_patience
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
+WALL_TIME_FACTOR = 5
+"""Where a process's CPU time is unavailable, this many seconds of wall time count as one of CPU time."""
+
+
+class Child(Protocol):
+    """A process that `start` returned."""
+
+    pid: int
+
+    def kill(self) -> None:
+        """Kill the process, unless it has exited."""
+
+    def join(self) -> None:
+        """Wait until the process has exited."""
+
+
+# -- in the parent
+
 
 def default_workers() -> int:
-    """As many processes as there are processors for us."""
-    there = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    allowed = container.processors()
-    return there if allowed is None else max(1, min(there, math.ceil(allowed)))
+    """Return the number of CPUs that this process may use, by its affinity and its container's quota."""
+    if sys.platform == "emscripten":
+        return 1
+    import psutil
+
+    try:
+        count = len(psutil.Process().cpu_affinity())
+    except (AttributeError, OSError, psutil.Error):
+        # macOS has no affinity
+        count = psutil.cpu_count() or 1
+    quota = container.processors()
+    return count if quota is None else max(1, min(count, math.ceil(quota)))
 
 
-def has_semaphores() -> bool:
-    """True if processes can wait for one another, as those of a pool do. That takes a /dev/shm that can be written."""
+def uses_fork() -> bool:
+    """Return whether `start` forks: only on Linux, and only if multiprocessing is not configured to spawn."""
     import multiprocessing
 
-    try:
-        # the first lock starts a process that looks after it
-        with no_neighbours():
-            multiprocessing.get_context("spawn").Lock()
-    except (OSError, ImportError):
-        return False
-    return True
+    # asking for the start method in the ordinary way would fix it, and make a later set_start_method() fail
+    default = multiprocessing.context._default_context._default_context  # type: ignore[attr-defined]
+    method = multiprocessing.get_start_method(allow_none=True) or default.get_start_method()
+    return sys.platform == "linux" and method != "spawn"
 
 
-def processor_time(process: int) -> int | None:
-    """The processor time that a process has taken, in ticks of the system; None where that does not say."""
-    try:
-        fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-        return int(fields[11]) + int(fields[12])
-    except (OSError, ValueError, IndexError):
-        return None
+def start(task: Callable[..., None], *arguments: Any, may_fork: bool = True) -> tuple[Child, Connection]:
+    """Run `task(*arguments, pipe)` in a child process. Return the process and the parent's end of the pipe.
 
+    A forked child inherits the task; a spawned one receives it as `transfer` describes. An exception that the task
+    does not catch is sent through the pipe: a QuorateError as it is, any other as an InternalError.
 
-def start(task: Callable[..., None], *arguments: Any) -> tuple[Any, Connection]:
-    """Run `task(*arguments, pipe)` in a process of its own. Returns the process and our end of the pipe.
-
-    An exception that the task does not catch comes through the pipe: a QuorateError as it is, any other as an
-    InternalError.
+    Raises UsageError if the task cannot be transferred or the process cannot be started.
     """
-    # a small check starts none, and ought not to wait for its import
+    if not (may_fork and uses_fork()):
+        return _spawn(task, arguments)
     import multiprocessing
 
-    # as a copy of this process where that can be, for a model may have no name to import
-    known = multiprocessing.get_all_start_methods()
-    context: Any = multiprocessing.get_context("fork" if "fork" in known else None)
+    context: Any = multiprocessing.get_context("fork")
     ours, theirs = context.Pipe()
-    process = context.Process(target=_run, args=(task, arguments, theirs), daemon=True)
+    process = context.Process(target=_run_forked, args=(task, arguments, theirs), daemon=True)
     with _with_children(multiprocessing.current_process()):
         process.start()
     theirs.close()
     return process, ours
+
+
+def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child, Any]:
+    from quorate.host import spawn, transfer
+
+    try:
+        serialized = transfer.dumps((task, arguments))
+    except Exception as error:
+        raise _not_transferable(f"{type(error).__name__}: {error}") from error
+    try:
+        process = spawn.SpawnedProcess(serialized)
+    except OSError as error:
+        hint = "Quorate runs z3 and parallel work in child processes of this Python"
+        raise UsageError(f"cannot start {sys.executable}: {error}", hint=hint) from error
+    return process, process.pipe
+
+
+def _not_transferable(reason: str) -> UsageError:
+    hint = "keep objects that cannot be pickled out of the model and its module; `check --no-z3` needs no child process"
+    return UsageError(f"cannot send the model to a child process: {reason}", hint=hint)
 
 
 @contextmanager
@@ -80,52 +116,173 @@ def _with_children(process: Any) -> Iterator[None]:
             process._config["daemon"] = is_daemon
 
 
-def _run(task: Callable[..., None], arguments: tuple[Any, ...], pipe: Connection) -> None:
-    # garbage is looked for in what is made from here on: to look through all that was there would copy it
-    gc.freeze()
-    settle_in()
-    without_patience()
+def stop(process: Child, pipe: Connection) -> None:
+    """Kill a child, wait for it, and close its pipe."""
+    process.kill()
+    process.join()
+    pipe.close()
+
+
+def is_readable(pipe: Connection, seconds: float = 0.0) -> bool:
+    """Wait until `recv` would return a message or report the end of the pipe. On Windows `poll` raises at the end."""
+    from multiprocessing.connection import wait
+
+    return bool(wait([pipe], seconds))
+
+
+def cpu_time(pid: int) -> float | None:
+    """Return the CPU seconds that a process has used, or None if they are unavailable."""
+    import psutil
+
     try:
+        times = psutil.Process(pid).cpu_times()
+    except (OSError, psutil.Error):
+        return None
+    return float(times.user + times.system)
+
+
+def cpu_stopwatch(pid: int) -> Callable[[], float]:
+    """Return a function that gives the CPU seconds that a process has used since this call."""
+    first, began = cpu_time(pid), time.monotonic()
+
+    def elapsed() -> float:
+        now = cpu_time(pid)
+        return (time.monotonic() - began) / WALL_TIME_FACTOR if first is None or now is None else now - first
+
+    return elapsed
+
+
+def resident_memory(pid: int) -> int:
+    """Return the resident bytes of a process, or 0 if they are unavailable."""
+    import psutil
+
+    try:
+        return int(psutil.Process(pid).memory_info().rss)
+    except (OSError, psutil.Error):
+        return 0
+
+
+class ProcessTree:
+    """A running process and its descendants. On POSIX the process must lead a process group."""
+
+    def __init__(self, pid: int) -> None:
+        import psutil
+
+        self._pid, self._errors = pid, (OSError, psutil.Error)
+        # psutil remembers when a process was created, so a reused id is never mistaken for it
+        self._root: Any = None
+        with suppress(*self._errors):
+            self._root = psutil.Process(pid)
+
+    def _members(self) -> list[Any]:
+        with suppress(*self._errors):
+            if self._root is not None:
+                return [self._root, *self._root.children(recursive=True)]
+        return []
+
+    def memory(self) -> int:
+        """Return the resident bytes of all the processes."""
+        return sum(resident_memory(member.pid) for member in self._members())
+
+    def kill(self) -> None:
+        """Kill all the processes."""
+        for member in self._members():
+            with suppress(*self._errors):
+                member.kill()
+        if sys.platform != "win32":
+            # the group also has the descendants whose parent has exited
+            with suppress(OSError):
+                os.killpg(self._pid, signal.SIGKILL)
+
+
+# -- in the child
+
+
+def _run_forked(task: Callable[..., None], arguments: tuple[Any, ...], pipe: Connection) -> None:
+    import multiprocessing
+
+    # a garbage collection of the inherited objects would copy their pages
+    gc.freeze()
+    parent = multiprocessing.parent_process()
+    assert parent is not None
+    _follow_parent(parent.sentinel)
+    without_patience()
+    with _errors_sent_to(pipe):
         task(*arguments, pipe)
-    except Exception as error:  # noqa: BLE001 - whatever goes wrong here is told by the process that asked
+
+
+def run_spawned(serialized: bytes, pipe: Connection, lifeline: Connection) -> None:
+    """Restore and run the task of a spawned child."""
+    from quorate.host import restore
+
+    _follow_parent(lifeline)
+    with _errors_sent_to(pipe):
+        try:
+            task, arguments = restore.loads(serialized)
+            task(*arguments, pipe)
+        except restore.NotTransferred as error:
+            raise _not_transferable(str(error)) from None
+
+
+def _follow_parent(lifeline: Any) -> None:
+    """Leave Ctrl-C to the parent, and exit when the system closes the parent's end of the lifeline."""
+    from multiprocessing.connection import wait
+
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+
+    def watch() -> None:
+        wait([lifeline])
+        os._exit(1)
+
+    threading.Thread(target=watch, name="quorate-parent", daemon=True).start()
+
+
+@contextmanager
+def _errors_sent_to(pipe: Connection) -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:  # noqa: BLE001 - the parent reports it
         if not isinstance(error, QuorateError):
             import traceback
 
             place = traceback.extract_tb(error.__traceback__)[-1]
-            said = f"{type(error).__name__}: {error} ({place.name}, line {place.lineno})"
-            error = InternalError(said, hint=REPORT)
-        # perhaps nobody listens any more, which may be what went wrong
+            message = f"{type(error).__name__}: {error} ({place.name}, line {place.lineno})"
+            error = InternalError(message, hint=REPORT)
+        # the parent may have closed the pipe, which may be the error itself
         with suppress(OSError):
             pipe.send(error)
 
 
-@contextmanager
-def no_neighbours() -> Iterator[None]:
-    """Processes that begin meanwhile do not look for Python's own modules in the current folder first, where a file may
-    be called `types.py`."""
-    name = "PYTHONSAFEPATH"
-    before = os.environ.get(name)
-    os.environ[name] = "1"
-    try:
-        yield
-    finally:
-        if before is None:
-            del os.environ[name]
-        else:
-            os.environ[name] = before
+def lower_priority() -> None:
+    """Let other processes take precedence over this one."""
+    if sys.platform == "win32":
+        import psutil
+
+        with suppress(OSError, psutil.Error):
+            psutil.Process().nice(psutil.BELOW_NORMAL_PRIORITY_CLASS)
+    else:
+        os.nice(5)
 
 
-def settle_in() -> None:
-    """The first thing that a child process does: it leaves Ctrl-C to its parent, and ends when that ends."""
-    import multiprocessing
+def set_cpu_alarm(seconds: float) -> None:
+    """Have the kernel kill this process after more CPU seconds, even if its parent is gone; 0 cancels the alarm.
 
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    parent = multiprocessing.parent_process()
-    assert parent is not None
+    Windows has no such timer, so the parent has to watch `cpu_stopwatch` as well.
+    """
+    if sys.platform != "win32":
+        signal.signal(signal.SIGPROF, signal.SIG_DFL)
+        signal.setitimer(signal.ITIMER_PROF, seconds)
 
-    def watch() -> None:
-        # the system closes the pipe that this waits for, however the other process ends
-        parent.join()
-        os._exit(1)
 
-    threading.Thread(target=watch, name="quorate-parent", daemon=True).start()
+def limit_memory_growth(size: int) -> None:
+    """Have allocations raise MemoryError once this process has grown by `size` bytes.
+
+    Only Linux enforces this, so the parent has to watch `resident_memory` as well.
+    """
+    if sys.platform == "linux":
+        import resource
+
+        import psutil
+
+        with suppress(OSError, ValueError, psutil.Error):
+            resource.setrlimit(resource.RLIMIT_AS, (psutil.Process().memory_info().vms + size,) * 2)

@@ -150,6 +150,10 @@ class Model:
         """On its way to another process a model is its class and its parameters."""
         return functools.partial(type(self), **self.parameters_in_use), ()
 
+    def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """Return the arguments that recreate the model in a spawned process: see `quorate.host.transfer`."""
+        return (), dict(self.parameters_in_use)
+
     def _resolve(self, resolver: Resolver) -> None:
         """Make the declared types concrete."""
         put = object.__setattr__

@@ -83,6 +83,10 @@ class ModelExplorer:
         # by its values: a state with other versions is equal, and leads to other ones
         self._known: OrderedDict[tuple[Any, ...], tuple[Transition, ...]] = OrderedDict()
 
+    def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """A spawned process computes the states itself: see `quorate.host.transfer`."""
+        return (self.model,), {}
+
     def transitions(self, state: State) -> tuple[Transition, ...]:
         """All steps from a state, in order."""
         key = state._values

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import multiprocessing
 import sys
 import tempfile
 import time
@@ -18,7 +17,7 @@ from quorate.compiler.build import Build
 from quorate.data.errors import InternalError, LoadError, NothingCheckedError, QuorateError, UsageError
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code
-from quorate.host.processes import start
+from quorate.host.processes import Child, start, stop
 from quorate.language.fault_mixins import with_faults
 from quorate.language.finder import find_model
 from quorate.language.loading import ReplacedFile
@@ -88,9 +87,12 @@ class Setting:
         model = find_model(spec)
         if self.faults:
             model = with_faults(model, **self.faults)
-        # an enum of the text that is changed is another one there
+        return model(**self.with_plain_parameters().parameters)
+
+    def with_plain_parameters(self) -> Setting:
+        """Replace enum members by their values: a mutated module defines its enums anew."""
         plain = {name: value.value if isinstance(value, Enum) else value for name, value in self.parameters.items()}
-        return model(**plain)
+        return Setting(self.spec, plain, self.faults, self.cache_dir)
 
     def check(self, build: Build, **limits: Any) -> CheckResult:
         """Check a model."""
@@ -117,8 +119,6 @@ def mutation_score(
     Raises UsageError if the model itself does not hold, NothingCheckedError if it has no text to change,
     KeyboardInterrupt once `interrupted`, and what finding and checking the model raise.
     """
-    if "fork" not in multiprocessing.get_all_start_methods():
-        raise UsageError("mutation needs a system that can copy processes, such as Linux")
     with Build(setting.model(setting.spec), setting.cache_dir) as build:
         result = setting.check(build, interrupted=interrupted)
         original = _Original(build, result, least_time)
@@ -155,12 +155,16 @@ class _Original:
     """What the model itself does: what mutants are compared with."""
 
     def __init__(self, build: Build, result: CheckResult, least_time: float) -> None:
-        self.build = build
+        self.build: Build | None = build
         if build.space is not None:
             build.space.search.store.go_along()
         self.digest, self.cut = result.digest, result.states.cut
         self.seconds = max(least_time, PATIENCE * result.seconds.total)
         self.states = 20 * result.states.distinct + 1_000_000
+
+    def __getstate__(self) -> dict[str, Any]:
+        # a spawned process loads the model itself, and explores it only if a comparison needs its states
+        return vars(self) | {"build": None}
 
     def judge(self, mutant: Build, result: CheckResult) -> tuple[Fate, str]:
         """The fate of a mutant whose check ended so."""
@@ -177,6 +181,7 @@ class _Original:
         if (result.digest, result.states.cut) != (self.digest, self.cut):
             return "survived", ""
         # the same states, which other steps may connect; or the same ones, each taken in more ways than before
+        assert self.build is not None
         try:
             found = compare(self.build, mutant, max_time=self.seconds, max_states=self.states)
         except UsageError as error:
@@ -185,7 +190,7 @@ class _Original:
 
 
 class _MutantRuns:
-    """Runs mutants, each in a copy of this process in which its text stands in place of the module's."""
+    """Runs mutants, each in a child process that loads the mutated text in place of the module's."""
 
     def __init__(
         self, setting: Setting, original: _Original, interrupted: Callable[[], bool], unbroken: set[str]
@@ -194,7 +199,7 @@ class _MutantRuns:
 
     def all(self, chosen: Sequence[Mutant], workers: int) -> Iterator[Judged]:
         """The mutants, judged, as they are done."""
-        waiting, running = list(reversed(chosen)), dict[Connection, tuple[Any, Mutant, float]]()
+        waiting, running = list(reversed(chosen)), dict[Connection, tuple[Child, Mutant, float]]()
         # it is ours, since a process that has told its fate is killed before it could tidy up
         texts = tempfile.TemporaryDirectory(prefix="quorate-")
         try:
@@ -203,7 +208,8 @@ class _MutantRuns:
                     raise KeyboardInterrupt
                 while waiting and len(running) < max(1, workers):
                     mutant = waiting.pop()
-                    process, ours = start(self._child, mutant, Path(texts.name) / f"{len(waiting)}")
+                    trial = _Trial(self.setting, self.original, frozenset(self.unbroken))
+                    process, ours = start(trial.run, mutant, Path(texts.name) / f"{len(waiting)}")
                     running[ours] = (process, mutant, time.perf_counter())
                 ready = wait(list(running), timeout=0.2)
                 for pipe, (process, mutant, began) in list(running.items()):
@@ -214,14 +220,11 @@ class _MutantRuns:
                         yield Judged(mutant, "unknown", "its time ran out", seconds)
                     else:
                         continue
-                    process.kill()
-                    process.join()
-                    pipe.close()
+                    stop(process, pipe)
                     del running[pipe]
         finally:
-            for process, _, _ in running.values():
-                process.kill()
-                process.join()
+            for pipe, (process, _, _) in running.items():
+                stop(process, pipe)
             texts.cleanup()
 
     def _judged(self, mutant: Mutant, pipe: Connection, seconds: float) -> Judged:
@@ -231,13 +234,24 @@ class _MutantRuns:
             told = "unknown", "its process was ended", ()
         if isinstance(told, InternalError):
             return Judged(mutant, "unknown", told.message, seconds)
+        if isinstance(told, QuorateError):
+            raise told
         fate, by, broken = told
         self.unbroken.difference_update(broken)
         return Judged(mutant, fate, by, seconds, broken)
 
-    def _child(self, mutant: Mutant, folder: Path, pipe: Connection) -> None:
+
+class _Trial:
+    """The check of one mutant, in its child process. `unbroken` are the properties that no mutant has violated yet."""
+
+    def __init__(self, setting: Setting, original: _Original, unbroken: frozenset[str]) -> None:
+        self.setting, self.original, self.unbroken = setting.with_plain_parameters(), original, unbroken
+
+    def run(self, mutant: Mutant, folder: Path, pipe: Connection) -> None:
         """Check a mutant, and tell its fate. Its text is written to a new folder."""
         folder.mkdir()
+        if self.original.build is None:
+            self.original.build = Build(self.setting.model(self.setting.spec), self.setting.cache_dir)
         with ExitStack() as closing:
             pipe.send(self._fate(mutant, folder, closing))
 

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import dataclasses
-import os
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from quorate.compiler.build import Build
 from quorate.data.errors import InternalError, QuorateError
 from quorate.data.reasons.unproved import NoFormula, NotDoneBeside, ReachableFailure
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
-from quorate.host.processes import start
+from quorate.host.processes import Child, is_readable, lower_priority, start
 from quorate.language.chosen_properties import of_states
 from quorate.language.model import Model
 from quorate.language.properties import Property
@@ -43,7 +42,7 @@ class Beside:
         self.build = build
         self.proved = [prop for prop in of_states(chosen) if prop.kind != "reachable"]
         self.began = time.perf_counter() if began is None else began
-        self._process: Any = None
+        self._process: Child | None = None
         self._pipe: Connection | None = None
         self._entry = entry_of(build, chosen)
         self._kept = read(self._entry)
@@ -81,12 +80,12 @@ class Beside:
         kept = self._kept
         waits = patience if patience > kept.waited else 0.0
         until = time.perf_counter() + waits
-        while self._pipe.poll(max(0.0, until - time.perf_counter())):
+        while is_readable(self._pipe, max(0.0, until - time.perf_counter())):
             try:
                 message = self._pipe.recv()
             except (EOFError, OSError):
                 break
-            if isinstance(message, InternalError):
+            if isinstance(message, QuorateError):
                 raise message
             if isinstance(message, str):
                 kept.refused = message
@@ -113,7 +112,7 @@ def _prove(build: Build, chosen: Sequence[Property], names: Sequence[str], pipe:
     """What the process does: send the proofs of those of the chosen properties as they come, or in words why there are
     none."""
     # the search has the right of way
-    os.nice(5)
+    lower_priority()
     try:
         for named in _proofs(build, chosen, names):
             pipe.send(named)

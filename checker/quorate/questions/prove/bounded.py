@@ -23,7 +23,7 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst
 from quorate.formulas.terms import Truth, and_, not_, or_
 from quorate.host.interrupt import Interrupt
-from quorate.host.processes import start
+from quorate.host.processes import is_readable, start, stop
 from quorate.language.chosen_properties import chosen_properties
 from quorate.language.model import Model, instance
 from quorate.language.properties import Property
@@ -69,9 +69,7 @@ def bounded_check(
         try:
             found, made = _followed(pipe, began, max_time, asked, on_progress or (lambda depth: None))
         finally:
-            process.kill()
-            process.join()
-            pipe.close()
+            stop(process, pipe)
     ended = time.perf_counter()
     results = tuple(found.results(chosen, max_depth))
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
@@ -141,7 +139,7 @@ def _followed(
     """What the process has found when it ends, or must; and when it had made the first formulas."""
     found, made = _BoundedRuns(), None
     while not found.ended:
-        if pipe.poll(POLL_SECONDS):
+        if is_readable(pipe, POLL_SECONDS):
             try:
                 said = pipe.recv()
             except (EOFError, OSError):

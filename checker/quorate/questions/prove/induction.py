@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Protocol
+from typing import Any, Protocol
 
 from quorate.compiler.build import Build
 from quorate.data.errors import REPORT, InternalError, ParameterError
@@ -56,6 +56,10 @@ class Prover:
         self.steps: dict[tuple[int, int], QueryAnswer] = {}
         self.k: dict[int, int] = {}
         self.seconds: dict[int, float] = dict.fromkeys(self.numbers, 0.0)
+
+    def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """A spawned worker only calls `asker`, so it needs neither the callbacks nor the answers so far."""
+        return (self.build, self.properties, self.query_time, lambda: False, lambda line: None), {}
 
     @functools.cached_property
     def initial(self) -> list[State]:

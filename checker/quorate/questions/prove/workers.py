@@ -9,11 +9,10 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
-from typing import Any
 
 from quorate.data.errors import QuorateError
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
-from quorate.host.processes import start
+from quorate.host.processes import Child, start, stop
 from quorate.questions.prove.queries import Answers, Query, QueryAnswer
 
 # what the solver may take beyond its time before it is ended from outside
@@ -25,7 +24,7 @@ READY = "ready"
 
 @dataclass
 class _Worker:
-    process: Any
+    process: Child
     pipe: Connection
     query: Query | None = None
     deadline: float = math.inf
@@ -61,7 +60,7 @@ class Workers:
 
     def __exit__(self, *_: object) -> None:
         for worker in self._workers:
-            self._end(worker)
+            stop(worker.process, worker.pipe)
         self._workers = []
 
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
@@ -125,14 +124,8 @@ class Workers:
         query = worker.query
         assert query is not None
         self._workers.remove(worker)
-        self._end(worker)
+        stop(worker.process, worker.pipe)
         return query
-
-    @staticmethod
-    def _end(worker: _Worker) -> None:
-        worker.pipe.close()
-        worker.process.kill()
-        worker.process.join()
 
 
 class Here:

@@ -5,22 +5,22 @@ A thread could not be stopped: `sum(range(10**12))` is a single step of Python, 
 
 from __future__ import annotations
 
-import signal
 import threading
 import time
 from collections.abc import Callable
 from multiprocessing.connection import Connection
-from pathlib import Path
 from typing import Any, Generic, TypeVar
 
-from quorate.data.errors import InternalError
-from quorate.host.processes import processor_time, start
+from quorate.data.errors import InternalError, QuorateError
+from quorate.host import processes
 
 Question = TypeVar("Question")
 Answer = TypeVar("Answer")
 MOST_MEMORY = 2 * 10**9
 """Bytes that an answer may take."""
-LOOK_SECONDS = 0.25
+LOOK_SECONDS = 0.05
+READY = "ready"
+"""The child's first message. Its start-up does not count against the first answer."""
 
 
 class BoundedAnswers(Generic[Question, Answer]):
@@ -33,7 +33,8 @@ class BoundedAnswers(Generic[Question, Answer]):
         self._begin()
 
     def _begin(self) -> None:
-        self._process, self._pipe = start(_answer_all, self._answer, self._seconds)
+        self._process, self._pipe = processes.start(_answer_all, self._answer, self._seconds)
+        self._is_ready = False
 
     def ask(self, question: Question) -> Answer | None:
         """The answer, or None if it took too much time or memory. Raises InternalError if the function fails."""
@@ -41,70 +42,56 @@ class BoundedAnswers(Generic[Question, Answer]):
             if self._is_closed:
                 return None
             try:
-                self._pipe.send(question)
-                found = self._pipe.recv() if self._comes() else None
+                found = self._exchange(question)
             except (EOFError, OSError):
                 found = None
-            if found is None or isinstance(found, InternalError):
-                self._end()
+            if found is None or isinstance(found, QuorateError):
+                processes.stop(self._process, self._pipe)
                 if not self._is_closed:
                     self._begin()
-            if isinstance(found, InternalError):
-                raise found
+            if isinstance(found, QuorateError):
+                raise found if isinstance(found, InternalError) else InternalError(found.message, hint=found.hint)
             answer: Answer | None = found
             return answer
 
-    def _comes(self) -> bool:
-        """True once there is an answer; False if the process does nothing for it any more."""
-        worked, since = processor_time(self._process.pid), time.monotonic()
-        # where the system does not say whether it works, it may be others who keep it from working
-        most = self._seconds if worked is not None else 5 * self._seconds
-        while not self._pipe.poll(LOOK_SECONDS):
-            before, worked = worked, processor_time(self._process.pid)
-            if worked != before:
-                since = time.monotonic()
-            if time.monotonic() - since > most:
-                return False
-        return True
+    def _exchange(self, question: Question) -> Any:
+        if not self._is_ready:
+            if (first := self._pipe.recv()) != READY:
+                return first
+            self._is_ready = True
+        pid = self._process.pid
+        max_memory, cpu_seconds = processes.resident_memory(pid) + MOST_MEMORY, processes.cpu_stopwatch(pid)
+        self._pipe.send(question)
+        used, last_progress = 0.0, time.monotonic()
+        while not processes.is_readable(self._pipe, LOOK_SECONDS):
+            before, used = used, cpu_seconds()
+            if used != before:
+                last_progress = time.monotonic()
+            idle = time.monotonic() - last_progress
+            if max(used, idle) > self._seconds or processes.resident_memory(pid) > max_memory:
+                return None
+        return self._pipe.recv()
 
     def close(self) -> None:
         """End the process, also while somebody asks, who then gets no answer."""
         self._is_closed = True
         self._process.kill()
         with self._lock:
-            self._end()
-
-    def _end(self) -> None:
-        self._process.kill()
-        self._process.join()
-        self._pipe.close()
+            processes.stop(self._process, self._pipe)
 
 
 def _answer_all(answer: Callable[[Any], Any], seconds: float, pipe: Connection) -> None:
-    _limit_memory()
+    processes.limit_memory_growth(MOST_MEMORY)
+    pipe.send(READY)
     while True:
         try:
             question = pipe.recv()
         except EOFError:
             return
-        # the system ends the process when its time is up, whatever it is doing
-        signal.setitimer(signal.ITIMER_PROF, seconds)
+        processes.set_cpu_alarm(seconds)
         try:
             found = answer(question)
         except MemoryError:
             found = None
-        signal.setitimer(signal.ITIMER_PROF, 0)
+        processes.set_cpu_alarm(0)
         pipe.send(found)
-
-
-def _limit_memory() -> None:
-    """Have Python raise MemoryError where an answer would take all that there is."""
-    try:
-        import resource
-
-        # much of what the process that started this one has reserved is never used
-        pages = int(Path("/proc/self/statm").read_text().split()[0])
-        resource.setrlimit(resource.RLIMIT_AS, (pages * resource.getpagesize() + MOST_MEMORY,) * 2)
-    except (ImportError, OSError, ValueError):
-        # a system that does not tell: there the time is the only bound
-        return

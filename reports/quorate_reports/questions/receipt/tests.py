@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -21,7 +22,11 @@ def run_tests(files: Sequence[Path]) -> list[TestedCode]:
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         noted = Path(folder) / "noted.json"
         words = [sys.executable, "-m", "pytest", "-q", "--tb=short", "--quorate-receipt", str(noted), "-W", "ignore"]
-        done = subprocess.run([*words, *map(str, files)], capture_output=True, text=True, check=False)
+        words += map(str, files)
+        environment = os.environ | {"PYTHONIOENCODING": "utf-8"}
+        done = subprocess.run(
+            words, capture_output=True, encoding="utf-8", errors="replace", env=environment, check=False
+        )
         found = json.loads(noted.read_text(encoding="utf-8")) if noted.exists() else {}
     if not found:
         if done.returncode == 5:

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
-import multiprocessing
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import FIRST_COMPLETED, ProcessPoolExecutor, wait
-from concurrent.futures.process import BrokenProcessPool
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeAlias
@@ -16,7 +12,6 @@ from quorate.data.errors import NOTHING, Exit, QuorateError, UsageError, nearest
 from quorate.data.results import CheckResult, Progress, ProofResult, PropertyResult
 from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
-from quorate.host.processes import has_semaphores, no_neighbours, settle_in
 from quorate.language.params import Constant, constant_data
 from quorate.language.properties import violates
 from quorate_reports.cli.faults import find_faulty
@@ -24,8 +19,6 @@ from quorate_reports.cli.points import parse_points, split_any
 from quorate_reports.questions.suite.entries import SuiteEntry, file_of, spec_from, tell_apart
 from quorate_reports.questions.suite.keys import word_of
 
-LOOK_SECONDS = 0.2
-"""How often it is asked whether to stop."""
 Tell: TypeAlias = Callable[[str, Progress | None], None]
 """Is told the name of each check that begins, and a few times a second how far it is."""
 
@@ -327,27 +320,13 @@ def _not_run(entry: SuiteEntry) -> Outcome:
 
 # -- several at a time
 
-_shared: list[Any] = []
-"""In a worker: the event that asks it to stop, the pipe that it tells how it goes on, and the lock of that pipe."""
 
-
-def _begin(stop: Any, news: Any, lock: Any) -> None:
-    """Prepare a worker: it looks at `stop`, and tells its `news`."""
-    settle_in()
-    _shared.extend((stop, news, lock))
-
-
-def _work(entry: SuiteEntry, memory: int | None) -> Outcome:
-    stop, news, lock = _shared
-
-    def tell(progress: Progress | None) -> None:
-        # once nobody listens any more there is nobody to tell
-        with lock, contextlib.suppress(OSError):
-            news.send((entry.name, progress))
-
+def _work(
+    memory: int | None, entry: SuiteEntry, interrupted: Callable[[], bool], tell: Callable[[Any], None]
+) -> Outcome:
     tell(None)
     # as many checks run as there are processors
-    return run_entry(entry, stop.is_set, memory, tell, threads=1)
+    return run_entry(entry, interrupted, memory, tell, threads=1)
 
 
 def _silent(name: str, progress: Progress | None) -> None:
@@ -361,7 +340,7 @@ def run_entries(
 
     Raises UsageError when a process was ended from outside, as by a system that is out of memory.
     """
-    if workers == 1 or not has_semaphores():
+    if workers == 1:
         for entry in entries:
             if interrupted():
                 yield _not_run(entry)
@@ -369,30 +348,17 @@ def run_entries(
             tell(entry.name, None)
             yield run_entry(entry, interrupted, on_progress=partial(tell, entry.name))
         return
+    from quorate.host.pool import WorkerDied, run_jobs
     from quorate.search.limits import memory_to_use
 
     whole = memory_to_use()
     memory = None if whole is None else whole // workers
-    context = multiprocessing.get_context("spawn")
-    with no_neighbours():
-        stop, turn, (heard, news) = context.Event(), context.Lock(), context.Pipe(duplex=False)
-    with ProcessPoolExecutor(workers, context, _begin, (stop, news, turn)) as pool, heard:
-        with no_neighbours():
-            waiting = {pool.submit(_work, entry, memory): entry for entry in entries}
-        while waiting:
-            done, _ = wait(waiting, LOOK_SECONDS, return_when=FIRST_COMPLETED)
-            while heard.poll():
-                tell(*heard.recv())
-            if interrupted() and not stop.is_set():
-                stop.set()
-                done |= {future for future in waiting if future.cancel()}
-            for future in done:
-                entry = waiting.pop(future)
-                if future.cancelled():
-                    yield _not_run(entry)
-                    continue
-                try:
-                    yield future.result()
-                except BrokenProcessPool:
-                    hint = "perhaps memory ran out: run fewer at a time with --workers 1, or set max_memory"
-                    raise UsageError(f"the process that checked {entry.name} was ended", hint=hint) from None
+    jobs = run_jobs(partial(_work, memory), entries, workers, interrupted, lambda entry, news: tell(entry.name, news))
+    try:
+        for entry, outcome in jobs:
+            yield _not_run(entry) if outcome is None else outcome
+    except WorkerDied as error:
+        hint = "perhaps memory ran out: run fewer at a time with --workers 1, or set max_memory"
+        raise UsageError(f"the process that checked {error.job.name} was ended", hint=hint) from None
+    finally:
+        jobs.close()

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import json
-import signal
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.data.errors import InternalError
+from quorate.data.errors import REPORT, InternalError, QuorateError
 from quorate.formulas.version import answered_by_z3
 from quorate.host.cache import keep
 from quorate.host.digest import digest
-from quorate.host.processes import start
+from quorate.host.processes import Child, cpu_stopwatch, is_readable, start, stop
 from quorate.language.types import NetworkType
 from quorate.questions.check.vacuity.compiled import CompiledInvariant
 
@@ -22,6 +21,8 @@ if TYPE_CHECKING:
 
 MAX_CPU_SECONDS = 4.0
 """A backstop for conditions that take very long to evaluate or to encode, which z3's `rlimit` does not cover."""
+READY = "ready"
+"""The child's first message. Its CPU time counts from then on."""
 
 
 def validity(
@@ -41,19 +42,35 @@ def validity(
             return cached
     process, pipe = start(_send_answers, conditions)
     try:
-        while not interrupted():
-            if pipe.poll(0.05):
-                message = pipe.recv()
-                if isinstance(message, InternalError):
-                    raise message
-                answers[message[0]] = message[1]
-    except EOFError:
-        keep(entry, json.dumps(answers).encode())
+        for index, answer in _received(process, pipe, interrupted):
+            answers[index] = answer
     finally:
-        process.kill()
-        process.join()
-        pipe.close()
+        stop(process, pipe)
+    if not interrupted():
+        keep(entry, json.dumps(answers).encode())
     return answers
+
+
+def _received(process: Child, pipe: Connection, interrupted: Callable[[], bool]) -> Iterator[tuple[int, bool]]:
+    """Yield the child's answers until it exits, exceeds its CPU time or is interrupted."""
+    cpu_seconds = None
+    while not interrupted():
+        if not is_readable(pipe, 0.05):
+            if cpu_seconds is not None and cpu_seconds() > MAX_CPU_SECONDS:
+                return
+            continue
+        try:
+            message = pipe.recv()
+        except (EOFError, OSError):
+            if cpu_seconds is None and not interrupted():
+                raise InternalError("the process for the vacuity check did not start", hint=REPORT) from None
+            return
+        if isinstance(message, QuorateError):
+            raise message
+        if message == READY:
+            cpu_seconds = cpu_stopwatch(process.pid)
+        else:
+            yield message
 
 
 def _cache_key(conditions: Sequence[CompiledInvariant]) -> str:
@@ -68,8 +85,6 @@ def _cache_key(conditions: Sequence[CompiledInvariant]) -> str:
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:
     from quorate.questions.check.vacuity.decide import decide
 
-    if hasattr(signal, "setitimer"):
-        signal.signal(signal.SIGPROF, signal.SIG_DFL)
-        signal.setitimer(signal.ITIMER_PROF, MAX_CPU_SECONDS)
+    pipe.send(READY)
     for answer in decide(conditions):
         pipe.send(answer)

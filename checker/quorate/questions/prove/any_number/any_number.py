@@ -9,7 +9,8 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cached_property, partial
+from typing import Any
 
 from quorate.compiler.build import Build
 from quorate.data.errors import Diagnostic, LoadError
@@ -126,6 +127,31 @@ def prove_for_any(
     return dataclasses.replace(found, parameters=names)
 
 
+class _Encoded:
+    """The parameterized formulas of a model, and the diagnostics of the steps and properties that have none."""
+
+    def __init__(self, build: Build, properties: Sequence[Property], free: tuple[str, ...]) -> None:
+        self._arguments = build, properties, free
+        self._asker = AnyAsker(build, properties, free)
+
+    def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """z3 terms cannot be pickled, so a spawned worker builds them again, in the same order."""
+        return self._arguments, {}
+
+    @cached_property
+    def refusals(self) -> tuple[dict[Property, Diagnostic | None], tuple[Diagnostic, ...]]:
+        """For each property the reason if it has no formula, and the reasons for the steps without one."""
+        asker = self._asker
+        unfit = {prop: asker.refused(number) for number, prop in enumerate(asker.properties)}
+        return unfit, tuple(asker.without_formula())
+
+    @cached_property
+    def fit(self) -> AnyAsker:
+        """The asker for the properties that have a formula."""
+        unfit, _ = self.refusals
+        return self._asker.only([n for n, prop in enumerate(self._asker.properties) if unfit[prop] is None])
+
+
 def _attempted(
     build: Build,
     goals: Sequence[Property],
@@ -140,21 +166,20 @@ def _attempted(
     """What is proved where exactly these parameters have no value."""
     everything = list(dict.fromkeys([*goals, *lemmas]))
     try:
-        asker = AnyAsker(build, everything, names)
+        encoded = _Encoded(build, everything, names)
     except LoadError as error:
         # this raises if the model does not compile at its own parameter values either
         build.system(everything)
         return ForAny(names, refused=error.diagnostics)
-    unfit = {prop: asker.refused(number) for number, prop in enumerate(everything)}
-    steps = tuple(asker.without_formula())
+    unfit, steps = encoded.refusals
     refused = (*steps, *(found for goal in goals if (found := unfit[goal]) is not None))
     kept = [prop for prop in everything if unfit[prop] is None]
     wanted = [number for number, prop in enumerate(kept) if prop in goals]
     if not wanted or steps:
         return ForAny(names, refused=refused)
-    fit = asker.only([number for number, prop in enumerate(everything) if unfit[prop] is None])
-    prover = AnyProver(asker.build, fit, query_time, stopped, told, workers=workers)
-    with answering(lambda: fit, workers) as pool:
+    fit = encoded.fit
+    prover = AnyProver(fit.build, fit, query_time, stopped, told, workers=workers)
+    with answering(lambda: encoded.fit, workers) as pool:
         prover.run(pool, wanted, 1)
         done = [number for number in wanted if number in prover.proved()]
         idle = prover.idle(pool) if done else ()

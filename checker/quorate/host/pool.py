@@ -1,0 +1,93 @@
+"""A pool of worker processes whose jobs report progress and can be interrupted."""
+
+from __future__ import annotations
+
+import sys
+from collections import deque
+from collections.abc import Callable, Generator, Sequence
+from contextlib import ExitStack, suppress
+from multiprocessing.connection import Connection, wait
+from typing import Any, TypeVar
+
+from quorate.data.errors import QuorateError
+from quorate.host.processes import is_readable, start, stop
+
+Job = TypeVar("Job")
+Result = TypeVar("Result")
+POLL_SECONDS = 0.2
+
+
+class WorkerDied(Exception):  # noqa: N818 - an event, which the caller turns into an error
+    """The process that ran `job` exited without a result."""
+
+    def __init__(self, job: Any) -> None:
+        super().__init__()
+        self.job = job
+
+
+def run_jobs(
+    work: Callable[[Job, Callable[[], bool], Callable[[Any], None]], Result],
+    jobs: Sequence[Job],
+    workers: int,
+    interrupted: Callable[[], bool],
+    on_progress: Callable[[Job, Any], None],
+) -> Generator[tuple[Job, Result | None], None, None]:
+    """Run `work(job, interrupted, report_progress)` for each job, and yield the jobs with their results as they finish.
+
+    After an interruption, running jobs are asked to stop, and the others are yielded with None. Raises WorkerDied, and
+    the errors of `work` as `start` describes.
+    """
+    waiting, running, is_stopping = deque(jobs), dict[Connection, Job](), False
+    with ExitStack() as stack:
+        idle = []
+        for _ in range(min(workers, len(jobs))):
+            # a forked worker would inherit the redirected output and the locks of a live progress display
+            process, pipe = start(_serve, work, may_fork=False)
+            stack.callback(stop, process, pipe)
+            idle.append(pipe)
+        while waiting or running:
+            if not is_stopping and interrupted():
+                is_stopping = True
+                for pipe in running:
+                    _send(pipe, None)
+                while waiting:
+                    yield waiting.popleft(), None
+            while waiting and idle:
+                pipe = idle.pop()
+                running[pipe] = waiting.popleft()
+                _send(pipe, running[pipe])
+            ready = wait(list(running), POLL_SECONDS) if running else []
+            for pipe in [pipe for pipe in running if pipe in ready]:
+                is_result, value = _receive(pipe, running[pipe])
+                if is_result:
+                    idle.append(pipe)
+                    yield running.pop(pipe), value
+                else:
+                    on_progress(running[pipe], value)
+
+
+def _send(pipe: Connection, message: Any) -> None:
+    # a worker that has died is noticed when its pipe is read
+    with suppress(OSError):
+        pipe.send(message)
+
+
+def _receive(pipe: Connection, job: Any) -> tuple[bool, Any]:
+    try:
+        message = pipe.recv()
+    except (EOFError, OSError):
+        raise WorkerDied(job) from None
+    if isinstance(message, QuorateError):
+        raise message
+    is_result, value = message
+    return is_result, value
+
+
+def _serve(work: Callable[..., Any], pipe: Connection) -> None:
+    """Run jobs until None arrives. That request to stop is the only message that can arrive during a job."""
+    while (job := pipe.recv()) is not None:
+        result = work(job, lambda: is_readable(pipe), lambda progress: _send(pipe, (False, progress)))
+        # the worker is killed when the pool closes
+        if sys.stdout is not None:
+            sys.stdout.flush()
+        pipe.send((True, result))
