@@ -9,7 +9,7 @@ import pytest
 
 ROOT = Path(__file__).parents[3]
 STARTING = {"Process", "ProcessPoolExecutor", "Pool", "fork", "forkpty"}
-"""What starts a Python process. Whoever calls it has the new process call `settle_in`."""
+"""What starts a Python process. Only `quorate.host.processes` may call it."""
 
 BEGIN = """
 import z3
@@ -34,9 +34,19 @@ def wait(pipe):
 """
 
 
-@pytest.mark.parametrize("tasks", [["compute"], ["solve"], ["wait"], ["wait", "solve", "compute"]], ids=" and ".join)
-def test_a_process_ends_with_the_one_that_started_it(tasks):
-    begin = f"{BEGIN}\nstarted = [start(task) for task in ({', '.join(tasks)},)]\nstarted[0][0].join()"
+@pytest.mark.parametrize(
+    ("tasks", "may_fork"),
+    [
+        (["compute"], True),
+        (["solve"], True),
+        (["wait"], True),
+        (["wait", "solve", "compute"], True),
+        (["solve"], False),
+    ],
+)
+def test_a_process_ends_with_the_one_that_started_it(tasks, may_fork):
+    started = f"[start(task, may_fork={may_fork}) for task in ({', '.join(tasks)},)]"
+    begin = f"{BEGIN}\nstarted = {started}\nstarted[0][0].join()"
     with subprocess.Popen([sys.executable, "-c", begin], stdout=subprocess.PIPE, text=True) as process:
         for _ in tasks:
             assert process.stdout.readline() == "begun\n"
@@ -66,9 +76,9 @@ def test_every_process_is_started_so():
             continue
         nodes = list(ast.walk(ast.parse(text)))
         called = {getattr(n.func, "attr", getattr(n.func, "id", "")) for n in nodes if isinstance(n, ast.Call)}
+        called -= {"Process"} if "psutil.Process(" in text and "multiprocessing" not in text else set()
         # a Markov process starts nothing
         own = {n.name for n in nodes if isinstance(n, ast.ClassDef)}
         if called & STARTING - own:
             places.add(path.name)
-            assert "settle_in()" in text, f"{path} starts processes that may outlive it"
-    assert places == {"processes.py", "running.py"}
+    assert places == {"processes.py"}

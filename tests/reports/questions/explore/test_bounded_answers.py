@@ -2,10 +2,11 @@
 
 import signal
 import threading
+from contextlib import closing
 
 import pytest
 
-from quorate_reports.questions.explore import bounded_answers
+from quorate.host import processes
 from quorate_reports.questions.explore.bounded_answers import BoundedAnswers
 
 
@@ -26,15 +27,22 @@ def answers():
 @pytest.mark.parametrize("tells", [True, False])
 def test_what_waits_is_given_up_and_the_next_one_answered(tells, answers, monkeypatch):
     if not tells:
-        monkeypatch.setattr(bounded_answers, "processor_time", lambda _: None)
+        monkeypatch.setattr(processes, "cpu_time", lambda _: None)
     assert answers.ask("wait") is None
     assert answers.ask("another") == "another"
+
+
+def test_the_parent_enforces_the_cpu_limit_where_the_kernel_has_no_timer(monkeypatch):
+    monkeypatch.setattr(processes, "set_cpu_alarm", lambda seconds: None)
+    with closing(BoundedAnswers(lambda count: sum(range(count)), 0.2)) as answers:
+        assert answers.ask(10**12) is None
+        assert answers.ask(4) == 6
 
 
 def test_who_asks_is_let_go_when_it_is_closed(monkeypatch):
     is_asked = threading.Event()
     answers = BoundedAnswers(answer, 1e9)
-    monkeypatch.setattr(bounded_answers, "processor_time", lambda _: is_asked.set() or 0)
+    monkeypatch.setattr(processes, "cpu_time", lambda _: is_asked.set() or 0)
     got = []
     thread = threading.Thread(target=lambda: got.append(answers.ask("wait")))
     thread.start()

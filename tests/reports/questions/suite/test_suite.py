@@ -104,16 +104,14 @@ def test_a_suite_that_finds_what_it_must_is_green(suite, verify):
     assert [check["states"]["distinct"] for check in report["checks"][:3]] == [4, 7, 8]
 
 
-@pytest.mark.parametrize("has_semaphores", [True, False])
-def test_several_at_a_time_find_the_same(has_semaphores, suite, verify, quorate, monkeypatch):
-    """Without a /dev/shm that can be written there are no semaphores, and one is checked after the other."""
-    if not has_semaphores:
+def test_several_at_a_time_find_the_same(suite, verify, quorate, monkeypatch):
+    """The workers need no semaphores, which a system without a writable /dev/shm lacks."""
 
-        def refuse(*_, **__):
-            raise OSError(errno.EROFS, os.strerror(errno.EROFS))
+    def refuse(*_, **__):
+        raise OSError(errno.EROFS, os.strerror(errno.EROFS))
 
-        monkeypatch.setattr(synchronize, "SemLock", refuse)
-        monkeypatch.setattr(synchronize, "Lock", refuse)
+    monkeypatch.setattr(synchronize, "SemLock", refuse)
+    monkeypatch.setattr(synchronize, "Lock", refuse)
     alone, together = verify()[1], json.loads(quorate("test", "--workers", "2", "--format", "json").out)
     for report in (alone, together):
         for check in report["checks"]:

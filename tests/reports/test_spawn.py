@@ -1,0 +1,147 @@
+"""Every command that starts child processes gives the same answer under spawn, as on macOS and Windows, as under fork."""
+
+import json
+import multiprocessing
+import subprocess
+import sys
+from contextlib import closing
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from quorate.host import processes, spawn
+from quorate.language.finder import find_model
+from quorate_reports.pages.choices import ModelExplorer
+from quorate_reports.questions.explore.bounded_answers import BoundedAnswers
+from quorate_reports.questions.explore.page import PageRequest, answered
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the reference answers need fork")
+
+PHASES = """
+import enum
+
+class Phase(enum.Enum):
+    IDLE = 0
+    BUSY = 1
+"""
+MUTEX = """
+from quorate import Bool, Map, Model, Node, action, invariant, require
+from phases import Phase
+
+class Mutex(Model):
+    Client = Node(2)
+    phase = Map(Client, Phase, init=Phase.IDLE)
+    locked = Bool(init=False)
+
+    @action(c=Client)
+    def enter(self, c):
+        require(not self.locked)
+        self.locked = True
+        self.phase[c] = Phase.BUSY
+
+    @action(c=Client)
+    def leave(self, c):
+        require(self.phase[c] == Phase.BUSY)
+        self.phase[c] = Phase.IDLE
+        self.locked = False
+
+    @invariant
+    def exclusive(self):
+        busy = [self.phase[a] == Phase.BUSY and self.phase[b] == Phase.BUSY and a != b for a in self.Client for b in self.Client]
+        return not any(busy)
+"""
+LEMMA = """
+    @invariant
+    def busy_is_locked(self):
+        return all(self.locked or self.phase[c] == Phase.IDLE for c in self.Client)
+"""
+TAUTOLOGY = """
+    @invariant
+    def has_a_phase(self):
+        return all(self.phase[c] == Phase.IDLE or self.phase[c] == Phase.BUSY for c in self.Client)
+"""
+
+
+@pytest.fixture
+def both(tmp_path, monkeypatch):
+    """Call a function under fork and under spawn, each with no stored proofs, and return its two results."""
+    monkeypatch.chdir(tmp_path)
+    Path("phases.py").write_text(PHASES)
+    Path("mutex.py").write_text(MUTEX + LEMMA)
+    spawned, original = [], spawn.SpawnedProcess
+    monkeypatch.setattr(spawn, "SpawnedProcess", lambda task: spawned.append(task) or original(task))
+
+    def call(function):
+        results = []
+        for method in ("fork", "spawn"):
+            monkeypatch.setattr(multiprocessing, "get_start_method", lambda allow_none, method=method: method)
+            monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / method))
+            results.append(function())
+            assert bool(spawned) == (method == "spawn")
+        return results
+
+    return call
+
+
+def without_times(data):
+    if isinstance(data, dict):
+        return {key: without_times(value) for key, value in data.items() if "seconds" not in key}
+    return [without_times(value) for value in data] if isinstance(data, list) else data
+
+
+@pytest.mark.parametrize(
+    ("text", "command", "expected"),
+    [
+        (MUTEX + LEMMA, "prove mutex.py --workers 1", '"proved"'),
+        (MUTEX, "prove mutex.py --workers 1", '"proved"'),
+        (MUTEX.replace("not self.locked", "True"), "prove mutex.py --engine bmc --max-depth 4", '"violated"'),
+        (MUTEX + LEMMA + TAUTOLOGY, "check mutex.py --z3-time 60", '"vacuous"'),
+        (MUTEX + LEMMA, "mutate mutex.py --at-most 2 --workers 1", '"killed"'),
+    ],
+    ids=["prove", "found lemmas", "bmc", "check", "mutate"],
+)
+def test_a_command_gives_the_same_answer(text, command, expected, both, quorate):
+    Path("mutex.py").write_text(text)
+
+    def report():
+        outcome = quorate(*command.split(), "--format", "json")
+        assert expected in outcome.out, outcome
+        return outcome.code, without_times(json.loads(outcome.out))
+
+    forked, spawned = both(report)
+    assert spawned == forked
+
+
+def test_the_explorer_serves_the_same_page(both):
+    def page():
+        explorer = ModelExplorer(find_model("mutex.py")())
+        with closing(BoundedAnswers(partial(answered, explorer), 10.0)) as answers:
+            return answers.ask(PageRequest(True, "0.0", "[phase[c] == Phase.BUSY for c in Client]", None))
+
+    forked, spawned = both(page)
+    assert forked[0] == 200
+    assert spawned == forked
+
+
+def test_a_script_without_a_main_guard_runs_once(tmp_path):
+    script = f"""
+import multiprocessing, os, sys, quorate
+multiprocessing.set_start_method("spawn")
+print("script runs")
+{PHASES}{MUTEX.replace("from phases import Phase", "")}{LEMMA}
+print(quorate.prove(Mutex, workers=1).exit_code)
+"""
+    (tmp_path / "script.py").write_text(script)
+    # the child must not take this for the standard library's
+    (tmp_path / "work").mkdir()
+    (tmp_path / "work" / "pickle.py").write_text("raise SystemExit('shadowed')")
+    done = subprocess.run([sys.executable, "../script.py"], cwd=tmp_path / "work", capture_output=True, text=True)
+    assert done.stdout == "script runs\n0\n", done.stderr
+
+
+def test_linux_forks_unless_multiprocessing_is_set_to_spawn(monkeypatch):
+    monkeypatch.setattr(multiprocessing, "get_start_method", lambda allow_none: "forkserver")
+    assert processes.uses_fork()
+    monkeypatch.setattr(sys, "platform", "darwin")
+    assert not processes.uses_fork()
