@@ -1,4 +1,4 @@
-"""Every command that starts child processes gives the same answer under spawn, as on macOS and Windows, as under fork."""
+"""Commands with child processes give the same answer under spawn, as on macOS and Windows, as under fork."""
 
 import json
 import multiprocessing
@@ -48,8 +48,8 @@ class Mutex(Model):
 
     @invariant
     def exclusive(self):
-        busy = [self.phase[a] == Phase.BUSY and self.phase[b] == Phase.BUSY and a != b for a in self.Client for b in self.Client]
-        return not any(busy)
+        return all(a == b or self.phase[a] == Phase.IDLE or self.phase[b] == Phase.IDLE
+                   for a in self.Client for b in self.Client)
 """
 LEMMA = """
     @invariant
@@ -96,7 +96,7 @@ def without_times(data):
         (MUTEX + LEMMA, "prove mutex.py --workers 1", '"proved"'),
         (MUTEX, "prove mutex.py --workers 1", '"proved"'),
         (MUTEX.replace("not self.locked", "True"), "prove mutex.py --engine bmc --max-depth 4", '"violated"'),
-        (MUTEX + LEMMA + TAUTOLOGY, "check mutex.py --z3-time 60", '"vacuous"'),
+        (MUTEX + LEMMA + TAUTOLOGY, "check mutex.py --z3-time 60", '"cannot_fail": {'),
         (MUTEX + LEMMA, "mutate mutex.py --at-most 2 --workers 1", '"killed"'),
     ],
     ids=["prove", "found lemmas", "bmc", "check", "mutate"],

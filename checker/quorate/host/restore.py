@@ -42,8 +42,8 @@ class Missing:
     __hash__ = object.__hash__
 
 
-_OPERATIONS = """bool call contains enter exit eq ne lt le gt ge float format getitem setitem index int iter len next str
-neg add radd sub rsub mul rmul floordiv rfloordiv mod rmod and rand or ror"""
+_OPERATIONS = """bool call contains enter exit eq ne lt le gt ge float format getitem setitem index int iter len next
+str neg add radd sub rsub mul rmul floordiv rfloordiv mod rmod and rand or ror"""
 for _name in _OPERATIONS.split():
     setattr(Missing, f"__{_name}__", Missing._refuse)
 

@@ -43,7 +43,7 @@ _LRU_CACHE = type(functools.cache(len))
 def dumps(value: Any) -> bytes:
     """Serialize a value for `restore.loads`."""
     file = io.BytesIO()
-    pickler = _Pickler(file)
+    pickler = _ByValuePickler(file)
     pickler.dump(value)
     # whole modules follow the value, which keeps the recursion shallow
     while pickler.unsent:
@@ -61,7 +61,7 @@ class _Namespace:
         self.names, self.module = names, module
 
 
-class _Pickler(pickle.Pickler):
+class _ByValuePickler(pickle.Pickler):
     def __init__(self, file: io.BytesIO) -> None:
         super().__init__(file, _PROTOCOL)
         self.unsent: list[_Namespace] = []

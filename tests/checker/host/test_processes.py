@@ -75,8 +75,9 @@ def test_every_process_is_started_so():
         if not any(name in text for name in STARTING):
             continue
         nodes = list(ast.walk(ast.parse(text)))
-        called = {getattr(n.func, "attr", getattr(n.func, "id", "")) for n in nodes if isinstance(n, ast.Call)}
-        called -= {"Process"} if "psutil.Process(" in text and "multiprocessing" not in text else set()
+        # psutil.Process only describes a process
+        functions = [n.func for n in nodes if isinstance(n, ast.Call) and ast.unparse(n.func) != "psutil.Process"]
+        called = {getattr(function, "attr", getattr(function, "id", "")) for function in functions}
         # a Markov process starts nothing
         own = {n.name for n in nodes if isinstance(n, ast.ClassDef)}
         if called & STARTING - own:
