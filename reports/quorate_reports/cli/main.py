@@ -26,6 +26,9 @@ def main() -> None:
         with Interrupt() as interrupt:
             from quorate_reports.cli.app import run
 
+            # Exempt the modules loaded so far from garbage collection, which shortens the exit. This must precede any
+            # user code: frozen objects are never finalized, so a file that it leaves open would not be flushed.
+            gc.freeze()
             code = run(sys.argv[1:], interrupt)
     except KeyboardInterrupt:
         sys.stderr.write("interrupted\n")

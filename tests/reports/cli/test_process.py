@@ -44,12 +44,27 @@ def test_a_closed_stream_changes_nothing_but_what_is_seen(models, arguments, clo
     assert Path("here/small.trace.json").exists() == (code == Exit.SAFETY)
 
 
+UNCLOSED = """
+from counters import Unsafe
+
+NOTES = open("global.txt", "w")
+NOTES.write("loaded")
+
+class Noting(Unsafe):
+    _notes = open("attribute.txt", "w")
+    _notes.write("loaded")
+
+    def helper(self):
+        return NOTES
+"""
+
+
 def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
-    Path("noting.py").write_text('from counters import Unsafe\nNOTES = open("notes.txt", "w")\nNOTES.write("loaded")\n')
-    process = start("check", "noting.py:Unsafe")
+    Path("noting.py").write_text(UNCLOSED)
+    process = start("check", "noting.py")
     process.communicate()
     assert process.returncode == Exit.SAFETY
-    assert Path("notes.txt").read_text() == "loaded"
+    assert Path("global.txt").read_text() == Path("attribute.txt").read_text() == "loaded"
 
 
 def test_the_command_can_be_profiled(tmp_path):
