@@ -7,10 +7,10 @@ from collections.abc import Callable, Generator, Sequence
 from itertools import accumulate, islice
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
+from quorate.host.memory import zeros
 from quorate.machine_code.job import STRIP, Finding, Job
 from quorate.machine_code.kernel import Kernel
 from quorate.search.recent import RecentStates
-from quorate.search.zeros import zeros
 
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import CanonicalForm

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from pathlib import Path
 
 from quorate.data.errors import UsageError
 from quorate.data.reasons.unknown import LimitReached, TooManyToCount
-from quorate.host import container
+from quorate.host.memory import available_memory
 
 MOST_COUNTED = 10**16
 """The states that one search may stand for: the steps from them are counted in 64 bits."""
@@ -48,14 +47,8 @@ def memory_to_use() -> int | None:
 
     A search that takes more would be ended by the system, without a verdict.
     """
-    try:
-        with Path("/proc/meminfo").open() as lines:
-            free = next(int(line.split()[1]) for line in lines if line.startswith("MemAvailable:"))
-    except (OSError, StopIteration, ValueError):
-        return None
-    allowed = container.free_memory()
-    free *= 1024
-    return (free if allowed is None else min(free, allowed)) * 9 // 10
+    available = available_memory()
+    return None if available is None else available * 9 // 10
 
 
 class StopAtLimit(Exception):  # noqa: N818 - an outcome of the search, not an error

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ctypes
 
-from quorate.search.zeros import zeros
+from quorate.host.memory import zeros
 
 _RECENT_WORDS = 1 << 14
 """The words of the states that are noted as recent: they are to stay in the cache of a core, beside a batch."""

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import ctypes
 import functools
-import mmap
-import os
-import sys
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Protocol, Self
 
 from quorate.data.errors import QuorateError
+from quorate.host.memory import HUGE_PAGE, Memory, reservable_memory
 from quorate.machine_code.jit import Compiled, compile_module
 from quorate.machine_code.kernel import emitter_digest
 from quorate.machine_code.module import Module
@@ -29,60 +26,13 @@ _LARGE_SHIFT = 32 - 23
 _LEAST_CAPACITY = 1 << 16  # states; below it there is no point in trying
 ENTERED = 1 << 18
 """How many states a thread enters into a new index at a time."""
-_HUGE_PAGE = 1 << 21
 _FIRST_PAGES = 1 << 18
 """The bytes of states that get no huge page: to clear one takes longer than a small search."""
-IN_BROWSER = 1 << 27
-"""The bytes of the states that a search in a browser may find."""
-# Python has no name for it before 3.13. Without it the system counts the whole against its limits, and may refuse to
-# copy the process.
-_NO_RESERVE = getattr(mmap, "MAP_NORESERVE", 0x4000 if sys.platform == "linux" else 0)
 
 _I64 = ctypes.c_int64
 _ADDRESS = ctypes.c_void_p
 SIFT_ARGUMENTS = [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _ADDRESS]
 _ABSORB_ARGUMENTS = [*[_ADDRESS] * 3, _I64, _ADDRESS, _I64, *[_ADDRESS] * 3, _I64]
-
-
-class Memory:
-    """A stretch of zeroed memory that takes real memory only where it has been written.
-
-    `size` in bytes, of which the first are in `small` pages. Raises MemoryError when the system refuses.
-    """
-
-    def __init__(self, size: int, small: int = 0) -> None:
-        self.size = size
-        flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | _NO_RESERVE
-        try:
-            self._map = mmap.mmap(-1, size, flags=flags)
-        except (OSError, OverflowError, ValueError) as error:
-            raise MemoryError(f"the system gives no {size:,} bytes of address space: {error}") from error
-        self._anchor: ctypes.c_char | None = ctypes.c_char.from_buffer(self._map)
-        self.address = ctypes.addressof(self._anchor)
-        if size >= _HUGE_PAGE and hasattr(mmap, "MADV_HUGEPAGE"):
-            self._advise(mmap.MADV_HUGEPAGE, small)
-        if hasattr(mmap, "MADV_DONTFORK"):
-            # a process that is started meanwhile has no use for it, and would have each page copied that changes
-            self._advise(mmap.MADV_DONTFORK)
-
-    def words(self, code: str) -> memoryview:
-        """The memory as an array of `code` ("Q" u64, "I" u32). Release it before `close`."""
-        return memoryview(self._map).cast("B").cast(code)  # type: ignore[call-overload,no-any-return]
-
-    def close(self) -> None:
-        """Give everything back. The address is no longer valid."""
-        self._anchor = None
-        self._map.close()
-
-    def go_along(self) -> None:
-        """Be there in copies of this process, too."""
-        if hasattr(mmap, "MADV_DOFORK"):
-            self._advise(mmap.MADV_DOFORK)
-
-    def _advise(self, advice: int, start: int = 0) -> None:
-        # a kernel may be built without it
-        with suppress(OSError):
-            self._map.madvise(advice, start)
 
 
 class Code(Protocol):
@@ -114,8 +64,8 @@ class VisitedStates:
         self._variation = code.function("variation", None, [_ADDRESS, _I64, _ADDRESS])
         self._count = ctypes.c_int64(0)
         self._shift = _INITIAL_SHIFT
-        self._index = Memory(_SLOT << (32 - self._shift))
-        self.capacity, self._states, self._parents = _reserve(words, capacity or _default_capacity(words))
+        self._index = _new_index(self._shift)
+        self.capacity, self._states, self._parents = _reserve(words, capacity or reservable_memory() // (8 * words + 4))
         self._state_words = self._states.words("Q")
         self._parent_words = self._parents.words("I")
 
@@ -170,8 +120,12 @@ class VisitedStates:
 
         `origins` is the address of one u64 for each: the parent's id, and from bit 32 the number of the action; `tags`
         is what `sift` wrote. Returns how many were dealt with: less than `pending` when there is no room for the next;
-        then `grow`, and call again for the rest.
+        then `grow`, and call again for the rest. Raises MemoryError if the system cannot commit memory for them.
         """
+        # one spare state, for vector loads that read past the last
+        needed = self._count.value + pending + 1
+        self._states.commit(8 * self.words * needed)
+        self._parents.commit(4 * needed)
         consumed: int = self._absorb(
             self._states.address,
             self._parents.address,
@@ -193,7 +147,7 @@ class VisitedStates:
             raise QuorateError(f"one search keeps at most {MAX_STATES:,} states", hint="lower a parameter or a bound")
         if self.count >= self.capacity:
             raise MemoryError(f"the states do not fit into the {self._states.size:,} bytes the system gave for them")
-        larger = Memory(_SLOT << (32 - self._next_shift))
+        larger = _new_index(self._next_shift)
         # the states say all that the new index needs
         self._index.close()
         self._index, self._shift = larger, self._next_shift
@@ -256,7 +210,7 @@ class VisitedStates:
         return min(self._index.size // _SLOT * _LOAD_NUMERATOR // _LOAD_DENOMINATOR, self.capacity)
 
     def _bytes_of_states(self) -> int:
-        return sum(-(-used // _HUGE_PAGE) * _HUGE_PAGE for used in (8 * self.words * self.count, 4 * self.count))
+        return sum(-(-used // HUGE_PAGE) * HUGE_PAGE for used in (8 * self.words * self.count, 4 * self.count))
 
     def _checked(self, number: int) -> int:
         if not 0 <= number < self.count:
@@ -269,13 +223,13 @@ def memory_for(words: int, count: int) -> int:
     slots = 1 << (32 - _INITIAL_SHIFT)
     while slots * _LOAD_NUMERATOR // _LOAD_DENOMINATOR <= count:
         slots *= 2
-    return (8 * words + 4) * count + _SLOT * slots + 2 * _HUGE_PAGE
+    return (8 * words + 4) * count + _SLOT * slots + 2 * HUGE_PAGE
 
 
-def _default_capacity(words: int) -> int:
-    # in a browser, memory is taken as soon as it is reserved
-    room = IN_BROWSER if sys.platform == "emscripten" else os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
-    return room // (8 * words + 4)
+def _new_index(shift: int) -> Memory:
+    index = Memory(_SLOT << (32 - shift))
+    index.commit(index.size)
+    return index
 
 
 def _reserve(words: int, capacity: int) -> tuple[int, Memory, Memory]:

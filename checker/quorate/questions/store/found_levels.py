@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import resource
 from collections.abc import Callable, Iterator
 from operator import add
 
 import numpy as np
 
 from quorate.data.results import Symmetry
+from quorate.host.memory import peak_memory
 from quorate.machine_code.kernel import Kernel
 from quorate.questions.store.arrays import State, row
 from quorate.questions.store.checkpoint import Checkpoint
@@ -149,7 +149,7 @@ class FoundLevels:
     @property
     def memory_bytes(self) -> int:
         """The most memory that this process had."""
-        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
+        return peak_memory()
 
     @property
     def symmetry(self) -> Symmetry:
