@@ -16,6 +16,7 @@ from typing import Any, Self, TypeAlias
 
 from quorate.compiler.fingerprint import Fingerprints
 from quorate.data.errors import QuorateError, UsageError
+from quorate.host.files import discard_file, replace_file, sync
 from quorate.questions.store.checkpoint import Checkpoint, CountedPlaces
 from quorate.questions.store.format_2 import Format2Fingerprints
 from quorate.questions.store.identity import difference
@@ -120,7 +121,7 @@ class Folder:
     def keep(self, known: Checkpoint) -> None:
         """Note what is known, so that a search can go on from there even after a power cut. Raises OSError."""
         for name in known.files - self.secure:
-            _sync(self.path / name)
+            sync(self.path / name)
         self.secure = known.files
         self.write(KNOWN, self.places.to_data(known))
 
@@ -137,16 +138,16 @@ class Folder:
     def write(self, name: str, data: dict[str, Any]) -> None:
         """Write a file, whole or not at all, and have it on the disk."""
         temporary = self.path / f"{name}.part"
-        temporary.write_text(json.dumps(data, indent=2 if name == ABOUT else None))
-        _sync(temporary)
-        temporary.replace(self.path / name)
-        _sync(self.path)
+        temporary.write_bytes(json.dumps(data, indent=2 if name == ABOUT else None).encode())
+        sync(temporary)
+        replace_file(temporary, self.path / name)
+        sync(self.path)
 
     def remove(self, names: Iterable[str]) -> None:
         """Remove files, if they are such as a search makes."""
         for name in names:
             if name.startswith(_OURS):
-                (self.path / name).unlink(missing_ok=True)
+                discard_file(self.path / name)
 
     @property
     def disk(self) -> tuple[int, int]:
@@ -174,11 +175,3 @@ class Folder:
     def close(self) -> None:
         """Let others use the folder."""
         self.lock.close()
-
-
-def _sync(path: Path) -> None:
-    handle = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(handle)
-    finally:
-        os.close(handle)
