@@ -144,7 +144,7 @@ class Playground:
 def _answered(text: str, width: int, ask: Callable[[Pieces, Model], PlaygroundAnswer]) -> PlaygroundAnswer:
     """Ask something of the model that a text defines; of a broken variant, where its bug shows."""
     page, began = Pieces(width), time.perf_counter()
-    FILE.write_text(text)
+    FILE.write_text(text, encoding="utf-8")
     try:
         model = _model()
         answer = ask(page, model(**parse_points(model, ()).points[0]))

@@ -72,7 +72,7 @@ def _groups(controller: str) -> Iterator[Path]:
 
 def _lines(file: Path) -> list[str]:
     try:
-        return file.read_text().splitlines()
+        return file.read_text(encoding="utf-8").splitlines()
     except (OSError, ValueError):
         return []
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import DeclarationError, Diagnostic, LoadError, ParameterError, Span, UsageError, nearest
 from quorate.data.spelling import plain_letter
+from quorate.host.files import portable
 from quorate.host.input import STANDARD, called, content_of
 from quorate.language.loading import Imports, load_file
 from quorate.language.misdeclared import declaration_error, name_cure
@@ -188,7 +189,7 @@ def _entry_points() -> dict[str, EntryPoint]:
 
 def file_meant(place: str) -> Path | None:
     """The file that a place names, if it names one: `my_raft` is `my_raft.py` if that is there, and no shipped name."""
-    if place.endswith(".py") or "/" in place or place == str(STANDARD):
+    if place.endswith(".py") or "/" in portable(place) or place == str(STANDARD):
         path = called(Path(place))
         return path / "__init__.py" if os.path.isfile(path / "__init__.py") else path  # noqa: PTH113
     return None if place in _entry_points() else local_module(place)

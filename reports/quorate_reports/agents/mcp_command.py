@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
+from quorate.host import shell
 from quorate_reports.cli.options import LIMITS, argument, max_time, option
 from quorate_reports.cli.quantities import parse_bytes, parse_seconds
 from quorate_reports.text.text_page import TextPage
@@ -41,7 +42,7 @@ def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Call
     except ModuleNotFoundError as error:
         if (error.name or "").partition(".")[0] != "mcp":
             raise
-        hint = "pip install 'mcp>=2', or install Quorate with its extra: quorate-checker[mcp]"
+        hint = f"pip install {shell.quote('mcp>=2')}, or install Quorate with its extra: quorate-checker[mcp]"
         raise UsageError("quorate mcp needs the package mcp, which is not installed", hint=hint) from None
     # what a command prints goes to standard error, but for its page
     with contextlib.redirect_stdout(sys.__stdout__):

@@ -67,7 +67,7 @@ class Tools:
                 return await self._answer(["new", place, f"--like={like}"], good=f"check({file!r}) finds the bug")
             path = self.project.root / place
             path.parent.mkdir(parents=True, exist_ok=True)
-            with path.open("x", encoding="utf-8") as out:
+            with path.open("x", encoding="utf-8", newline="\n") as out:
                 out.write(text)
             return await self._answer(["check", place, "--only-read"], good=f"check({file!r}) tries every order")
         return refusing.answer

@@ -5,13 +5,14 @@ from __future__ import annotations
 import itertools
 import json
 import os
-import shlex
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from unicodedata import normalize
 
 from quorate.data.errors import QuorateError, UsageError, nearest
+from quorate.host import shell
+from quorate.host.console import use_utf8_when_redirected
 from quorate_reports.cli.commands import COMMANDS
 from quorate_reports.cli.earlier_words import WHOLE, in_todays_words
 from quorate_reports.cli.options import parse
@@ -24,9 +25,10 @@ HELP = ("-h", "--help")
 def run(words: Sequence[str], interrupted: Callable[[], bool] | None = None) -> int:
     """Run the command that words mean, on standard output and standard error; its exit code."""
     words = [_composed(word) for word in words]
-    page, errors = TextPage.on(sys.stdout), TextPage.on(sys.stderr)
     # known also where the words are no command: an error is told in that format, and its details go to that folder
     form, out = _given(words, "--format"), _given(words, "--out")
+    use_utf8_when_redirected(is_for_programs=form not in (None, "", "text"))
+    page, errors = TextPage.on(sys.stdout), TextPage.on(sys.stderr)
     return guarded(
         lambda: _run(words, page, errors, interrupted),
         page=page,
@@ -59,7 +61,7 @@ def _run(words: Sequence[str], page: TextPage, errors: TextPage, interrupted: Ca
     name, *rest = today
     command = COMMANDS.get(name) or WHOLE.get(name)
     if today != words or name in WHOLE:
-        shown = WHOLE[name].about if name in WHOLE else shlex.join(["quorate", *today])
+        shown = WHOLE[name].about if name in WHOLE else shell.join(["quorate", *today])
         errors.line(("note: ", WARN), f"today this is `{shown}`", wraps=False)
     if command is None:
         raise UsageError(f"there is no command {name}", hint=_meant(words))
@@ -104,7 +106,7 @@ def _meant(words: Sequence[str]) -> str:
 
     if words[0].endswith(".json") or names_a_model(words[0]):
         command = "show" if words[0].endswith(".json") else "check"
-        return f"did you mean: {shlex.join(['quorate', command, *words])}"
+        return f"did you mean: {shell.join(['quorate', command, *words])}"
     return nearest(words[0], COMMANDS) or "`quorate` lists the commands"
 
 

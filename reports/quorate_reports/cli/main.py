@@ -55,4 +55,4 @@ def _open_missing_streams() -> None:
     """Python has None for a standard stream that the shell closed (`>&-`): what is written there goes nowhere."""
     for name in ("stdout", "stderr"):
         if getattr(sys, name) is None:
-            setattr(sys, name, Path(os.devnull).open("w"))  # noqa: SIM115 - open until the process ends
+            setattr(sys, name, Path(os.devnull).open("w", encoding="utf-8"))  # noqa: SIM115 - open until the process ends

@@ -10,14 +10,16 @@ from __future__ import annotations
 
 import argparse
 import dataclasses
+import os
 import re
-import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, TypeVar, assert_never, get_args
 
 from quorate.data.errors import UsageError, nearest
+from quorate.host import shell
+from quorate.host.files import portable
 from quorate_reports.cli.faults import add_faults, parse_faults
 
 Options = TypeVar("Options")
@@ -220,14 +222,16 @@ class _Once(argparse.Action):
         setattr(found, self.dest, value)
 
 
-def command_line(command: str, options: Any, parameters: Mapping[str, object] | None = None) -> str:
-    """The command line that does the same again, at these values of the parameters if they are given."""
+def command_line(
+    command: str, options: Any, parameters: Mapping[str, object] | None = None, *, syntax: shell.Shell | None = None
+) -> str:
+    """Return the command line that repeats a run, with these `parameters` if given, by default for the user's shell."""
     if parameters is not None:
         texts = {
             name: str(value).lower() if isinstance(value, bool) else str(value) for name, value in parameters.items()
         }
         options = dataclasses.replace(options, parameters=tuple(f"{name}={text}" for name, text in texts.items()))
-    return shlex.join(["quorate", *command.split(), *_words(options)])
+    return shell.join(["quorate", *command.split(), *_words(options)], syntax)
 
 
 def _words(options: Any) -> Iterator[str]:
@@ -236,9 +240,9 @@ def _words(options: Any) -> Iterator[str]:
         if value is None or value == field.default or not about.get("again", True):
             continue
         if "flags" not in about:
-            yield from map(str, value) if isinstance(value, tuple) else [str(value)]
+            yield from (portable(str(one)) for one in (value if isinstance(value, tuple) else (value,)))
         elif value is True:
             yield about["flags"][0]
         else:
             for one in value if isinstance(value, tuple) else (value,):
-                yield from (about["flags"][0], str(one))
+                yield from (about["flags"][0], portable(one) if isinstance(one, os.PathLike) else str(one))

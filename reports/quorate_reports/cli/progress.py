@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import TextIO
 
 from quorate.data.results import Progress, Walks
+from quorate.host.console import enable_escapes
 from quorate_reports.text.wording import count, duration, memory, rate, walked
 
 LIVE_INTERVAL = 0.1
@@ -23,7 +24,7 @@ class LiveLine:
 
     def __init__(self, stream: TextIO, *, width: int) -> None:
         self.stream, self.width = stream, width
-        self.is_live = stream.isatty() and os.environ.get("TERM") != "dumb"
+        self.is_live = enable_escapes(stream) and os.environ.get("TERM") != "dumb"
         self.is_shown = False
 
     def show(self, text: str) -> None:

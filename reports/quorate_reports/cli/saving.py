@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
+from quorate.host.files import replace_file
 from quorate.language.finder import split_spec
 from quorate_reports.formats.trace_file import file_name, stem_of, trace_to_json
 
@@ -29,9 +30,11 @@ def save_traces(traces: Sequence[Trace], folder: Path, model: type[Model] | None
     used: dict[str, int] = {}
     for trace in traces:
         stem = stem_of(trace)
-        used[stem] = used.get(stem, 0) + 1
-        if used[stem] > 1:
-            stem = f"{stem}-{used[stem]}"
+        # the file systems of macOS and Windows ignore case
+        key = stem.casefold()
+        used[key] = used.get(key, 0) + 1
+        if used[key] > 1:
+            stem = f"{stem}-{used[key]}"
         folder.mkdir(parents=True, exist_ok=True)
         for suffix, content in _contents(trace, model):
             yield write_file(folder / f"{stem}{suffix}", content)
@@ -99,7 +102,7 @@ def write_file(path: Path, content: bytes) -> Path:
     part = path.with_name(f"{path.name}.{os.getpid()}.part")
     try:
         part.write_bytes(content)
-        part.replace(path)
+        replace_file(part, path)
     finally:
         part.unlink(missing_ok=True)
     return path

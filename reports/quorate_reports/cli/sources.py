@@ -5,17 +5,17 @@ A trace is a file like any other, and may come from a stranger. The Python file 
 
 from __future__ import annotations
 
-import shlex
-
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
+from quorate.host import shell
+from quorate.host.files import portable
 from quorate.language.finder import shipped_names, split_spec
 from quorate_reports.cli.faults import Faults
 
 
 def source_of(model: str, faults: Faults | None) -> Source:
     """What a trace says of the model that it was found in, as the command line named it."""
-    return Source(*split_spec(model), faults or {})
+    return Source(*split_spec(portable(model)), faults or {})
 
 
 def model_for(trace: Trace, model: str | None, faults: Faults | None, *, cure: str) -> tuple[str, Faults | None]:
@@ -32,7 +32,7 @@ def model_for(trace: Trace, model: str | None, faults: Faults | None, *, cure: s
         raise UsageError("the trace does not say which model it is of", hint=f"name it: {cure}")
     if not is_installed(source):
         message = f"the trace is of {source}, which is not run unless you name it yourself"
-        raise UsageError(message, hint=cure.replace("MODEL", shlex.quote(str(source))))
+        raise UsageError(message, hint=cure.replace("MODEL", shell.quote(str(source))))
     return str(source), faults
 
 

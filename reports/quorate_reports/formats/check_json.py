@@ -12,6 +12,7 @@ from quorate.data.reasons.advice import Note, in_words
 from quorate.data.results import CheckResult, PropertyResult, Symmetry
 from quorate.data.trace import Data
 from quorate.data.verdict import Cut, Inconclusive, Vacuous, Verdict, Violated
+from quorate.host.files import portable
 from quorate_reports.formats.proof_json import proof_to_data
 from quorate_reports.formats.trace_file import trace_to_data
 
@@ -73,7 +74,7 @@ def check_to_data(
             {"variable": g.variable, "depths": list(g.depths), "values": list(g.values), "states": list(g.states)}
             for g in result.growth
         ],
-        "files": [str(path) for path in files],
+        "files": [portable(path) for path in files],
         "reproduce": reproduce,
     }
 
@@ -145,7 +146,7 @@ def diagnostic_to_data(diagnostic: Diagnostic) -> dict[str, Any]:
 
 def place_to_data(span: Span | None) -> dict[str, Data] | None:
     """1-based line and column."""
-    return None if span is None else {"path": span.path, "line": span.line, "column": span.column + 1}
+    return None if span is None else {"path": portable(span.path), "line": span.line, "column": span.column + 1}
 
 
 def lint_to_data(what: str, found: Sequence[Diagnostic], exit_code: int) -> dict[str, Any]:

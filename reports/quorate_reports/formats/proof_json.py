@@ -10,6 +10,7 @@ from quorate.data.errors import Span
 from quorate.data.reasons.proofs import in_words
 from quorate.data.results import FoundLemma, ProofResult, PropertyResult, SkippedProperty
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
+from quorate.host.files import portable
 from quorate_reports.formats.trace_file import trace_to_data
 
 
@@ -31,7 +32,7 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
         **assumptions_to_data(result),
         "skipped": skipped_to_data(result.skipped),
         "seconds": result.seconds,
-        "files": [str(path) for path in files],
+        "files": [portable(path) for path in files],
         "reproduce": reproduce,
     }
 
@@ -56,7 +57,7 @@ def skipped_to_data(skipped: Sequence[SkippedProperty]) -> list[dict[str, str]]:
 
 
 def _place(span: Span | None) -> str | None:
-    return None if span is None else span.place()
+    return None if span is None else portable(span.place())
 
 
 def lemma_to_data(lemma: FoundLemma) -> dict[str, str]:

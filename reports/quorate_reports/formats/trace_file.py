@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.data.trace import VIOLATED, Data, Fault, Place, Source, StepData, Trace
+from quorate.host.files import allowed_name, portable
 from quorate_reports.formats.first_traces import in_todays_keys
 
 FORMAT = "quorate-trace"
@@ -137,7 +138,7 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
         "span": None
         if span is None
         else {
-            "path": span.path,
+            "path": portable(span.path),
             "line": span.line,
             "column": span.column,
             "end_line": span.end_line,
@@ -279,7 +280,7 @@ def stem_of(trace: Trace) -> str:
 
 def file_name(text: str) -> str:
     """The text as the name of a file: letters, digits, `-`, `_`, `=`, `.` and `,` stay."""
-    return re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace"
+    return allowed_name(re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace")
 
 
 def _with_true_heading(reason: str) -> str:

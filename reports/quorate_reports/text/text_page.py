@@ -11,6 +11,7 @@ from contextlib import suppress
 from typing import TextIO
 
 from quorate.data.errors import QuorateError
+from quorate.host.console import enable_escapes, is_closed_pipe
 from quorate_reports.text.styled import Part, StyledText
 
 
@@ -85,11 +86,10 @@ class PatientStream(io.TextIOBase):
             return
         try:
             operation()
-        except BrokenPipeError:
-            self._give_up()
         except OSError as error:
             self._give_up()
-            self.failure = error.strerror or str(error)
+            if not is_closed_pipe(error):
+                self.failure = error.strerror or str(error)
 
     def _give_up(self) -> None:
         self.is_broken = True
@@ -110,7 +110,8 @@ class TextPage:
         """A page on a stream: in colour on a terminal (unless NO_COLOR), plain and 80 wide (or COLUMNS) elsewhere."""
         is_dumb = os.environ.get("TERM", "").lower() in ("dumb", "unknown")
         forced = os.environ.get("FORCE_COLOR")
-        is_coloured = (stream.isatty() if forced is None else forced != "") and not is_dumb
+        is_terminal = enable_escapes(stream)
+        is_coloured = (is_terminal if forced is None else forced != "") and not is_dumb
         escapes = SHADES if os.environ.get("NO_COLOR") else COLOURS
         return cls(PatientStream(stream), _columns(), escapes if is_coloured else None)
 

@@ -88,7 +88,7 @@ def read(entry: Path | None) -> Kept:
     if entry is None:
         return Kept()
     try:
-        data = json.loads(entry.read_text())
+        data = json.loads(entry.read_text("utf-8"))
         proofs = {name: _proof(proof) for name, proof in data["proofs"].items()}
         found = tuple(FoundLemma(**lemma) for lemma in data["found"])
         return Kept(proofs, data["waited"], data["refused"], found)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import hashlib
 import inspect
-import os
 import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from quorate.host.files import relative
 from quorate.language.loading import RECORD
 from quorate.language.model import Model, own_classes
 
@@ -40,4 +40,4 @@ def digest(file: Path) -> str | None:
 
 def shown(file: Path) -> str:
     """A file as seen from the current folder."""
-    return Path(os.path.relpath(file)).as_posix()
+    return relative(file)

@@ -49,7 +49,7 @@ def _read(entry: Path | None) -> bool | None:
     if entry is None:
         return None
     try:
-        found = json.loads(entry.read_text())
+        found = json.loads(entry.read_text("utf-8"))
     except (OSError, ValueError):
         return None
     return found if isinstance(found, bool) else None

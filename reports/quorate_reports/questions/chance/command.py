@@ -9,6 +9,7 @@ from pathlib import Path
 
 import quorate
 from quorate.data.errors import Exit, UsageError, listed
+from quorate.host import shell
 from quorate.host.input import text_of
 from quorate.language.model import Model
 from quorate_reports.cli.faults import Faults, find_faulty
@@ -150,7 +151,7 @@ def measured_rates(path: Path, model: Model) -> dict[str, float]:
         seen = json.loads(text_of(path))["seen"]
         seconds = {name: one["seconds"] for name, one in seen.items()}
     except (ValueError, TypeError, KeyError, AttributeError):
-        hint = f"quorate check-log ADAPTER LOG --format json > {path}"
+        hint = f"quorate check-log ADAPTER LOG --format json > {shell.quote(str(path))}"
         raise UsageError(f"{path} has no times of steps", hint=hint) from None
     missing = [one.name for one in model.actions if one.kind != "init" and not seconds.get(one.name)]
     if missing:

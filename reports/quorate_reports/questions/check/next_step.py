@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
@@ -13,6 +12,7 @@ from quorate.data.reasons.advice import Goal, NextStep
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
+from quorate.host import shell
 from quorate.host.input import STANDARD
 from quorate.language.params import constant_data, one_larger
 from quorate.runs.prevented import is_full_network
@@ -85,7 +85,7 @@ def _can_mend(model: Model, trace: Trace, options: CheckOptions) -> bool:
 def _stored(options: CheckOptions, given: Mapping[str, Any], goal: Goal, folder: Path, *more: str) -> NextStep:
     """The command that searches in a folder, without a limit."""
     free = replace(options, max_states=None, max_depth=None, max_time=None, max_memory=None)
-    return NextStep(goal, f"{command_line('check', free, given)} {shlex.join(['--store', str(folder), *more])}")
+    return NextStep(goal, f"{command_line('check', free, given)} {shell.join(['--store', str(folder), *more])}")
 
 
 def _first_step(model: Model) -> str:
@@ -100,14 +100,14 @@ def _first_step(model: Model) -> str:
 
 def look_around(model: str) -> NextStep:
     """How to walk through a model as it is named."""
-    return NextStep("look around", shlex.join(["quorate", "explore", model]))
+    return NextStep("look around", shell.join(["quorate", "explore", model]))
 
 
 def picture(files: Sequence[Path]) -> list[NextStep]:
     """How to see a saved failure, if one was saved."""
     saved = next((path for path in files if path.name.endswith(".trace.json")), None)
     where = [] if saved is None or saved.parts[0] == DEFAULT_FOLDER else [str(saved)]
-    return [] if saved is None else [NextStep("see it", shlex.join(["quorate", "show", *where]))]
+    return [] if saved is None else [NextStep("see it", shell.join(["quorate", "show", *where]))]
 
 
 @dataclass(frozen=True)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.reasons.advice import Goal, NextStep
+from quorate.host import shell
 from quorate.language.finder import file_meant, shipped_place, split_spec
 from quorate.language.model import Model
 from quorate_reports.text.properties import LIVENESS
@@ -15,7 +15,7 @@ from quorate_reports.text.properties import LIVENESS
 def liveness_check(model: type[Model], spec: str) -> list[NextStep]:
     """Return the command that checks the liveness of a model without liveness properties, if a subclass has them."""
     subclass = _liveness_spec(model, spec)
-    return [] if subclass is None else [NextStep("check liveness", shlex.join(["quorate", "check", subclass]))]
+    return [] if subclass is None else [NextStep("check liveness", shell.join(["quorate", "check", subclass]))]
 
 
 def suite_run(model: type[Model], spec: str) -> list[NextStep]:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
+from quorate.host.console import enable_escapes
 from quorate.language.finder import file_meant, split_spec
 from quorate.language.loading import loaded_files
 from quorate_reports.cli.problems import guarded
@@ -42,7 +43,7 @@ def watch(
     while True:
         # read before the check, so that no edit is missed that is made meanwhile
         texts = _texts({*texts, file, *file.parent.glob("*.py")})
-        if page.stream.isatty():
+        if enable_escapes(page.stream):
             page.stream.write(CLEAR)
         code = guarded(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
         page.blank()

@@ -13,6 +13,7 @@ from quorate.compiler.build import Build
 from quorate.data.errors import Exit, UsageError
 from quorate.data.results import CheckResult
 from quorate.data.verdict import exit_code, worst
+from quorate.host import shell
 from quorate.language.finder import find_function
 from quorate_reports.cli.options import (
     command_line,
@@ -96,7 +97,9 @@ def changed_verdicts(old: CheckResult, new: CheckResult) -> Verdicts:
 def run(options: DiffOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Compare the two versions; the exit code."""
     if Path(options.new).suffix == ".tla":
-        raise UsageError("the specification comes first", hint=f"quorate diff {options.new} {options.old}")
+        raise UsageError(
+            "the specification comes first", hint=shell.join(["quorate", "diff", str(options.new), str(options.old)])
+        )
     if {".tla", ".dot"}.intersection(Path(options.old).suffixes):
         from quorate_reports.questions.diff.specification import compare_specification
 

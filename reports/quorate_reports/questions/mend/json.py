@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import os
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
+from quorate.host.files import relative
 from quorate.language.file_text import FileText, TextEdit
 from quorate_reports.questions.mend.in_code import in_code
 
@@ -46,7 +46,7 @@ def _change_to_data(change: Mend) -> dict[str, Any]:
 
 def _file_to_data(file: FileChange) -> dict[str, Any]:
     return {
-        "file": os.path.relpath(file.path),
+        "file": relative(file.path),
         "digest": FileText(file.path).digest,
         "diff": file.diff(),
         "edits": [vars(edit) for edit in file.edits],

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -11,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import NOTHING, Exit, UsageError
+from quorate.host.files import relative
 from quorate.host.processes import default_workers
 from quorate.language.finder import find_model
 from quorate_reports.cli.faults import Faults
@@ -143,7 +143,7 @@ class MutateCommand:
             "stale": [dict(zip(("method", "was", "now"), change, strict=True)) for change in self.known.stale(score)],
             "mutants": [
                 {
-                    "file": os.path.relpath(one.mutant.path),
+                    "file": relative(one.mutant.path),
                     "line": one.mutant.line,
                     "method": one.mutant.method,
                     "operator": one.mutant.operator,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import shutil
 import sys
 from collections.abc import Callable, Mapping
@@ -11,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from quorate.data.errors import Exit, UsageError, nearest
+from quorate.host import shell
 from quorate.language.finder import find_model, shipped_names
 from quorate_reports.cli.options import argument, option
 from quorate_reports.cli.starter_models import STARTERS, starter
@@ -56,16 +56,19 @@ def _write_starter(file: Path, like: str, page: TextPage) -> int:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
     page.line(f"Wrote {file}: {STARTERS[like]} with a bug in it.")
     page.blank()
-    page.line(f"Find it:  quorate check {shlex.quote(str(file))}")
+    page.line(f"Find it:  quorate check {shell.quote(str(file))}")
     return Exit.HOLDS
 
 
 def _refuse_bad_name(file: Path) -> None:
     """Refuse a name that `check` does not take for a file, or that would keep Python from finding a module."""
     if file.suffix != ".py":
-        raise UsageError(f"a model is a Python file, and {file} is none", hint=f"quorate new {file.name or 'jobs'}.py")
+        raise UsageError(
+            f"a model is a Python file, and {file} is none",
+            hint=shell.join(["quorate", "new", f"{file.name or 'jobs'}.py"]),
+        )
     if file.stem in sys.stdlib_module_names or file.stem == "quorate":
-        hint = f"quorate new {shlex.quote(str(file.with_stem(f'my_{file.stem}')))}"
+        hint = f"quorate new {shell.quote(str(file.with_stem(f'my_{file.stem}')))}"
         raise UsageError(f"programs beside {file.name} could no longer import Python's {file.stem}", hint=hint)
 
 
@@ -77,19 +80,18 @@ def _copy_protocol(
     from quorate_reports.questions.suite.command import TestCommand, TestOptions
 
     if folder.suffix == ".py":
-        hint = f"quorate new {shlex.quote(str(folder.with_suffix('')))} --like {like}"
+        hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {like}"
         raise UsageError(f"a copy of {like} is a folder, and {folder} names a Python file", hint=hint)
     files = protocol_files(like)
     _write_folder(folder, files)
     errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
     options = TestOptions(suites=(str(folder / "quorate.toml"),), update=True, format="json")
     code = TestCommand(options, TextPage.in_memory(80), errors, interrupted).run()
-    enter = f"cd {shlex.quote(str(folder))} && "
     if code != Exit.HOLDS:
         # an unfinished search would become the expected result
         (folder / "quorate.lock").unlink(missing_ok=True)
         errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
-        errors.line(f"help: {enter}quorate test --update", indent=2, wraps=False)
+        errors.line(f"help: {shell.in_folder(str(folder), 'quorate test --update')}", indent=2, wraps=False)
         return code
     page.line(f"Wrote {folder}, a copy of {like}:")
     for path in (*files, "quorate.lock"):
@@ -97,7 +99,7 @@ def _copy_protocol(
             page.verbatim(str(path), indent=2)
     page.blank()
     page.line(f"The model is {model_spec(find_model(like))}.")
-    page.verbatim(f"Verify it after each edit:  {enter}quorate test")
+    page.verbatim(f"Verify it after each edit:  {shell.in_folder(str(folder), 'quorate test')}")
     return Exit.HOLDS
 
 
@@ -109,7 +111,7 @@ def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:
         try:
             for path, text in files.items():
                 (folder / path).parent.mkdir(parents=True, exist_ok=True)
-                (folder / path).write_text(text, encoding="utf-8")
+                (folder / path).write_text(text, encoding="utf-8", newline="\n")
         except OSError:
             for written in {folder / path.parts[0] for path in files} if folder.is_dir() else ():
                 shutil.rmtree(written) if written.is_dir() else written.unlink(missing_ok=True)

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
+from quorate.host.files import portable
 from quorate_reports.formats.proof_json import lemma_to_data, proof_result_to_data
 from quorate_reports.questions.prove.assumptions import write_assumptions
 from quorate_reports.questions.prove.text import write_proof_body, write_proof_in_short
@@ -89,6 +90,6 @@ def search_to_data(
         "seconds": found.seconds,
         "reason": found.reason or None,
         "proof": None if proof is None else proof_result_to_data(proof, reproduce=reproduce, files=files),
-        "files": [str(path) for path in files],
+        "files": [portable(path) for path in files],
         "reproduce": reproduce,
     }

@@ -23,14 +23,14 @@ def refuse_to_overwrite(file: Path) -> None:
     """Raises UsageError if lemmas cannot be written to a file: it is no Python, or it has something else in it."""
     if file.suffix != ".py":
         raise UsageError(f"lemmas are Python, and {file} is none", hint=f"--save {file.with_suffix('.py').name}")
-    if file.exists() and not file.read_text(errors="replace").startswith(FIRST):
+    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(FIRST):
         raise UsageError(f"{file} exists already", hint="choose another name")
 
 
 def save_lemmas(file: Path, model: Model, found: Sequence[FoundLemma]) -> None:
     """Write lemmas to a file. Raises UsageError if that cannot be done."""
     try:
-        file.write_text(lemmas_as_module(file.stem, model, found))
+        file.write_text(lemmas_as_module(file.stem, model, found), encoding="utf-8", newline="\n")
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit, listed
 from quorate.data.reasons.real_code import in_words
+from quorate.host.files import portable
 from quorate.host.input import Lines
 from quorate.language.model import instance
 from quorate.language.state import data_of
@@ -191,7 +192,7 @@ class CheckLogCommand:
             "enabled": list(answer.enabled),
             "nearest": None if near is None else str(near),
             "blocked": None if near is None or near.blocked is None else near.blocked.line(),
-            "place": None if near is None or near.span is None else f"{near.span.path}:{near.span.line}",
+            "place": None if near is None or near.span is None else f"{portable(near.span.path)}:{near.span.line}",
             "unlike": list(answer.unlike),
             "own": answer.own,
             "story": None if answer.story is None else _story_to_data(answer.story),

@@ -93,7 +93,9 @@ class ReceiptCommand:
             raise UsageError("MODEL is missing", hint="quorate receipt --help")
         made = self._made(self.options)
         reproduce = command_line("receipt", self.options)
-        text = json.dumps(receipt_to_data(made, reproduce), indent=2)
+        # the stored command is parsed again when the receipt is verified, perhaps on another system
+        stored = command_line("receipt", self.options, syntax="posix")
+        text = json.dumps(receipt_to_data(made, stored), indent=2)
         out = self.options.folder or default_folder(self.options.model)
         try:
             out.mkdir(parents=True, exist_ok=True)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.trace import Trace
+from quorate.host import shell
 from quorate.runs.rerun_outcome import Undecided
 from quorate_reports.cli.faults import Faults
 from quorate_reports.cli.options import MODEL, TextOrJson, argument, command_line, faults, is_json, report_format
@@ -35,7 +36,9 @@ class ReplayOptions:
 def run(options: ReplayOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Run the trace again; the exit code."""
     trace = read_trace(Path(options.trace))
-    model, with_faults = model_for(trace, options.model, options.faults, cure=f"quorate replay {options.trace} MODEL")
+    model, with_faults = model_for(
+        trace, options.model, options.faults, cure=shell.join(["quorate", "replay", str(options.trace), "MODEL"])
+    )
     if not is_json(options.format):
         return show_trace(ShowOptions(subject=options.trace, model=model, faults=with_faults), page, errors)
     again = rerun_saved(trace, model, with_faults)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Any, Literal, TypeAlias, assert_never, get_args
 
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.trace import Trace
+from quorate.host import shell
 from quorate.host.input import is_piped
 from quorate.language.finder import file_meant
 from quorate.runs.attempt import Attempt, why
@@ -145,7 +145,7 @@ def _tell_more(page: TextPage, trace: Trace, path: Path, *, was_run: bool) -> No
     if file is None or not file.is_file() or was_run:
         return
     if file.stat().st_mtime_ns > path.stat().st_mtime_ns:
-        command = shlex.join(["quorate", "show", str(path), "--model", str(trace.source)])
+        command = shell.join(["quorate", "show", str(path), "--model", str(trace.source)])
         page.blank()
         page.line(f"{printable(str(file))} has changed since. Does it still happen?")
         page.verbatim(printable(command), indent=2)

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
+from quorate.host import shell
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
@@ -29,7 +30,9 @@ def workers_of(address: str | None) -> Iterator[Executor | None]:
     try:
         import distributed
     except ImportError:
-        raise UsageError("--cluster needs Dask", hint="pip install 'quorate-checker[cluster]'") from None
+        raise UsageError(
+            "--cluster needs Dask", hint=shell.join(["pip", "install", "quorate-checker[cluster]"])
+        ) from None
     import logging
 
     dask: Any = distributed  # only parts of it have types

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -13,6 +12,8 @@ from typing import Any, Literal
 
 from quorate.data.errors import UsageError, nearest
 from quorate.data.spelling import plain_letter
+from quorate.host import shell
+from quorate.host.files import portable
 from quorate.host.input import is_piped, text_of
 from quorate.language.finder import split_spec
 from quorate_reports.cli.faults import Faults
@@ -61,10 +62,10 @@ class SuiteEntry:
     @property
     def name(self) -> str:
         """What is checked, as it would stand on the command line after `quorate check`. No two checks of a suite have
-        the same, once `tell_apart` has seen them."""
+        the same, once `tell_apart` has seen them. Baselines store it, so it is the same on every system."""
         if self.engine == "sequence":
-            return f"{self.verdict} in {self._words([], self.model)}: {self.sequence}{self.told_apart}"
-        return self._words(["prove"] if self.engine == "prove" else [], self.model) + self.told_apart
+            return f"{self.verdict} in {self._words([], self.model, 'posix')}: {self.sequence}{self.told_apart}"
+        return self._words(["prove"] if self.engine == "prove" else [], self.model, "posix") + self.told_apart
 
     @property
     def command(self) -> str:
@@ -73,7 +74,7 @@ class SuiteEntry:
             ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._from_here
         )
         words += self.limit_options
-        return f"{words} --along {shlex.quote(self.sequence)}" if self.engine == "sequence" else words
+        return f"{words} --along {shell.quote(self.sequence)}" if self.engine == "sequence" else words
 
     def compared_with(self, revision: str) -> str | None:
         """The command that says what has changed in the model since a revision; None for one that no file holds."""
@@ -87,11 +88,11 @@ class SuiteEntry:
         """Its limits, as options of the command line."""
         return "".join(f" --{name.replace('_', '-')} {value:.15g}" for name, value in sorted(self.limits.items()))
 
-    def _words(self, words: list[str], model: str) -> str:
-        words = [*words, model, *(["--faults", str(self.faults)] if self.faults else [])]
+    def _words(self, words: list[str], model: str, syntax: shell.Shell | None = None) -> str:
+        words = [*words, portable(model), *(["--faults", str(self.faults)] if self.faults else [])]
         words += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
         words += [part for name in self.properties for part in ("--only", name)]
-        return shlex.join([*words, *(["--deadlock"] if self.deadlock else [])])
+        return shell.join([*words, *(["--deadlock"] if self.deadlock else [])], syntax)
 
     @property
     def _from_here(self) -> str:
@@ -111,7 +112,7 @@ def spec_from(folder: Path, model: str) -> str:
     """A model named as on the command line, a file as seen from a folder."""
     place, name = split_spec(model)
     path = folder / place
-    if "/" in place and (path / "__init__.py").is_file():
+    if "/" in portable(place) and (path / "__init__.py").is_file():
         path /= "__init__.py"
     elif not place.endswith(".py"):
         return model
@@ -128,7 +129,7 @@ def tell_apart(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
     top = Path(os.path.commonpath(folders)) if folders else Path()
     ways: tuple[Callable[[SuiteEntry, int], str], ...] = (
         lambda entry, number: entry.limit_options,
-        lambda entry, number: f" in {entry.folder.resolve().relative_to(top)}",
+        lambda entry, number: f" in {portable(entry.folder.resolve().relative_to(top))}",
         lambda entry, number: f" ({number})" if number > 1 else "",
     )
     found = list(entries)

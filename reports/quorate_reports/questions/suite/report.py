@@ -10,6 +10,7 @@ from xml.sax.saxutils import escape, quoteattr
 
 from quorate.data.errors import Exit
 from quorate.data.reasons.advice import Stale, in_words
+from quorate.host.files import portable
 from quorate.language.finder import split_spec
 from quorate_reports.formats.github import command
 from quorate_reports.formats.trace_file import trace_to_data
@@ -123,7 +124,7 @@ def _dotted(model: str) -> str:
     """A model as the name of a class: Jenkins takes what stands before the last dot for its package."""
     place, name = split_spec(model)
     parts = [*Path(place).with_suffix("" if place.endswith((".py", ".json")) else Path(place).suffix).parts, name]
-    return ".".join(part for part in parts if part.strip("./"))
+    return ".".join(part for part in parts if portable(part).strip("./"))
 
 
 def _xml(text: str) -> str:

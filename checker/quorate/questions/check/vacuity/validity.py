@@ -37,7 +37,7 @@ def validity(
         return answers
     entry = cache_dir / f"{_cache_key(conditions)}.validity.json"
     with suppress(OSError, ValueError):
-        cached = json.loads(entry.read_text())
+        cached = json.loads(entry.read_text("utf-8"))
         if isinstance(cached, list) and len(cached) == len(conditions):
             return cached
     process, pipe = start(_send_answers, conditions)

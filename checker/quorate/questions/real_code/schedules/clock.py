@@ -189,7 +189,7 @@ def _of_the_run(real: Callable[..., Any], function: Callable[..., Any]) -> Calla
 
 
 def _read(clock: Clock, which: int) -> float:
-    return clock.now + (BEGINNING if which == time.CLOCK_REALTIME else 0)
+    return clock.now + (BEGINNING if which == vars(time)["CLOCK_REALTIME"] else 0)
 
 
 FUNCTIONS: dict[Any, Any] = {
@@ -199,8 +199,6 @@ FUNCTIONS: dict[Any, Any] = {
     time.monotonic_ns: lambda clock: int(clock.now * 1e9),
     time.perf_counter: lambda clock: clock.now,
     time.perf_counter_ns: lambda clock: int(clock.now * 1e9),
-    time.clock_gettime: _read,
-    time.clock_gettime_ns: lambda clock, which: int(_read(clock, which) * 1e9),
     localtime: lambda clock, moment=None: localtime(BEGINNING + clock.now if moment is None else moment),
     gmtime: lambda clock, moment=None: gmtime(BEGINNING + clock.now if moment is None else moment),
     ctime: lambda clock, moment=None: ctime(BEGINNING + clock.now if moment is None else moment),
@@ -210,6 +208,9 @@ FUNCTIONS: dict[Any, Any] = {
     os.urandom: Clock.random_bytes,
 }
 """All that tells the time or makes random bytes, and what it does in a run."""
+if "clock_gettime" in vars(time):
+    FUNCTIONS[vars(time)["clock_gettime"]] = _read
+    FUNCTIONS[vars(time)["clock_gettime_ns"]] = lambda clock, which: int(_read(clock, which) * 1e9)
 CLOCKS = {real: _of_the_run(real, function) for real, function in FUNCTIONS.items()}
 """What stands in for all that, and for dates."""
 time_of_day: Callable[[], float] = CLOCKS[time.time]

@@ -21,9 +21,12 @@ from quorate.questions.real_code.schedules.unheard import never_awaited
 IMPORTS = "<frozen importlib._bootstrap>"
 """The file of what loads modules."""
 OF_THE_SYSTEM = {
+    "_winapi.CreateProcess": "subprocesses",
     "os.exec": "subprocesses",
     "os.fork": "subprocesses",
     "os.posix_spawn": "subprocesses",
+    "os.spawn": "subprocesses",
+    "os.startfile": "subprocesses",
     "os.system": "subprocesses",
     "socket.bind": "sockets of its own",
     "socket.connect": "sockets of its own",
@@ -35,7 +38,7 @@ OF_THE_SYSTEM = {
 
 def _heard(event: str, about: tuple[Any, ...], known: dict[str, str] = OF_THE_SYSTEM) -> None:
     # when Python ends, the names of this module go before its last events come
-    if event in known and not _is_importing():
+    if event in known and not _is_importing() and not _is_socket_pair(sys._getframe().f_back):
         try:
             _refuse(known[event])
         except UsageError:
@@ -43,6 +46,11 @@ def _heard(event: str, about: tuple[Any, ...], known: dict[str, str] = OF_THE_SY
                 # its owner expects other errors, and would leave it open until another test runs
                 about[0].close()
             raise
+
+
+def _is_socket_pair(caller: FrameType | None) -> bool:
+    """Return whether the caller is `socket.socketpair`, which binds and connects where there are no Unix sockets."""
+    return caller is not None and caller.f_code is getattr(socket.socketpair, "__code__", None)
 
 
 def _is_importing() -> bool:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
+from quorate.host import shell
+from quorate.host.files import allowed_name, relative
 from quorate.questions.real_code.schedules.fixtures import OF_RUNS, FixtureOfRun
 
 REPLAY = "QUORATE_SCHEDULE"
@@ -31,7 +31,7 @@ class RunningTest:
     @property
     def name(self) -> str:
         """Its name in its file, for the names of other files."""
-        return re.sub(r"\W+", "-", self._id().rpartition("::")[2]).strip("-") or "schedule"
+        return allowed_name(re.sub(r"\W+", "-", self._id().rpartition("::")[2]).strip("-") or "schedule")
 
     @property
     def command(self) -> str:
@@ -39,9 +39,9 @@ class RunningTest:
         place = self._id()
         if self.request is not None:
             file, _, rest = place.partition("::")
-            file = os.path.relpath(self.request.node.path, self.request.config.invocation_params.dir)
-            place = f"{Path(file).as_posix()}::{rest}"
-        return f"pytest {shlex.quote(place)}"
+            file = relative(self.request.node.path, self.request.config.invocation_params.dir)
+            place = f"{file}::{rest}"
+        return shell.join(["pytest", place])
 
     @property
     def fixtures(self) -> list[FixtureOfRun]:
@@ -58,7 +58,7 @@ class RunningTest:
     def whole(self) -> str:
         """The command for all its schedules."""
         seed = self.outside_seed
-        return self.command if seed is None else f"{SEED}={shlex.quote(seed)} {self.command}"
+        return self.command if seed is None else shell.with_variable(SEED, seed, self.command)
 
     @property
     def is_noted(self) -> bool:

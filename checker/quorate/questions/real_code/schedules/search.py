@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import NothingCheckedError, QuorateError, listed
+from quorate.host import shell
 from quorate.language.model import instance
 from quorate.questions.real_code.adapter import Adapter
 from quorate.questions.real_code.judge import Judge, Rules
@@ -158,7 +159,7 @@ class ScheduleSearch:
             # once more, so that pytest shows what this run prints and logs
             ended = self.run(ended.accidents.taken)
         earlier = "" if is_first or self.begins_as_before() else f"{NONE}/"
-        again = f"{REPLAY}={earlier}{written(ended.accidents.taken)} {self.test.command}"
+        again = shell.with_variable(REPLAY, f"{earlier}{written(ended.accidents.taken)}", self.test.command)
         return self.told(ended, when(ended.accidents.told, found), again)
 
     def begins_as_before(self) -> bool:
@@ -171,7 +172,7 @@ class ScheduleSearch:
         """The failure of a run as the test raises it."""
         if ended.failure is None:
             return None
-        again = again or f"{REPLAY}={written(ended.accidents.taken)} {self.test.command}"
+        again = again or shell.with_variable(REPLAY, written(ended.accidents.taken), self.test.command)
         return told(ended.failure, ended.judge, because, again, self.test)
 
     def shrunk(self, ended: Ended) -> Ended:

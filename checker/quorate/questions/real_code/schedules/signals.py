@@ -12,7 +12,9 @@ from typing import Any, ClassVar
 from quorate.questions.real_code.schedules.machine import Machine, here
 from quorate.questions.real_code.schedules.turns import ThreadTurns
 
-STOPPING = (signal.SIGTERM, signal.SIGINT, signal.SIGKILL, signal.SIGHUP, signal.SIGQUIT)
+STOPPING = {
+    sig for sig in signal.Signals if sig.name in ("SIGTERM", "SIGINT", "SIGKILL", "SIGHUP", "SIGQUIT", "SIGBREAK")
+}
 """Who does not handle one of these ends at once."""
 
 
@@ -30,7 +32,7 @@ class SignalLoop(asyncio.BaseEventLoop):
 
     def add_signal_handler(self, sig: int, callback: Callable[..., Any], *arguments: Any) -> None:  # type: ignore[override]
         """Call something when a signal comes."""
-        if sig in (signal.SIGKILL, signal.SIGSTOP):
+        if signal.Signals(sig).name in ("SIGKILL", "SIGSTOP"):
             raise RuntimeError(f"sig {sig} cannot be caught")
         self.handlers[here(), signal.Signals(sig)] = functools.partial(self.call_soon, callback, *arguments)
 

@@ -12,7 +12,7 @@ from types import CodeType, FrameType
 from typing import Any, Protocol
 
 LIBRARIES = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib", "purelib")})
-QUORATE = str(Path(__file__).parents[3])
+QUORATE = str(Path(__file__).resolve().parents[3])
 
 
 class Waiter(Protocol):

@@ -1,0 +1,89 @@
+"""What differs between operating systems, as far as Linux can test it. `tests/platforms` runs whole commands."""
+
+import ctypes
+import subprocess
+from pathlib import Path
+
+import psutil
+import pytest
+
+from quorate.host import container, files, memory, shell
+
+
+@pytest.mark.parametrize(
+    ("word", "powershell", "cmd"),
+    [
+        (r"models\jobs.py:Queue", r"models\jobs.py:Queue", r"models\jobs.py:Queue"),
+        ("--max-depth", "--max-depth", "--max-depth"),
+        ("", "''", '""'),
+        ("crash=1,loss=1", "'crash=1,loss=1'", '"crash=1,loss=1"'),
+        ("it's $x & y", "'it''s $x & y'", '"it\'s $x & y"'),
+        ("my folder\\", "'my folder\\'", '"my folder\\\\"'),
+        ('say "a"', "'say \"a\"'", '"say ""a"""'),
+        ("%PATH%", "'%PATH%'", '^%"PATH"^%'),
+        ("-1.5", "'-1.5'", '"-1.5"'),
+    ],
+)
+def test_quoting_for_the_shells_of_windows(word, powershell, cmd):
+    assert (shell.quote(word, "powershell"), shell.quote(word, "cmd")) == (powershell, cmd)
+
+
+def test_a_posix_shell_runs_the_printed_command(tmp_path):
+    (folder := tmp_path / "it's here").mkdir()
+    command = shell.with_variable("SEED", "a b;$c", shell.join(["sh", "-c", 'echo "$SEED"; pwd']))
+    output = subprocess.check_output(shell.in_folder(str(folder), command), shell=True, text=True)
+    assert output.splitlines() == ["a b;$c", str(folder)]
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [("powershell", "$env:N='1:2'; pytest; $env:N=$null"), ("cmd", 'set "N=1:2" & pytest & set "N="')],
+)
+def test_a_variable_is_unset_after_its_command(monkeypatch, name, expected):
+    """A leftover QUORATE_SCHEDULE would make every later test run a single schedule."""
+    monkeypatch.setattr(shell, "users_shell", lambda: name)
+    assert shell.with_variable("N", "1:2", "pytest") == expected
+
+
+def test_device_names_are_avoided_on_windows_only(monkeypatch):
+    names = ["aux", "NUL.svg", "com1", "consistent", "auxiliary"]
+    assert list(map(files.allowed_name, names)) == names
+    monkeypatch.setattr(files, "WINDOWS", True)
+    assert list(map(files.allowed_name, names)) == ["_aux", "_NUL.svg", "_com1", "consistent", "auxiliary"]
+
+
+def test_windows_retries_to_replace_a_file_that_is_open(tmp_path, monkeypatch):
+    refusals, replace = [PermissionError()], Path.replace
+
+    def refuse_once(source, target):
+        if refusals:
+            raise refusals.pop()
+        replace(source, target)
+
+    monkeypatch.setattr(files, "WINDOWS", True)
+    monkeypatch.setattr(Path, "replace", refuse_once)
+    (tmp_path / "part").write_bytes(b"new")
+    files.replace_file(tmp_path / "part", tmp_path / "whole")
+    assert (tmp_path / "whole").read_bytes() == b"new"
+
+
+def test_memory_is_committed_in_steps_and_does_not_move():
+    reserved = memory.Memory(5 * memory.HUGE_PAGE + 8)
+    assert reserved.committed == 0
+    reserved.commit(1)
+    ctypes.c_uint64.from_address(reserved.address).value = 7
+    assert reserved.committed == memory.HUGE_PAGE
+    reserved.commit(1 << 40)
+    with reserved.words("Q") as words:
+        assert (reserved.committed, words[0], words[-1]) == (reserved.size, 7, 0)
+    reserved.close()
+
+
+def test_the_limit_of_a_container_holds_where_psutil_knows_nothing(monkeypatch):
+    def without_proc():
+        raise FileNotFoundError
+
+    monkeypatch.setattr(psutil, "virtual_memory", without_proc)
+    monkeypatch.setattr(container, "free_memory", lambda: 1000)
+    assert memory.available_memory() == 1000
+    assert memory.reservable_memory() > 0
