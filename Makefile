@@ -29,17 +29,19 @@ PYTEST := $(BIN)/python -m pytest -n 2 --dist worksteal
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-full test-newest test-lowest test-browser coverage lock lint docs site playground gallery benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-newest test-lowest test-browser coverage lock lint docs site playground gallery benchmark wheel clean
 .NOTPARALLEL:
 
 help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
-	@echo "make test        the fast tests"
+	@echo "make test        the first tier of tests, in under three minutes"
+	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
+	@echo "make test-both   both tiers"
 	@echo "make test-full   all tests, with new random examples each time"
-	@echo "make test-newest the fast tests, with the newest release of everything that we use"
+	@echo "make test-newest both tiers, with the newest release of everything that we use"
 	@echo "make test-lowest the tests of what uses other packages, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser the engine as WebAssembly, and the page that has it"
-	@echo "make coverage    the fast tests, and the lines that none of them runs, also as pages in build/coverage"
+	@echo "make coverage    both tiers, and the lines that none of them runs, also as pages in build/coverage"
 	@echo "make lock        renew $(LOCK), the versions that these commands install"
 	@echo "make lint        ruff and mypy"
 	@echo "make docs        make docs/reference/errors.md from the catalogue of mistakes"
@@ -53,7 +55,14 @@ help:
 demo: $(RUNTIME)
 	$(BIN)/quorate test raft paxos gossip
 
+# The first tier compiles thousands of tiny models, which LLVM's optimizer would only delay.
 test: $(DEV)
+	@QUORATE_NO_OPTIMIZE=1 $(PYTEST) -m "not slow and not full" $(TESTS)
+
+test-slow: $(DEV)
+	@$(PYTEST) -m "slow and not full" $(TESTS)
+
+test-both: $(DEV)
 	@$(PYTEST) $(TESTS)
 
 test-full: $(DEV)
@@ -68,13 +77,13 @@ test-browser: $(DEV) playground
 
 # The lowest releases that pyproject.toml allows are ones that work. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:
-	@$(MAKE) test VENV=.venv-lowest LOCK=$(LOWEST) \
+	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
 		TESTS="$(addprefix tests/checker/,formulas machine_code search $(addprefix questions/,chance prove store)) \
 			tests/reports/questions/chance tests/checker/questions/real_code/test_real_code.py"
 
 test-newest:
 	@rm -rf .venv-newest
-	@$(MAKE) test VENV=.venv-newest LOCK=/dev/null
+	@$(MAKE) test-both VENV=.venv-newest LOCK=/dev/null
 
 # From Python 3.12 on it costs next to nothing.
 coverage: $(DEV)
@@ -141,7 +150,7 @@ $(RUNTIME): pyproject.toml $(LOCK)
 $(DEV): pyproject.toml $(LOCK)
 	$(make-venv)
 	@echo "Installing Quorate and its development tools into $(VENV) ..."
-	@$(PIP) install --editable '.[dev,chance,cluster,mcp]' $(LOGGED)
+	@$(PIP) install --no-compile --editable '.[dev,chance,cluster,mcp]' $(LOGGED)
 	@touch $(RUNTIME) $@
 
 $(PYODIDE):

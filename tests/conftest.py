@@ -5,7 +5,7 @@ import functools
 import gc
 import io
 import json
-import os
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,6 +19,8 @@ untimed = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow], 
 settings.register_profile("quick", untimed, derandomize=True, max_examples=20, database=None)
 settings.register_profile("full", untimed, derandomize=False, max_examples=2_000)
 settings.load_profile("quick")
+
+WEEK = 7 * 24 * 3600
 
 
 def pytest_collection_finish() -> None:
@@ -34,15 +36,27 @@ def repository() -> Path:
     return Path(__file__).resolve().parents[1]
 
 
+def cache_home(config) -> Path | None:
+    """The folder that keeps compiled models between runs; None if pytest's own cache is switched off."""
+    return config.cache.mkdir("quorate") if hasattr(config, "cache") else None
+
+
+def pytest_sessionstart(session) -> None:
+    """Keep only recent object code. A cached proof or sample would let a test skip the code that it is about."""
+    home = cache_home(session.config)
+    if home is not None and not hasattr(session.config, "workerinput"):
+        for path in (path for path in home.rglob("*") if path.is_file()):
+            if path.suffix != ".object" or path.stat().st_mtime < time.time() - WEEK:
+                path.unlink(missing_ok=True)
+
+
 @pytest.fixture(scope="session", autouse=True)
-def cache(tmp_path_factory) -> Iterator[Path]:
+def cache(request, tmp_path_factory) -> Iterator[Path]:
     """The folder where compiled models are kept: one for all tests and their workers, and never the user's."""
-    folder = tmp_path_factory.getbasetemp()
-    if "PYTEST_XDIST_WORKER" in os.environ:
-        folder = folder.parent
+    home = cache_home(request.config) or tmp_path_factory.mktemp("cache")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
-        yield folder / "cache" / "quorate"
+        patch.setenv("XDG_CACHE_HOME", str(home))
+        yield home / "quorate"
 
 
 @dataclass(frozen=True)
@@ -112,7 +126,17 @@ def _closed(part):
     return {"additionalProperties": False, **inner} if is_open else inner
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """A schedule looks at all objects that there are, and each test leaves some behind: those with schedules come
-    first."""
+    """Expand `slow_after_first` before pytest selects by markers, and run the tests of real code first.
+
+    A schedule scans all objects in the process, and each test leaves some behind.
+    """
+    seen = set()
+    for item in items:
+        if item.get_closest_marker("slow_after_first") and not item.get_closest_marker("full"):
+            function = item.nodeid.partition("[")[0]
+            if function in seen:
+                item.add_marker("slow")
+            seen.add(function)
     items.sort(key=lambda item: "real_code" not in item.path.parts)

@@ -48,6 +48,7 @@ def assert_fully_validated(model):
     assert min(checked["initial states"], checked["axioms"]) >= 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*MODELS, *(pytest.param(name, marks=pytest.mark.full) for name in LARGER)])
 def test_formulas_mean_what_python_means(name):
     assert_fully_validated(find_model(name)())
@@ -128,6 +129,7 @@ class InOrder(Model):
         return all(self.last[a] < 0 for a in self.Person) or len(self.network) == 0
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", [Transfers, InOrder])
 def test_sums_and_queues_mean_what_python_means(model):
     assert_fully_validated(model())
@@ -141,6 +143,7 @@ def check(text, probe, folder):
         validated(model(), 60_000)
 
 
+@pytest.mark.slow
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
 def test_random_protocols(random, probe, meetings, folder):

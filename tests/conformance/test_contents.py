@@ -267,6 +267,7 @@ def test_what_is_listed_has_one_type(table):
         action(x=table)(lambda self, x: None)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("form", [Ranging, Requiring, Listing])
 def test_it_is_proved(form):
     assert prove(form).verdict.name == "proved"

@@ -134,6 +134,7 @@ def packed_digest(cache):
     return made
 
 
+@pytest.mark.slow
 def test_it_is_as_defined_for_values_of_all_types(packed_digest, everything):
     variables = compile_model(everything.Everything()).variables
     kinds, choose = [kind for _, kind in variables], random.Random(1)
@@ -144,6 +145,7 @@ def test_it_is_as_defined_for_values_of_all_types(packed_digest, everything):
     assert packed_digest(variables, states) == packed_digest(variables, states[::-1]) == by_definition(kinds, states)
 
 
+@pytest.mark.slow
 def test_exchanging_interchangeable_nodes_changes_nothing(packed_digest, everything):
     model, renamed = everything.Everything(), everything.renamed
     variables, choose = compile_model(model).variables, random.Random(2)

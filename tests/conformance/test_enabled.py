@@ -77,6 +77,7 @@ def compared(seeds, most, programs, probe, folder, solved=None):
     assert min(total.values()) > 20
 
 
+@pytest.mark.slow
 def test_it_agrees_with_the_steps_of_random_models(programs, probe, folder, solved):
     compared((8, 22, 34, 53, 64, 66), 15, programs, probe, folder, solved)
 

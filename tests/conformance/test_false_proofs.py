@@ -55,6 +55,7 @@ def try_model(seed, tallies, probe, folder):
 
 
 # Seed 10 exposes an encoder that drops a factor in a sum, and seed 13 one that loses a write inside a sequence.
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(9, 15), pytest.param(range(15, 150), marks=pytest.mark.full)])
 def test_a_false_claim_is_never_proved(seeds, module, probe, folder):
     tallies = module("tallies")

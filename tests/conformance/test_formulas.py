@@ -197,6 +197,7 @@ def compared(seed, cases, cache):
     return seen
 
 
+@pytest.mark.slow
 def test_random_formulas_agree_with_brute_force(cache):
     assert compared(1, 40, cache) >= {Holds, Violated, HoldsWithinBounds, Inconclusive}
 

@@ -64,6 +64,7 @@ def test_the_page_has_an_example_for_each_construct():
         assert re.search(rf"\b{construct}\b", text), construct
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("example", "count"), EXAMPLES, ids=[name_of(example) for example, _ in EXAMPLES])
 def test_an_example_has_the_states_that_the_page_counts(example, count, example_file):
     model = example_file(example)()

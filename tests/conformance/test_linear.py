@@ -146,6 +146,7 @@ def test_two_algorithms_agree_on_3000_histories():
     agree(3_000)
 
 
+@pytest.mark.slow
 def test_many_clients_are_followed():
     """All that ten clients may have done at once is kept, and it is not much."""
     assert judged(Rules(Register()), history(10, 1_000, random.Random(1)))

@@ -77,6 +77,7 @@ def model_of(texts, probe, folder):
     return probe.load(MODEL.format(properties="".join(properties)), folder)()
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("form", SAME)
 def test_what_python_tells_apart_is_refused(form, kinds, probe, folder):
     texts = expected(form, kinds)
@@ -89,6 +90,7 @@ def test_what_python_tells_apart_is_refused(form, kinds, probe, folder):
     assert lines == {text for text, same in texts.items() if not same} | {"[] == ()"}
 
 
+@pytest.mark.slow
 def test_what_is_accepted_means_the_same(kinds, probe, folder):
     few = ["m.q", "[x for x in m.q]", "tuple(m.q)"]
     accepted = [text for form in SAME for text, same in expected(form, kinds, few).items() if same]

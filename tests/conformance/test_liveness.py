@@ -282,6 +282,7 @@ def by_hand():
         yield pytest.param(graph, kind, VERDICTS[verdict], id=f"{kind}: {name}")
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("graph", "kind", "verdict"), list(by_hand()))
 def test_small_graphs_have_the_verdicts_found_by_hand(cache, graph, kind, verdict):
     assert type(agrees(graph, cache)[kind]) is verdict

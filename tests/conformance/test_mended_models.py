@@ -15,6 +15,7 @@ def explored(naive, text, name):
     )
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", ["queue", "lock", "cache", "messages", "worker"])
 def test_a_mended_model_keeps_every_promise(name, naive, folder, repository):
     place = folder / f"{name}.py"

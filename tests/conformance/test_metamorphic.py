@@ -77,6 +77,7 @@ def oracle_states(actions):
     return states
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("style", STYLES)
 def test_a_helper_means_what_its_inlined_body_does_also_to_enabled(style, probe, folder):
     """`enabled` overlooked a require in a helper that was called by keyword, and arguments outside their range."""
@@ -140,6 +141,7 @@ class M(Model):
     assert "Q616" in {diagnostic.code for diagnostic in caught.value.diagnostics}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("duplicates", [False, True])
 @pytest.mark.parametrize("condition", ["m.n == 1", "len(self.network) == 1", "self.is_quiet()"])
 def test_enabled_of_a_receive_is_exact_or_refused(condition, duplicates, probe, folder):
@@ -205,6 +207,7 @@ def methods(condition):
     )
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", DECLARATIONS)
 def test_an_override_means_what_the_edited_base_class_does(kind, probe, folder):
     """Declarations used to keep calling the function object of the base class."""
@@ -228,6 +231,7 @@ def test_an_override_means_what_the_edited_base_class_does(kind, probe, folder):
         assert outcome(text(old).replace("class M(", "class Base(") + subclass) == edited[new]
 
 
+@pytest.mark.slow
 def test_tuples_and_integer_enums_are_ordered_as_in_python(probe, folder):
     comparisons = [
         f"({left}) {operator} ({right})"

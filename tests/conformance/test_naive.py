@@ -126,6 +126,14 @@ def hold_against(drawn, naive, probe, programs, folder):
             raise
 
 
+@pytest.mark.slow
+@settings(max_examples=2, **SETTINGS)
+@given(drawn=st.randoms(use_true_random=True))
+def test_two_random_models(drawn, naive, probe, programs, folder):
+    hold_against(drawn, naive, probe, programs, folder)
+
+
+@pytest.mark.slow
 @settings(max_examples=12, **SETTINGS)
 @given(drawn=st.randoms(use_true_random=True))
 def test_random_models(drawn, naive, probe, programs, folder):
@@ -226,6 +234,7 @@ class M(Model):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("made", ["{x for x in range(4)}", "set(x for x in range(4))", "set(SELF.log)", "{0, 1, 2, 3}"])
 @pytest.mark.parametrize("top", [3, 9999])
 def test_a_set_has_room_beside_a_smaller_one(top, made, naive, probe, folder):
@@ -251,6 +260,7 @@ any all sum min max len abs range int set super require within
 """
 
 
+@pytest.mark.slow
 def test_the_models_use_the_whole_language(probe, programs, folder):
     """Each name, method and construct of docs/reference/language.md, and each row of the tables of operators."""
     methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGE))

@@ -44,6 +44,7 @@ def compare(probe, kernel, state):
         assert same, f"{name} in\n{state}\nnative {value!r}, kernel {found[name]!r}"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", OPERATORS)
 def test_arithmetic(name, probe, programs, folder):
     assert name in programs.WRITTEN, f"say in `programs` how the operator {name} is written"
@@ -80,6 +81,7 @@ def test_arithmetic(name, probe, programs, folder):
     assert tried >= len(corners)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", OPERATORS)
 def test_arithmetic_in_narrow_ranges(name, probe, programs, folder):
     """With ranges that are known the kernel leaves checks out; the results stay what they are."""
@@ -119,6 +121,7 @@ KINDS = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("name", COLLECTION_OPERATORS)
 def test_collections(name, kind, probe, folder):

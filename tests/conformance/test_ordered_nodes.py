@@ -46,6 +46,7 @@ def model_of(texts, probe, folder, order=", symmetric=False"):
     return probe.load(MODEL.format(order=order, properties="".join(properties)), folder)()
 
 
+@pytest.mark.slow
 def test_the_order_of_nodes_is_that_of_python(probe, folder):
     texts = [form.format(*pair) for form in FORMS for pair in itertools.product(NODES, NODES[:2])]
     # nobody is up, or some are, one of them came last, and any is the other one

@@ -152,6 +152,7 @@ def walk(model, seed, length=60):
     return taken, unknown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("made", [BY_PROCESS, with_faults(BY_PROCESS, crash=2), Everything, VotesByProcess, Counting])
 def test_generators_do_what_the_steps_do(made):
     model, found = made(), set()
@@ -163,6 +164,7 @@ def test_generators_do_what_the_steps_do(made):
     assert found == steps
 
 
+@pytest.mark.slow
 def test_generators_of_random_models_do_what_the_steps_do(probe, programs, folder):
     """A process may have all that a body may have in it, between any two yields."""
     taken = unknown = 0
@@ -177,6 +179,7 @@ def test_generators_of_random_models_do_what_the_steps_do(probe, programs, folde
     assert not unknown
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("faults", [{}, {"crash(Worker)": 1}])
 @pytest.mark.parametrize("parameters", [{}, {"tries": 0}, {"workers": 1, "jobs": 3}])
 def test_a_process_has_the_states_of_the_model_written_by_hand(faults, parameters):
@@ -194,6 +197,7 @@ def test_a_message_is_received_by_whom_it_is_for():
     assert one.distinct > 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("made", [BY_PROCESS, Everything])
 def test_machine_code_takes_the_same_steps_as_python(made, probe):
     assert probe.agree(probe.Probe(made()), 150) == 150

@@ -23,6 +23,13 @@ def check(text, probe, folder, most):
     probe.agree(kernel, most)
 
 
+@settings(max_examples=2, **SETTINGS)
+@given(data=st.data())
+def test_two_random_models(data, probe, programs, folder):
+    check(data.draw(programs.models), probe, folder, most=15)
+
+
+@pytest.mark.slow
 @settings(max_examples=12, **SETTINGS)
 @given(data=st.data())
 def test_random_models(data, probe, programs, folder):

@@ -31,6 +31,7 @@ def shortest_break(model, prop):
     return None
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("example", "count", "broken", "name"), EXAMPLES, ids=[name for *_, name in EXAMPLES])
 def test_an_example_breaks_what_the_page_says(example, count, broken, name, tmp_path):
     path = tmp_path / "example.py"

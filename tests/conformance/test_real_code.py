@@ -51,6 +51,7 @@ MODELS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: type(model).__name__)
 def test_the_steps_like_an_event_are_those_that_python_takes(model):
     native, packed, chosen = NativeSteps(model), PackedSteps(model), random.Random(1)

@@ -107,6 +107,7 @@ def compared(seeds, probe, folder):
     return seen
 
 
+@pytest.mark.slow
 def test_random_models_refine_others_as_brute_force_finds(probe, folder):
     assert compared(range(16), probe, folder) == {(Holds, False), (Violated, False), (Violated, True)}
 

@@ -36,6 +36,7 @@ def followed(tmp_path):
     return run
 
 
+@pytest.mark.slow
 def test_the_log_is_a_behaviour_of_raft_with_no_doubt_about_the_state(followed):
     ended, lines, code, answer = followed()
     assert ended == 0
@@ -56,6 +57,7 @@ def test_a_server_that_votes_twice_is_found_where_it_does(followed):
     assert earlier[-1]["term"] == line["term"]
 
 
+@pytest.mark.slow
 def test_a_leader_that_commits_too_early_is_found_where_it_does(followed):
     _, lines, code, answer = followed("eager-commit")
     assert code == Exit.SAFETY
@@ -95,6 +97,7 @@ def test_a_client_that_asks_only_once_may_wait_for_ever(replicated, monkeypatch,
     replicated()
 
 
+@pytest.mark.slow
 def test_the_log_is_a_behaviour_of_raft_whatever_is_late(replicated):
     replicated(runs=15)
 

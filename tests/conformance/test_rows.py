@@ -143,6 +143,7 @@ class Line(Model):
         self.line = [second, first]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", [Server, Line, Pairs, Board, Box])
 def test_both_engines_take_the_same_steps_and_fail_alike(model, probe):
     assert probe.agree(probe.Probe(model())) >= 10

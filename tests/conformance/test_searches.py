@@ -109,6 +109,7 @@ def is_of_a_state(trace, result):
     return trace.fault.action in [prop.name for prop in result.properties if prop.kind in ("invariant", "reachable")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[] if name in FAST else [pytest.mark.full]) for name in MODELS]
 )
@@ -126,6 +127,7 @@ def look(text, compare, probe, folder, *, keep_going):
         return
 
 
+@pytest.mark.slow
 @settings(max_examples=2, **SETTINGS)
 @given(random=randoms, keep_going=st.booleans())
 def test_random_protocols(random, keep_going, compare, probe, meetings, folder):

@@ -303,6 +303,7 @@ def written(body="pass", prop="True"):
     return MODEL.replace("{body}", textwrap.indent(body, "        ")).replace("{prop}", prop)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", BODIES)
 def test_bodies(name, probe, folder):
     kernel = probe.Probe(probe.load(written(BODIES[name]), folder)())
@@ -325,6 +326,7 @@ PROPERTIES = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("prop", PROPERTIES)
 def test_properties(prop, probe, folder):
     kernel = probe.Probe(probe.load(written(prop=prop), folder)())
@@ -390,6 +392,7 @@ class M(Model):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["set", "slots", "bag", "loss"])
 def test_two_networks(form, probe, folder):
     options = {
@@ -400,6 +403,7 @@ def test_two_networks(form, probe, folder):
     assert probe.agree(probe.Probe(probe.load(text, folder)()), most=120) > 20
 
 
+@pytest.mark.slow
 def test_two_queues(probe, folder):
     fifo = ', order="fifo", capacity=2, loss=True'
     text = NETWORKS.format(options=fifo, more=fifo, hello="src=i, dst=j", drop="pass")
@@ -407,6 +411,7 @@ def test_two_queues(probe, folder):
     assert probe.agree(probe.Probe(probe.load(text, folder)()), most=120) > 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("order", "other"), [("any", "duplicates=False"), ("fifo", 'order="fifo"')])
 def test_a_parameter_chooses_the_order(order, other, probe, folder):
     """It is the network that is declared with this order in its text."""
@@ -503,6 +508,7 @@ class M({bases}):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("bases", "body"),
     [("Sister", "pass"), ("Sister, Base", "act = Sister.act"), ("Base", "most = Base.most"),
@@ -610,6 +616,7 @@ class M(Model):
 """
 
 
+@pytest.mark.slow
 def test_collections_in_other_types(probe, solved, folder):
     """What is in them may be too large, and there may be too much of it."""
     model = probe.load(OTHER_TYPES, folder)()

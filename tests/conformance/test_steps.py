@@ -67,6 +67,7 @@ def differing(probe, model):
     return found
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("condition", ["new.v == old.v", "all(new.v[k] == old.v[k] for k in new.Which)"])
 def test_a_change_of_any_value_is_noticed(probe, folder, kind, condition):
@@ -75,6 +76,7 @@ def test_a_change_of_any_value_is_noticed(probe, folder, kind, condition):
     assert differing(probe, model) == 2 * values * (values - 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", LARGE)
 def test_a_change_of_a_large_value_is_noticed(probe, folder, kind):
     first, *others = LARGE[kind]

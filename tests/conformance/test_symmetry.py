@@ -26,6 +26,7 @@ def renamings(types):
         yield {old: new for nodes, order in pairs for old, new in zip(nodes.values(), order, strict=True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "names",
     [("N", "Other"), *(pytest.param((name,), marks=pytest.mark.full) for name in ("N", "Other"))],

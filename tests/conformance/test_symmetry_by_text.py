@@ -86,6 +86,13 @@ def look(text, probe, commute, folder, most, *, with_z3=False):
     return found
 
 
+@settings(max_examples=2, **SETTINGS)
+@given(data=st.data())
+def test_two_random_models(data, probe, programs, commute, folder):
+    look(data.draw(programs.models), probe, commute, folder, most=10)
+
+
+@pytest.mark.slow
 @settings(max_examples=25, **SETTINGS)
 @given(data=st.data())
 def test_random_models(data, probe, programs, commute, folder):

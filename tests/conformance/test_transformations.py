@@ -250,6 +250,7 @@ def labelled_steps(model, state):
     }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("spelling", SPELLINGS)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_faults_timers_processes_and_templates_agree_with_the_oracle(tmp_path, seed, spelling):
@@ -282,6 +283,7 @@ def test_the_compiled_search_finds_the_states_of_the_oracle(tmp_path, spelling):
     assert check(build(tmp_path, spec, spelling, crash=1), keep_going=True).states.distinct == len(reached)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("spelling", SPELLINGS)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_scenario_allows_the_runs_that_match_it(tmp_path, seed, spelling):

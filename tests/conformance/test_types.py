@@ -64,6 +64,7 @@ def key(choose, depth):
     )
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("seed", [*range(10), *(pytest.param(seed, marks=pytest.mark.full) for seed in range(10, 20))])
 def test_keys(seed, probe, folder):
     choose = random.Random(seed)

@@ -28,6 +28,7 @@ def walk(probe, kernel, steps, seed):
         state = choose.choice(ahead or model.initial_states())
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", [TwoPhaseCommit, Gossip], ids=lambda model: model.__name__)
 def test_shipped(model, probe):
     kernel = probe.Probe(model())

@@ -77,6 +77,7 @@ def caught(kind, folder, **parameters):
     return count, left
 
 
+@pytest.mark.slow
 def test_of_31_broken_job_queues_28_are_caught(module, tmp_path):
     """The others charge again, and the idempotency key sees to it that nobody notices: they are right."""
     count, left = caught(module("lease_queue").JobQueue, tmp_path)

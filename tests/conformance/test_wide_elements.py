@@ -167,6 +167,7 @@ def native(model):
     return len(seen), steps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "model",
     [InASet, Collections, *(pytest.param(one, marks=pytest.mark.full) for one in (InABag, InQueues, Neighbours))],

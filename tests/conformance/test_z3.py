@@ -53,6 +53,13 @@ def is_short(text):
     return len(text) < 2_500 and len(re.findall(r"for \w+ in self\.network", text)) < 2
 
 
+@settings(max_examples=2, **SETTINGS)
+@given(data=st.data())
+def test_two_random_models(data, probe, programs, solved, folder):
+    check(data.draw(programs.models.filter(has_formula).filter(is_short)), probe, solved, folder, most=5)
+
+
+@pytest.mark.slow
 @settings(max_examples=12, **SETTINGS)
 @given(data=st.data())
 def test_random_models(data, probe, programs, solved, folder):
@@ -66,6 +73,7 @@ def test_many_random_models(data, probe, programs, solved, folder):
     check(data.draw(programs.models.filter(has_formula)), probe, solved, folder, most=10)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["two-phase-commit", "gossip", "paxos"])
 def test_shipped_models(name, probe, solved):
     assert solved.agree(probe, solved.Solved(find_model(name)()), 12) == 12
@@ -119,6 +127,7 @@ CORNERS = [-(2**40), -9, -8, -7, -3, -2, -1, 0, 1, 2, 3, 7, 8, 9, 2**40]
 UNBOUNDED = [name for name, row in OPERATORS.items() if row.operands[0] == "int" and not row.bitwise]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", UNBOUNDED)
 def test_an_operator_over_numbers_without_an_end(name):
     row = OPERATORS[name]
@@ -136,6 +145,7 @@ def test_an_operator_over_numbers_without_an_end(name):
     assert checked >= len(CORNERS)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("width", [5, 64])
 @pytest.mark.parametrize("name", [name for name, row in OPERATORS.items() if row.operands[0] == "int"])
 def test_an_operator_over_bits(name, width):

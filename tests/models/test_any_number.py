@@ -57,6 +57,7 @@ def chance():
     z3.set_param("smt.random_seed", 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("name", "properties"), PROVED)
 def test_proved_for_any_number_and_not_violated_at_the_smallest(name, properties, seed, chance):
@@ -86,6 +87,7 @@ def taken(monkeypatch):
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [*(pytest.param(name, marks=pytest.mark.full) for name in ("lock-server", "last-writer-wins")), "raft-election"],
@@ -116,6 +118,7 @@ def left_out():
             yield pytest.param(name, goal, lemma.name, id=lemma.name, marks=pytest.mark.full)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "goal", "lemma"), list(left_out()))
 def test_without_a_lemma_a_step_of_three_nodes_at_most_shows_what_is_missing(name, goal, lemma):
     model = find_model(name)
@@ -128,6 +131,7 @@ def test_without_a_lemma_a_step_of_three_nodes_at_most_shows_what_is_missing(nam
     assert any(lemma in cti.contradicts for cti in found)
 
 
+@pytest.mark.slow
 def test_a_later_check_knows_that_a_proof_is_for_any_number(tmp_path):
     model = find_model("lock-server")
     assert quorate.prove(model, for_any=["clients"], cache_dir=tmp_path).sizes == ("clients",)
@@ -160,6 +164,7 @@ class HalfWins(RaftElection):
     properties = [election_safety]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "model",
     [
@@ -222,6 +227,7 @@ class Club(Model):
         return len(self.inside) < 3 or len(self.inside) < self.people
 
 
+@pytest.mark.slow
 def test_a_constant_is_never_recognised_by_its_number():
     assert proved(Club, ["as_many_as_people"]) == ["as_many_as_people"]
     for name in ("as_many_as_tables", "somebody_is_outside"):

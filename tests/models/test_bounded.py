@@ -17,6 +17,7 @@ FAST = [
 SLOW = ["paxos:ForgetfulAcceptor", "paxos:EarliestVote", "raft-tla:DoubleVote", "raft-tla:VoteWithoutLog"]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", [*FAST, *(pytest.param(name, marks=pytest.mark.full) for name in SLOW)])
 def test_as_short_as_the_explorers(name):
     model = find_model(name)

@@ -7,6 +7,7 @@ from quorate.data.verdict import Violated
 from quorate_models.byzantine_generals import ByzantineGenerals
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("generals", [3, 4, 5, pytest.param(6, marks=pytest.mark.full)])
 def test_one_round_of_telling_takes_more_than_three_generals_a_traitor(generals, cache):
     verdict = check(ByzantineGenerals(generals=generals, traitors=1), cache_dir=cache).verdict

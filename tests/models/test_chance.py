@@ -87,6 +87,7 @@ def is_curve(answer, wanted):
         assert holds(ends, value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 def test_gossip_reaches_all_round_by_round(mode):
     found = answers(GossipRounds(nodes=4, mode=mode))
@@ -165,6 +166,7 @@ def ticks_without_leader(least, spread):
     return (c0 * (1 - d) + b * c1) / ((1 - a) * (1 - d) - b * c)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spread", [1, 3])
 def test_raft_without_a_leader(spread):
     found = answers(ElectionTimeouts(spread=spread), schedule="uniform")

@@ -187,6 +187,7 @@ def judged(name, without="no such line"):
         return follow(EtcdLog.model, events, hidden=EtcdLog.hidden)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "events"), [pytest.param("example", 840, marks=pytest.mark.full), ("joint", 809)])
 def test_a_log_of_the_library_is_a_behaviour(name, events):
     answer = judged(name)
@@ -194,6 +195,7 @@ def test_a_log_of_the_library_is_a_behaviour(name, events):
     assert answer.events == events
 
 
+@pytest.mark.slow
 def test_a_leader_without_votes_is_none():
     answer = judged("joint", without='"ReceiveRequestVoteRequest"')
     assert isinstance(answer, Diverges)

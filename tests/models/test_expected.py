@@ -1,5 +1,7 @@
 """Every pinned verdict, and every broken variant's claim of where it is found and where it is hidden."""
 
+import pytest
+
 from quorate import check
 from quorate.data.trace import TEMPORAL
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
@@ -19,6 +21,7 @@ def test_each_pinned_verdict_says_where_it_comes_from(pinned):
     assert [entry["model"] for entry in pinned if not entry["source"]] == []
 
 
+@pytest.mark.slow_after_first
 def test_plain_search_finds_what_is_pinned(expected_of_plain_search, model_of, brute_force, violated_by_runs):
     expected = expected_of_plain_search
     model = model_of(expected["model"])(**expected["parameters"])
@@ -36,6 +39,7 @@ def test_plain_search_finds_what_is_pinned(expected_of_plain_search, model_of, b
         assert not space.violated
 
 
+@pytest.mark.slow_after_first
 def test_the_checker_finds_what_is_said(said, model_of, cache, repository):
     model = model_of(said.name)
     result = check(model(**said.parameters), cache_dir=cache)

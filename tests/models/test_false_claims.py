@@ -480,6 +480,7 @@ def claims(model, word):
     return {prop.name for prop in model.model_properties() if prop.name.startswith(word)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
 def test_what_is_true_is_proved_and_nothing_else(model):
     free = [name for name, one in model.parameters().items() if one.choices is None]
@@ -501,6 +502,7 @@ def false_at(model):
     return {prop.name for prop in model.model_properties() if not all(holds(prop, model.at(state)) for state in seen)}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
 def test_what_is_said_to_be_false_is_false_at_a_small_size(model):
     free = [name for name, one in model.parameters().items() if one.choices is None]

@@ -95,6 +95,7 @@ def named(case, *marks):
     return pytest.param(case, id=f"{case[-1].__name__}-{'-'.join(map(str, case[:5]))}", marks=marks)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("case", [*map(named, CASES), *(named(case, pytest.mark.full) for case in LONG)])
 def test_a_second_text_of_fast_paxos_agrees(case):
     *numbers, model = case

@@ -32,6 +32,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_proved_for_any_number_without_a_lemma(name, repository):
     model = find_model(str(next(repository.glob(f"benchmarks/*/{name}.py"), name)))()

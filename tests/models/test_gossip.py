@@ -33,6 +33,7 @@ def second_text(nodes, highest, mode):
     return len(seen), generated, depth
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 @pytest.mark.parametrize(("nodes", "highest"), [(1, 2), (2, 1), (2, 3), (3, 1)])
 def test_a_second_text_of_the_protocol_has_the_same_counts(nodes, highest, mode, brute_force):
@@ -52,6 +53,7 @@ def test_the_pinned_counts_are_those_of_the_second_text(nodes, pinned):
         assert found == (entry["distinct"], entry["generated"], entry["depth"])
 
 
+@pytest.mark.slow
 def test_convergence_takes_fewest_conversations_when_entries_travel_both_ways(brute_force):
     """Demers et al., section 1.3: push-pull is never slower. The deepest state is the last to hear of an update."""
     depths = {mode: brute_force(Gossip(nodes=3, max_version=1, mode=mode)).depth for mode in ("push", "push-pull")}
@@ -70,6 +72,7 @@ def test_an_invented_version_is_caught(brute_force):
     assert "owner_is_ahead" in brute_force(Inventive(nodes=2)).violated
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", [{"crash": 1}, {"partition": 1}])
 def test_crashes_and_partitions_undo_nothing(faults, brute_force):
     space = brute_force(with_faults(Gossip, **faults)(nodes=3, max_version=1))
@@ -83,11 +86,13 @@ def test_a_partition_delays_an_update_and_a_node_that_stays_down_keeps_its_own(v
     assert violated_by_runs(with_faults(AntiEntropy, crash=1)()) == {"all_informed"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 def test_every_fair_run_converges_despite_lost_exchanges(mode, violated_by_runs):
     assert violated_by_runs(Convergence(nodes=3, max_version=1, mode=mode)) == set()
 
 
+@pytest.mark.slow
 def test_a_lost_reply_leaves_a_push(brute_force):
     """Push-pull with lost replies reaches exactly as many states as push; without losses, as many as push-pull."""
     assert brute_force(Convergence(max_version=1)).distinct == second_text(3, 1, "push")[0]

@@ -149,6 +149,7 @@ def search(text):
 FULL = pytest.mark.full
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "bounds",
     [
@@ -165,6 +166,7 @@ def test_a_second_text_has_the_same_states(bounds):
     assert {name: getattr(result.states, name) for name in second} == second
 
 
+@pytest.mark.slow
 def test_the_last_replica_stands_after_as_many_steps():
     assert search(Text(3, 2, 1, 1, last_stays=True)) == 7
 

@@ -5,6 +5,7 @@ import pytest
 from quorate_models.last_writer_wins import LastWriterWins, TiedTimestamps
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("replicas", "times"), [(1, 3), (2, 1), (2, 3), (3, 2)])
 def test_what_has_been_received_says_what_is_held(replicas, times, brute_force):
     """Each replica has made no write, or one at some time that any of the others have received; nothing else counts."""

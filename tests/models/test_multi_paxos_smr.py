@@ -150,6 +150,7 @@ def test_a_second_text_of_the_specification_agrees(replicas, writes, reads, ball
     assert (states.distinct, states.depth) == (distinct, depth)
 
 
+@pytest.mark.slow
 def test_a_second_text_finds_a_commit_that_comes_early():
     result = check(CommitsEarly())
     assert SecondText(3, 1, 1, 2, missing=1).search() == (None, None, None, len(result.verdict.trace.steps))

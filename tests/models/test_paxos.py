@@ -151,6 +151,7 @@ def named(case, *marks):
     return pytest.param(case, id=f"{case[-1].__name__}-{'-'.join(map(str, case[:5]))}", marks=marks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", [*map(named, SECOND), *(named(case, pytest.mark.full) for case in LONG)])
 def test_a_second_text_of_paxos_agrees(case):
     *numbers, model = case
@@ -171,6 +172,7 @@ def test_a_single_acceptor_is_a_quorum(brute_force):
     assert not space.violated
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("acceptors", [2, *(pytest.param(n, marks=pytest.mark.full) for n in (1, 3, 4))])
 def test_paxos_needs_quorums_of_the_two_phases_to_meet_and_no_more(acceptors):
     """Flexible Paxos, section 3, by experiment: agreement for exactly the sizes with q1 + q2 > acceptors."""

@@ -50,6 +50,7 @@ class Numbers:
                 (self.promises if name == "promise" else self.votes)[p].add(a)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("proposers", [2, 3])
 def test_ranks_allow_what_numbers_allow(proposers):
     model = PaxosLiveness(proposers=proposers)

@@ -28,6 +28,7 @@ PROOFS = [
 MARKED = [pytest.param(*case, marks=[pytest.mark.full] if case[0] == "raft-tla" else []) for case in PROOFS]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "values", "unbounded", "properties"), MARKED)
 def test_proved(name, values, unbounded, properties):
     result = quorate.prove(find_model(name)(**values), properties=properties, unbounded=unbounded)
@@ -39,6 +40,7 @@ def test_proved(name, values, unbounded, properties):
 SIZED = [(name, values, bounds[0], properties) for name, values, bounds, properties in PROOFS if bounds]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("size", [1, 2, *(pytest.param(size, marks=pytest.mark.full) for size in (3, 4))])
 @pytest.mark.parametrize(("name", "values", "bound", "properties"), SIZED)
 def test_what_is_proved_for_every_size_is_not_violated_at_the_smallest(name, values, bound, properties, size):
@@ -58,6 +60,7 @@ def needed():
                 yield pytest.param(name, values, properties, lemma.name, id=f"{name}-{lemma.name}", marks=marks)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "values", "properties", "lemma"), list(needed()))
 def test_each_lemma_is_needed(name, values, properties, lemma):
     model = find_model(name)(**values)

@@ -242,12 +242,14 @@ BOUNDS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bounds", BOUNDS, ids=str)
 def test_a_second_text_has_the_same_states(bounds):
     second = Text(*(bounds[name] for name in ("servers", "max_term", "crashes", "max_log", "in_flight")))
     assert counts(check(find_model("raft")(**bounds))) == search(second)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "bounds",
     [
@@ -309,6 +311,7 @@ MUTANTS = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("broken", "name", "bounds"), MUTANTS, ids=lambda value: getattr(value, "__name__", None))
 def test_a_mutant_is_caught_by_the_property_that_it_breaks(broken, name, bounds):
     result = check(broken(**SMALL | bounds), properties=[name])

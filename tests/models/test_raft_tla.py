@@ -1,5 +1,7 @@
 """Ongaro's TLA+ specification of Raft, beside what `test_expected.py` pins: mutants that its properties must catch."""
 
+import pytest
+
 from quorate import require
 from quorate_models.raft_tla import PROMISES, RaftTla
 
@@ -27,6 +29,7 @@ class Turncoat(RaftTla):
             )
 
 
+@pytest.mark.slow
 def test_a_leader_that_overwrites_its_log_is_caught_by_four_properties(brute_force):
     space = brute_force(OverwritingLeader(servers=2, values=2))
     assert space.violated.keys() == {
@@ -37,6 +40,7 @@ def test_a_leader_that_overwrites_its_log_is_caught_by_four_properties(brute_for
     }
 
 
+@pytest.mark.slow
 def test_a_second_vote_in_a_term_is_caught(brute_force):
     assert {"one_vote_per_term", "election_safety"} <= brute_force(Turncoat(servers=2)).violated.keys()
 

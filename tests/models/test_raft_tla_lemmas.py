@@ -70,6 +70,7 @@ class OverwritingLeader(RaftTla):
         self.log[i] = [self.Entry(term=self.term[i], value=v)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "values",
     [
@@ -106,6 +107,7 @@ def test_a_broken_raft_violates_a_lemma_first(brute_force, broken, values, viola
     assert space.violated == violated
 
 
+@pytest.mark.slow
 def test_a_second_vote_in_a_term_violates_the_lemmas_about_votes(brute_force):
     space = brute_force(LatestVoteOnly(servers=2))
     assert {"votes_were_given", "votes_are_counted_once"} <= space.violated.keys()

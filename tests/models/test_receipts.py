@@ -24,6 +24,7 @@ DOUBTS = {
 QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in shipped_names()]
 )
@@ -40,6 +41,7 @@ LIMITS = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "limit"), LIMITS)
 def test_what_a_model_is_not_meant_for_does_break_it(name, limit, cache):
     model = find_model(name)(**limit.found_at)

@@ -105,6 +105,7 @@ def second_text(primaries, replicas, failures, elections, takeovers=0, *, bug=No
     return len(seen), generated, depth
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("replicas", "failures", "elections"), [(1, 1, 2), (2, 1, 1), pytest.param(1, 2, 2, marks=pytest.mark.full)]
 )
@@ -144,6 +145,7 @@ def test_the_pinned_traces_are_as_long_as_those_of_the_second_text(name, bug, pi
         assert entry["steps"] + 1 == second_text(*DEFAULTS["redis-failover"].values(), bug=bug)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("primaries", "restarts"), [(3, 2), pytest.param(4, 3, marks=pytest.mark.full)])
 def test_two_majorities_share_as_many_voters_as_must_forget(primaries, restarts, cache):
     """Of n primaries n - 1 vote, and a majority is n // 2 + 1: two majorities share 2 (n // 2 + 1) - (n - 1) voters."""
@@ -153,6 +155,7 @@ def test_two_majorities_share_as_many_voters_as_must_forget(primaries, restarts,
         assert isinstance(check(model, cache_dir=cache).verdict, Violated) == (count == restarts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("replicas", "wait", "kept"),
     [(1, 0, False), (1, 1, True), (2, 1, False), pytest.param(2, 2, True, marks=pytest.mark.full)],

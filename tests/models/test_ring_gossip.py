@@ -19,6 +19,7 @@ BOUNDS = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("mode", "order"), BOUNDS)
 @pytest.mark.parametrize("nodes", [2, 3, 4, pytest.param(5, marks=pytest.mark.full)])
 def test_the_bound_holds_and_one_conversation_less_does_not(nodes, mode, order, brute_force):
@@ -50,6 +51,7 @@ class Gossips(AntiEntropy):
         return any(k not in self.has[i] for i in self.N for k in self.N)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("nodes", "calls"), [(2, 1), (3, 3), (4, 4), (5, 6), (6, 8)])
 def test_the_best_order_is_that_of_the_gossips_and_telephones(nodes, calls):
     """2n - 4 calls are enough and needed from n = 4 on (Baker & Shostak, "Gossips and telephones", 1972)."""
@@ -57,6 +59,7 @@ def test_the_best_order_is_that_of_the_gossips_and_telephones(nodes, calls):
     assert len(trace.steps) == calls + 1
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("nodes", "calls"), [(3, 3), (4, 4), (5, 7), (6, 9)])
 def test_around_a_ring_the_best_order_takes_one_call_more_unless_there_are_four(nodes, calls):
     """2n - 3 calls if no four can call in a circle (Kleitman & Shearer, "Further gossip problems", 1980)."""

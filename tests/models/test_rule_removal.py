@@ -388,8 +388,17 @@ GOSSIP_EDITS = [
 ]
 EDITS = {"raft": RAFT_EDITS, "paxos": PAXOS_EDITS, "gossip": GOSSIP_EDITS}
 FAST = {"one vote per term", "no vote below the promise", "nodes never stop calling"}
+
+
+def tier(name, edit):
+    """One edit of each protocol runs in CI, and that of gossip, the cheapest, in `make test`."""
+    if edit.rule not in FAST:
+        return [pytest.mark.full]
+    return [] if name == "gossip" else [pytest.mark.slow]
+
+
 CASES = [
-    pytest.param(name, edit, id=f"{name}: {edit.rule}", marks=[] if edit.rule in FAST else [pytest.mark.full])
+    pytest.param(name, edit, id=f"{name}: {edit.rule}", marks=tier(name, edit))
     for name, edits in EDITS.items()
     for edit in edits
 ]
@@ -416,6 +425,7 @@ def copy_of(tmp_path_factory):
     return copy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "edit"), CASES)
 def test_removing_a_rule_is_reported_as_a_violation(name, edit, copy_of, tmp_path):
     mine = shutil.copytree(copy_of(name), tmp_path / "mine", ignore=shutil.ignore_patterns("__pycache__"))

@@ -45,12 +45,14 @@ def left_out(model, order=None):
 RESIDUE = {2: Fraction(0), 3: Fraction(1, 4), 4: Fraction(11, 27), 5: Fraction(133, 256)}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("nodes", "residue"), RESIDUE.items())
 def test_the_residue_is_the_same_whoever_rings_up_when(nodes, residue):
     model = RumoursAlone(nodes=nodes, k=1)
     assert left_out(model, max) == left_out(model, min) == left_out(model) == residue
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("options", [{"k": 1}, {"k": 2}, {"k": 2, "stopping": "coin"}, {"k": 2, "contacts": "blind"}])
 @pytest.mark.parametrize("schedule", ["free", "uniform"])
 def test_chance_gives_the_same_residue(options, schedule):
@@ -76,6 +78,7 @@ def test_the_residue_of_three_nodes_is_never_nothing(k):
     assert left_out(RumoursAlone(nodes=3, k=k, stopping="coin")) == Fraction(1, (k + 1) ** 2)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("nodes", [3, 4])
 def test_counters_leave_out_fewer_than_coins_and_feedback_fewer_than_the_blind(nodes):
     """Demers et al., section 1.4, on the variations."""

@@ -17,6 +17,7 @@ def parameters_of(entry):
     return {name: value for name, value in values.items() if isinstance(value, int)}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", ["raft", "paxos", "gossip"])
 def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
     entries = tomllib.loads(files("quorate_models").joinpath(f"suites/{name}.toml").read_text())["check"]
@@ -29,6 +30,7 @@ def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
         assert covered, entry["model"]
 
 
+@pytest.mark.slow
 def test_the_flags_of_figure2_add_no_states():
     parameters = {"servers": 2, "max_term": 2, "crashes": 1, "in_flight": 1}
     monitored, plain = (check(model(**parameters)) for model in (Figure2, Raft))

@@ -43,6 +43,7 @@ def always_vacuous(suite):
     return {protocol: left for protocol, names in vacuous.items() if (left := names - can_fail[protocol])}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("suite", sorted((FOLDER / "suites").glob("*.toml")), ids=lambda path: path.stem)
 def test_no_invariant_is_vacuous_throughout_a_protocol_suite(suite):
     assert always_vacuous(suite) == {}

@@ -13,6 +13,7 @@ FILES = sorted((ROOT / "benchmarks" / "survivors").glob("*.toml"))
 PAGE = (ROOT / "docs" / "reference" / "mutation-scores.md").read_text()
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_each_reason_is_one_for_a_mutant_of_the_model(path):
     known = read_survivors(path)

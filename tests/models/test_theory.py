@@ -20,6 +20,7 @@ TABLE = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("model", "mode"), TABLE)
 def test_no_mode_has_all_three_properties(model, mode, brute_force, violated_by_runs):
     small = model(mode=mode, writes=1)
@@ -89,6 +90,7 @@ def test_an_attacker_needs_one_block_more_than_the_merchant_waits_for(confirmati
 COMMAND = re.compile(r"^    quorate check (\S+)((?: -p \w+=[\w-]+)*) +# (holds|violated)\b", re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_every_command_of_the_textbook_page_has_a_pinned_verdict(repository, pinned, model_of, variant_names):
     """The page tells readers what each command comes to."""
 

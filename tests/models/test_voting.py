@@ -61,11 +61,13 @@ SMALL = {"acceptors": 2, "values": 2, "ballots": 2}
 LARGER = {"acceptors": 3, "values": 2, "ballots": 2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("parameters", [SMALL, pytest.param(LARGER, marks=pytest.mark.full)])
 def test_each_step_of_paxos_is_a_step_of_voting_or_none(parameters):
     assert not strangers(Paxos(**parameters), Voting(**parameters), votes_and_promises)
 
 
+@pytest.mark.slow
 def test_an_acceptor_that_forgets_its_promise_does_not_refine_voting():
     assert strangers(ForgetfulAcceptor(**SMALL), Voting(**SMALL), votes_and_promises)
 
@@ -76,6 +78,7 @@ def test_each_step_of_voting_is_a_step_of_consensus_or_none(parameters):
     assert not strangers(voting, Consensus(values=2), chosen_values(voting))
 
 
+@pytest.mark.slow
 def test_the_checker_finds_the_same(cache):
     class ForgetfulVotes(ForgetfulAcceptor):
         properties = []

@@ -118,6 +118,7 @@ def test_the_shipped_models_are_all_registered():
     assert {entry.name for entry in ours} == set(SHIPPED)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", SHIPPED)
 def test_a_shipped_name_loads_a_model(name):
     from quorate import Model
@@ -126,23 +127,27 @@ def test_a_shipped_name_loads_a_model(name):
     assert issubclass(entry.load(), Model)
 
 
+@pytest.mark.slow
 def test_the_command_lists_every_shipped_model_from_another_folder(tmp_path):
     done = quorate("examples", cwd=tmp_path)
     assert done.returncode == 0, done.stderr
     assert [name for name in SHIPPED if name not in done.stdout] == []
 
 
+@pytest.mark.slow
 def test_the_command_is_a_module_too(tmp_path):
     done = subprocess.run([sys.executable, "-m", "quorate", "--version"], cwd=tmp_path, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     assert done.stdout == quorate("--version", cwd=tmp_path).stdout
 
 
+@pytest.mark.slow
 def test_the_command_checks_a_shipped_model_from_another_folder(tmp_path):
     done = quorate("check", "two-phase-commit", cwd=tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_the_schemas_are_there_from_another_folder(tmp_path):
     for command in ("check", "show"):
         assert quorate(command, "--format", "schema", cwd=tmp_path).returncode == 0
@@ -157,6 +162,7 @@ def test_importing_the_language_loads_no_engine():
     assert heavy & loaded == set()
 
 
+@pytest.mark.slow
 def test_the_first_check_loads_only_what_it_needs(tmp_path):
     """What other commands need is installed too, and costs those nothing that do not use it."""
     others = {

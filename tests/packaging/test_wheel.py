@@ -44,11 +44,13 @@ def metadata_file(wheel: zipfile.ZipFile, name: str) -> str:
     return wheel.read(path).decode()
 
 
+@pytest.mark.slow
 def test_nothing_but_the_four_packages_is_at_the_top_level(wheel):
     top = {path.split("/")[0] for path in wheel.namelist()}
     assert {name for name in top if not name.endswith(".dist-info")} == set(ROOTS.values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("root", "package"), ROOTS.items())
 def test_every_file_of_a_package_is_in_the_wheel_and_no_other(wheel, repository, root, package):
     files = (path.relative_to(repository / root) for path in (repository / root / package).rglob("*") if path.is_file())

@@ -11,6 +11,7 @@ import pytest
 yaml = pytest.importorskip("yaml")
 
 
+@pytest.mark.slow
 def test_a_failure_is_drawn_in_the_summary(repository, tmp_path, quorate, monkeypatch):
     if shutil.which("bash") is None:
         pytest.skip("there is no bash")

@@ -186,6 +186,7 @@ def undeclared(repository: Path) -> set[str]:
     return {name for name in third_party if not declared & {canonical(p) for p in providers.get(name, [name])}}
 
 
+@pytest.mark.slow
 def test_imports_keep_to_the_layers(repository):
     assert violations(repository) == []
 
@@ -201,6 +202,7 @@ def between_folders(imports: dict[str, set[str]], package: str) -> dict[str, set
     return found
 
 
+@pytest.mark.slow
 def test_no_modules_import_each_other(repository):
     """Nobody can read one of them alone."""
     imports = modules_imported(repository, for_types=True)
@@ -241,6 +243,7 @@ def test_a_test_lies_where_its_source_does(repository):
     ] == []
 
 
+@pytest.mark.slow
 def test_kept_code_is_not_used_when_what_it_was_made_by_has_changed(repository):
     """The order of values is that of `quorate.language`. Machine code that was kept did not depend on that package, so
     a mistake that was mended there would have stayed in the caches of users."""
@@ -268,6 +271,7 @@ def test_a_cycle_is_found():
     assert list(cycles({"a": {"b"}, "b": {"c"}, "c": {"b"}, "d": {"a", "d"}})) == [["b", "c"], ["d"]]
 
 
+@pytest.mark.slow
 def test_every_import_is_of_a_declared_dependency(repository):
     assert undeclared(repository) == set()
 

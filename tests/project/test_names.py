@@ -27,6 +27,7 @@ def definitions(repository):
     return found
 
 
+@pytest.mark.slow
 def test_no_two_classes_have_one_name(definitions):
     """Five classes were called `Row`, and the folder alone told them apart."""
     classes = defaultdict(list)
@@ -37,6 +38,7 @@ def test_no_two_classes_have_one_name(definitions):
     assert {name: places for name, places in classes.items() if len(places) > 1} == {}
 
 
+@pytest.mark.slow
 def test_a_thing_is_called_by_its_word(repository, definitions):
     """CONTRIBUTING.md has the words, and what not to say instead."""
     _, _, table = (repository / "CONTRIBUTING.md").read_text().partition(HEAD)

@@ -42,6 +42,7 @@ def project(request, tmp_path, monkeypatch):
     return folder
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("project", "line"), TYPED, indirect=["project"], ids=[f"{release.name}: {line}" for release, line in TYPED]
 )
@@ -53,6 +54,7 @@ def test_what_was_typed(project, line, request, capsys):
         assert list(ANSWERS["lacking"](known["json"], json.loads(capsys.readouterr().out))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("project", RELEASES, indirect=True, ids=lambda release: release.name)
 def test_what_was_programmed(project):
     # pytest in pytest would take over the modules of this one

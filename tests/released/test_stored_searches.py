@@ -28,6 +28,7 @@ def test_each_format_has_a_search():
     assert [folder.name for folder in FORMATS] == [f"format_{number}" for number in range(1, FORMAT + 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stored", FORMATS, ids=lambda folder: folder.name)
 def test_it_goes_on(stored, tmp_path):
     folder = shutil.copytree(stored, tmp_path / "levels")
@@ -53,6 +54,7 @@ EDITS = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("stored", FORMATS, ids=lambda folder: folder.name)
 @pytest.mark.parametrize("edit", EDITS)
 def test_only_the_search_of_the_same_model_goes_on(stored, edit, tmp_path):

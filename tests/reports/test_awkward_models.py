@@ -56,6 +56,7 @@ def shop(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "words",
     [
@@ -102,6 +103,7 @@ NAMES = sorted({
 })  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("declared", ["Int(0, 2, init=0)", "Param(1)", "Map(Place, Int(0, 1), init=0)", "Node(3)"])
 def test_any_name_works_or_is_refused_by_name(tmp_path, declared):
     path, refused = tmp_path / "shop.py", set()

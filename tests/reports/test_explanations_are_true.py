@@ -119,6 +119,7 @@ def check_reason(reason, expected, space, seen):
         check_reason(part, not expected, space, seen)
 
 
+@pytest.mark.slow
 def test_random_conditions():
     rng, model, seen = random.Random(3), Sample(), Counter()
     [state] = model.initial_states()

@@ -102,6 +102,7 @@ def apply_fairness_hint(body, hint):
     return f"{body}    {re.match(r'with (fairness = .*]) it', hint)[1]}\n"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("body", "expected"), UNFAIR.values(), ids=UNFAIR)
 def test_a_fairness_hint_predicts_the_verdict(body, expected, load):
     hint = verdict_of(load(body)).trace.reasons[-1]
@@ -154,6 +155,7 @@ OVERFLOW = """
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("body", "name", "is_accepted"),
     [

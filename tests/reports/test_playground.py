@@ -63,6 +63,7 @@ def test_no_traceback_reaches_the_page(monkeypatch):
     assert text.startswith("internal error: TypeError")
 
 
+@pytest.mark.slow
 def test_a_proof_is_that_of_the_command(quorate):
     answer, text = ask("proved", REPAIRED)
     shown = quorate("prove", "model.py").out
@@ -80,6 +81,7 @@ def test_a_walk_leads_to_the_failure_that_was_found():
     assert "charged_once fails here" in playground.walked(JOBS, 80, f"path={path}", lambda _: None)["explorer"]
 
 
+@pytest.mark.slow
 def test_each_broken_variant_can_stand_in_a_file_of_its_own():
     """As the gallery links to them."""
     shown = [one for _, model in shipped_models() for one in variants(model)]

@@ -40,6 +40,7 @@ def test_random_walks_follow_processes(quorate, tmp_path):
     assert quorate("simulate", tmp_path / "jobs.py", "--walks", "100").code == 12
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_command_knows_processes(command, quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

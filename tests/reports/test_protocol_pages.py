@@ -13,7 +13,7 @@ import pytest
 from reader import BLOCK
 
 # each searches millions of states of Raft
-pytestmark = pytest.mark.full
+pytestmark = pytest.mark.slow
 
 
 def normalized(text):

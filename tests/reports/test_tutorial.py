@@ -63,6 +63,7 @@ def as_shown(body: str, quorate) -> str:
     return body if re.fullmatch(pattern, TIME.sub("", now)) else now
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PAGES)
 def test_a_page_does_what_it_says(name, quorate, repository, monkeypatch):
     # z3 may take longer on a busy machine, and then says less

@@ -53,12 +53,14 @@ def try_one(number, trace, folder, monkeypatch, quorate, *, graph=False):
     assert shown, arguments
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.usefixtures("patience")
 @pytest.mark.parametrize("number", [*range(60), *KNOWN])
 def test_a_hostile_input_gets_a_clean_answer(number, trace, tmp_path, monkeypatch, quorate):
     try_one(number, trace, tmp_path, monkeypatch, quorate)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.usefixtures("patience")
 @pytest.mark.parametrize("number", range(30))
 def test_a_hostile_input_of_a_graph_gets_a_clean_answer(number, trace, tmp_path, monkeypatch, quorate):

@@ -39,6 +39,7 @@ def found_in(path, entry):
     return refused.value.diagnostics
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("entry", ENTRIES, ids=lambda entry: entry.code)
 def test_each_example_is_that_mistake_at_that_place(entry, written):
     source = entry.source()

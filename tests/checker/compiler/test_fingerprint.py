@@ -154,6 +154,7 @@ SOURCES = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("source", SOURCES)
 def test_an_edit_that_changes_the_compiled_model_changes_it(source, digest, tmp_path):
     """A value of an unknown type had an empty fingerprint, so `--resume` kept a stale "holds". The oracle is the IR."""

@@ -351,6 +351,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("body", REFUSED)
 def test_what_a_step_cannot_do_is_met_with_what_it_can(errors, body):
     check_one(in_body(errors, body), *REFUSED[body])

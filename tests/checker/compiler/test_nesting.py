@@ -89,6 +89,7 @@ def deepest(make, written):
     return written(make, low)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", DEEP)
 def test_all_engines_go_as_deep_as_the_compiler(kind, written):
     model = deepest(DEEP[kind], written)

@@ -40,6 +40,7 @@ def test_each_reason_has_a_sentence(reasons):
     assert {name: classes(tree) - worded(tree) for name, tree in reasons.items()} == {name: set() for name in reasons}
 
 
+@pytest.mark.slow
 def test_each_reason_is_given_by_somebody(repository, reasons):
     calls = set[str]()
     for root in ("checker", "reports"):

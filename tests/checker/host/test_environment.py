@@ -64,6 +64,7 @@ def test_an_unsupported_platform_gets_one_message(llvmlite, tmp_path):
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", ["1", "2"])
 def test_asserts_are_a_part_of_the_model_whatever_python_leaves_out(level, tmp_path):
     """Native Python took the step at which the compiled model fails: an internal error."""

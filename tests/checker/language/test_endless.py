@@ -45,6 +45,7 @@ def test_a_proof_needs_no_range():
     assert isinstance(prove(Count).verdict, Proved)
 
 
+@pytest.mark.slow
 def test_what_is_wrong_is_not_proved():
     found = {one.name: one.verdict for one in prove(Wrong, max_time=2).properties}
     assert not isinstance(found["no_more_than_sent"], Proved)

@@ -75,6 +75,7 @@ def states_of(model):
     return seen
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("base", [Talk, Queued])
 @pytest.mark.parametrize(
     "faults",

@@ -211,6 +211,7 @@ def test_an_edit_counts_also_within_a_second_and_to_the_same_length(write, monke
     monkeypatch.delitem(sys.modules, "limits", raising=False)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("source", [".sizes", "shop.sizes", "sizes", "."])
 @pytest.mark.parametrize("here", [".", "shop", "elsewhere"])
 def test_a_file_in_a_package_may_import_its_neighbours_in_any_way(write, monkeypatch, tmp_path, source, here):

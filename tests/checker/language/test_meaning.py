@@ -66,6 +66,7 @@ def spellings(kind, value):
         yield from (value, value.value, str(value), repr(value.value))
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", VARIABLES)
 def test_each_way_to_write_a_value_means_it_and_no_other(name):
     kind = VARIABLES[name]

@@ -31,6 +31,7 @@ def _in_a_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("export", ["from proto.model import Counter", "from .model import Counter"])
 @pytest.mark.parametrize(
     "imports", ["from proto.limits import TOP", "from .limits import TOP", "from . import limits; TOP = limits.TOP"]

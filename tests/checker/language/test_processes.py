@@ -206,6 +206,7 @@ def test_a_process_waits_for_a_message_of_several_types():
     assert check(Calls, z3_time=0).verdict.name == "holds"
 
 
+@pytest.mark.slow
 def test_a_process_draws_what_is_random():
     class Coin(Model):
         Side = Random(Bool())

@@ -56,6 +56,7 @@ def test_a_gate_has_what_needs_the_state_and_one_argument():
     assert gates(Mail) == {"turn": (1, "d", False), "ping": (2, "d", False), "hear": (0, None, True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_symmetric", [False, True])
 def test_each_action_takes_the_steps_that_python_takes(is_symmetric, monkeypatch):
     monkeypatch.setattr(symmetry, "LARGE", 0)

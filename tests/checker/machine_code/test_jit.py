@@ -248,6 +248,7 @@ def test_two_threads_compile_load_and_run(tmp_path: Path) -> None:
     assert len(list(tmp_path.iterdir())) == 4
 
 
+@pytest.mark.slow
 def test_code_that_the_cycle_collector_finds_is_given_back_cleanly() -> None:
     """Finalised in arbitrary order, an engine once outlived its LLVM context, and took the process with it."""
     compiled = compile_module(sum_below, "", None)

@@ -108,6 +108,7 @@ def values(draw, kind):
     return kind.unrank(draw(st.integers(0, kind.cardinality - 1)))
 
 
+@pytest.mark.slow
 @FEW
 @given(types(), st.data())
 def test_round_trip(kind, data):
@@ -117,6 +118,7 @@ def test_round_trip(kind, data):
     assert decode(kind, number) == value
 
 
+@pytest.mark.slow
 @FEW
 @given(types(), st.data())
 def test_equal_values_are_equal_bits(kind, data):
@@ -124,6 +126,7 @@ def test_equal_values_are_equal_bits(kind, data):
     assert (encode(kind, one) == encode(kind, other)) == (one == other)
 
 
+@pytest.mark.slow
 @FEW
 @given(types(others=lambda _: st.nothing()), st.data())
 def test_ranks_are_in_order(kind, data):
@@ -139,6 +142,7 @@ def test_ranks_are_in_order(kind, data):
         assert (encode(kind, one) < encode(kind, other)) == (ranks[0] < ranks[1])
 
 
+@pytest.mark.slow
 @FEW
 @given(st.lists(types(), min_size=1, max_size=4), st.data())
 def test_states(kinds, data):
@@ -167,6 +171,7 @@ def seen_of(draw, data):
     return data
 
 
+@pytest.mark.slow
 @given(types(), st.data())
 def test_what_is_seen_of_a_value_is_known_of_its_bits(kind, data):
     """Machine code compares bits, where Python compares values."""
@@ -181,6 +186,7 @@ def test_what_is_seen_of_a_value_is_known_of_its_bits(kind, data):
                 assert is_like == fits(kind.to_data(value), seen)
 
 
+@pytest.mark.slow
 @FEW
 @given(types(), types(), st.data())
 def test_what_no_value_is_like_is_known_too(kind, elsewhere, data):

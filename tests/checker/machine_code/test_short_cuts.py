@@ -139,6 +139,7 @@ class Post(Model):
         self.network.send(self.Card(n=m.n))
 
 
+@pytest.mark.slow
 def test_steps_that_are_known_to_be_dropped_are_counted_like_others():
     messages = [(kind, n) for kind in ("letter", "card") for n in range(40) if (kind, n) != ("card", 7)]
     networks = [list(some) for size in range(3) for some in itertools.combinations(messages, size)]

@@ -55,6 +55,7 @@ def test_what_is_not_known_is_an_error(line):
         object_code(FUNCTION.format(line))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "model",
     [TwoPhaseCommit(resource_managers=7), ManagerCrashes(resource_managers=2), Raft(servers=2, in_flight=1), Gossip()],

@@ -55,6 +55,7 @@ def ended(question):
     return answer if isinstance(answer, Exit) else Exit.HOLDS if answer.found else Exit.INCONCLUSIVE
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("question", QUESTIONS)
 def test_a_limit_holds_from_the_beginning(question):
     # what z3 can prove needs no initial state

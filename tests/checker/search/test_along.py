@@ -108,6 +108,7 @@ STEPS = {
 }
 
 
+@pytest.mark.slow
 def test_any_sequence_is_possible_just_if_some_run_matches_it(all_runs):
     draw = random.Random(5)
     known = {True: 0, False: 0}
@@ -173,6 +174,7 @@ class Shorter(Watched):
         return self.seen == 0 or self.left > 0
 
 
+@pytest.mark.slow
 def test_only_runs_that_take_all_steps_are_judged():
     draw, model = random.Random(8), Shorter()
     verdicts = []

@@ -94,6 +94,7 @@ def test_both_engines_begin_alike(model, tmp_path):
     assert sum(compiled.cuts.values()) == cut
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", SHIPPED)
 def test_shipped_models_begin_alike(name, tmp_path):
     compiled, native, _ = made(find_model(name)(), tmp_path)

@@ -33,6 +33,7 @@ def found(model, options, threads):
     return replace(result, seconds=Seconds(0.0, 0.0, 0.0, 0.0), memory_bytes=0)
 
 
+@pytest.mark.slow_after_first
 def test_more_threads_find_what_one_finds(in_small_batches, searched_in_memory):
     model, options = searched_in_memory
     alone, two, three = (found(model, options, threads) for threads in (1, 2, 3))
@@ -112,6 +113,7 @@ class Switching:
         return result
 
 
+@pytest.mark.slow_after_first
 def test_optimised_code_goes_on_where_the_other_was(in_small_batches, monkeypatch, searched_in_memory, request):
     model, options = searched_in_memory
     switching = Switching(monkeypatch)

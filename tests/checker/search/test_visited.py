@@ -77,6 +77,7 @@ def check_against_dictionary(store: VisitedStates, batches: Iterable[list[State]
     return growths
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [1, 2, 3, 8])
 def test_random_states_with_repetitions_through_several_growths(search_code: dict[int, Compiled], words: int) -> None:
     """Some successors repeat at once, some after a while, some never, over more states than the first index holds."""
@@ -94,6 +95,7 @@ def test_random_states_with_repetitions_through_several_growths(search_code: dic
         assert check_against_dictionary(store, batches) >= 1
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("words", [1, 2])
 @pytest.mark.parametrize("position", [0, 31, 47])
 def test_states_that_differ_in_few_bits(search_code: dict[int, Compiled], words: int, position: int) -> None:

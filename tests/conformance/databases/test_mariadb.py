@@ -132,12 +132,14 @@ def play(address, orders, clients, level, seed, most, *, is_new=False):
         assert orders.compare(server, orders.NEW_MARIADB if is_new else orders.MARIADB, level, seed, most) > 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(3))
 def test_a_model_has_the_database_that_clients_see(mariadb, orders, level, seed):
     play(mariadb, orders, (1, 2), level, seed, most=10)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.full) for seed in range(100, 120))])
 def test_a_newer_one_refuses_what_has_changed(mariadb, orders, seed):
     play(mariadb, orders, (1, 2), "repeatable read", seed, most=10, is_new=True)

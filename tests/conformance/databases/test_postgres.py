@@ -107,6 +107,7 @@ class Server:
 LEVELS = ["read committed", "repeatable read", "serializable"]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(5))
 def test_a_model_has_the_database_that_clients_see(postgres, orders, level, seed):

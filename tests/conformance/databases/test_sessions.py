@@ -83,11 +83,13 @@ def rows(model, state, name):
 LEVELS = ["read committed", "repeatable read", "serializable"]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 def test_a_run_can_be_typed_into_a_server(postgres, level):
     compare(Postgres(level), lambda: psycopg.connect(postgres, autocommit=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "level", ["repeatable read", *(pytest.param(level, marks=pytest.mark.full) for level in LEVELS[::2])]
 )

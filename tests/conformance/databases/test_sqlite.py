@@ -175,6 +175,7 @@ def orders(most):
 MODES = ["deferred", "immediate"]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("seed", range(2))
 def test_a_model_has_the_sqlite_that_clients_see(tmp_path, mode, seed):

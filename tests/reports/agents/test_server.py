@@ -36,6 +36,7 @@ async def ask(client, tool, most=MOST_LINES, **arguments):
     return answer
 
 
+@pytest.mark.slow
 def test_from_an_empty_folder_to_a_receipt(tmp_path):
     """A found bug, a mended model and a receipt, over standard input and output."""
 
@@ -86,6 +87,7 @@ def test_what_is_not_in_the_project_is_refused(project):
     assert [path.name for path in project.iterdir()] == ["link.py"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "limits", "said"),
     [

@@ -37,6 +37,7 @@ def is_clean(outcome):
 # -- exit codes
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [
@@ -145,6 +146,7 @@ def test_json_counts_are_those_of_a_counter(quorate, models):
     assert data["verdict"] == "holds"
 
 
+@pytest.mark.slow
 def test_json_says_what_was_cut(quorate, models):
     data = json.loads(quorate("check", f"{models}:Bounded", "--format", "json").out)
     assert data["verdict"] == "holds within bounds"
@@ -178,6 +180,7 @@ def test_a_model_is_described_in_paragraphs(quorate):
     assert shown.count("\n\n") > 3
 
 
+@pytest.mark.slow
 def test_json_of_examples(quorate, models):
     assert {item["name"] for item in json.loads(quorate("examples", "--format", "json").out)["models"]} >= SHIPPED
     data = json.loads(quorate("examples", "paxos", "--format", "json").out)
@@ -188,6 +191,7 @@ def test_json_of_examples(quorate, models):
     assert [(item["name"], item["is_bound"]) for item in data["parameters"]] == [("limit", False), ("most", True)]
 
 
+@pytest.mark.slow
 def test_examples_are_listed_by_idea_as_the_page_of_protocols_has_them(quorate, repository):
     """Each shipped model stands under the heading of the page that describes it, once."""
     page = (repository / "docs/reference/protocols.md").read_text()
@@ -208,6 +212,7 @@ def test_examples_are_listed_by_idea_as_the_page_of_protocols_has_them(quorate, 
     assert astray == []
 
 
+@pytest.mark.slow
 def test_each_example_is_shown_with_its_variants(quorate):
     for item in json.loads(quorate("examples", "--format", "json").out)["models"]:
         assert item["error"] is None
@@ -219,6 +224,7 @@ def test_each_example_is_shown_with_its_variants(quorate):
 # -- sweeps
 
 
+@pytest.mark.slow
 def test_a_sweep_is_the_product_and_exits_with_the_worst(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe", "-p", "limit=1..3", "--format", "json")
     data = json.loads(outcome.out)
@@ -303,6 +309,7 @@ def test_the_default_folder_costs_the_files_but_not_the_verdict(quorate, models)
     assert len(outcome.err.strip().splitlines()) == 1
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("written", [0, 1, 2])
 @pytest.mark.parametrize("format", ["text", "json"])
 def test_a_disk_that_fills_up_leaves_what_was_saved_and_says_so(quorate, models, monkeypatch, written, format):
@@ -331,6 +338,7 @@ def test_a_disk_that_fills_up_leaves_what_was_saved_and_says_so(quorate, models,
     assert ("no more of the trace" in line) == (written > 0)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no /dev/full here")
 @pytest.mark.parametrize(("model", "code"), [("Counter", Exit.INTERNAL), ("Unsafe", Exit.SAFETY)])
 def test_a_full_disk_behind_the_output_costs_no_verdict(start, models, model, code):
@@ -376,6 +384,7 @@ class Stumbling(Model):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("step", "distinct"),
     [

@@ -43,6 +43,7 @@ def cure_of(text):
     return wrong[0].hint if wrong else None
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "declared",
     [

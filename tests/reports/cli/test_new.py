@@ -55,6 +55,7 @@ def test_the_bug_can_be_repaired(quorate, like):
     assert quorate("check", "model.py", "--no-z3").code == Exit.HOLDS
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("like", ["queue", "cache", "lock", "worker", pytest.param("messages", marks=pytest.mark.full)])
 def test_the_repair_is_proved_for_any_number_of_nodes(quorate, like):
     """Nobody writes a lemma, and the model says Node(2)."""
@@ -66,6 +67,7 @@ def test_the_repair_is_proved_for_any_number_of_nodes(quorate, like):
     assert [item["proof"]["for_any"] for item in proof["properties"]] == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("like", STARTERS)
 def test_a_proof_shows_the_bug_too(quorate, like):
     """It used to ask for a lemma, since the state in which z3's step begins cannot be reached."""

@@ -77,6 +77,7 @@ def models(tmp_path, monkeypatch):
     Path("models.py").write_text(MODELS)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", ["Unasked", "Stuck", "Idle", "Cut", "Unborn"])
 def test_check_says_so_in_every_format(models, quorate, name):
     data = json.loads(quorate("check", f"models.py:{name}", "--format", "json").out)
@@ -114,6 +115,7 @@ class Log(Adapter):
 SILENT = '{"action": null, "arguments": {}, "state": {}}\n'
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("arguments", "files"),
     [

@@ -81,6 +81,7 @@ def counted(monkeypatch):
     os.close(log)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("command", "searches"),
     [

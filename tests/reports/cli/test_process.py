@@ -25,6 +25,7 @@ def test_a_reader_that_leaves_early_changes_nothing(start, models):
     assert Path("here/small.trace.json").exists()
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("arguments", "closed", "code"),
     [
@@ -90,6 +91,7 @@ def test_an_encoding_without_arrows_gets_plain_signs(models, start):
     assert out.startswith("x small fails after 2 steps")
 
 
+@pytest.mark.slow
 def test_a_folder_whose_name_is_not_ascii_is_one_like_any_other_in_the_c_locale(models, tmp_path):
     folder = tmp_path / "gr\u00f6\u00dfe"
     folder.mkdir()
@@ -119,6 +121,7 @@ class Endless(Model):
 """
 
 
+@pytest.mark.slow
 def test_an_interrupted_search_ends_with_its_counts(start, as_published):
     Path("endless.py").write_text(ENDLESS)
     terminal, end = pty.openpty()
@@ -149,6 +152,7 @@ def test_the_screen_stays_free_of_what_is_not_needed():
     assert done.stdout.strip() == "[]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [["--no-z3"], []], ids=["without z3", "with z3 beside"])
 def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(models, tmp_path, options):
     heavy = [

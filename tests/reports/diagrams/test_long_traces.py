@@ -113,6 +113,7 @@ def runs():
     return long_run(LENGTH), long_run(2 * LENGTH)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("way", WAYS)
 def test_twice_the_steps_take_twice_the_work(runs, way, monkeypatch):
     monkeypatch.setattr(positions, "FAR", 20)
@@ -131,6 +132,7 @@ class Flip(Model):
         self.n = 1 - self.n
 
 
+@pytest.mark.slow
 def test_a_run_of_twice_the_length_takes_twice_the_work_to_follow():
     states = [StepData("flip", {}, {"n": number % 2}) for number in range(1600)]
     one, two = (lines(rerun, Flip(), Trace("Flip", {}, "run", None, tuple(states[:length]))) for length in (800, 1600))

@@ -428,6 +428,7 @@ def hostile(draw):
     )  # fmt: skip
 
 
+@pytest.mark.slow
 @given(hostile())
 def test_any_trace_is_drawn_and_no_text_in_it_breaks_the_drawing(trace):
     diagram = sequence(trace)

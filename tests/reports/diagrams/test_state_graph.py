@@ -201,6 +201,7 @@ def test_the_legend_explains_what_occurs_and_nothing_else(odd, quorate, lights):
     assert "on the way" not in dot
 
 
+@pytest.mark.slow
 @needs_dot
 def test_rows_are_in_the_order_of_the_distance(quorate):
     arguments = ("show", "lock-server", "-p", "clients=2", "--format")
@@ -330,6 +331,7 @@ def test_graphml_is_what_networkx_reads(quorate):
 # -- files
 
 
+@pytest.mark.slow
 @needs_dot
 def test_the_name_of_the_file_says_the_format(quorate, lights):
     for name in ("a.svg", "b.png", "deep/er/c.json", "d.DOT", "e.graphml", "f.txt", "g.gv"):
@@ -372,6 +374,7 @@ def saved(quorate, lights):
     return "here/not_both.trace.json"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("radius", "size"), [(0, 3), (1, 7)])
 def test_the_states_near_a_trace(quorate, lights, saved, radius, size):
     done = quorate("show", lights, "--around", saved, "--radius", radius, "--format", "json")
@@ -390,6 +393,7 @@ def test_the_radius_is_1_if_nothing_is_said(quorate, lights, saved):
 # -- what is refused
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -443,6 +447,7 @@ def test_a_space_too_large_to_draw_names_the_ways_out(quorate):
         assert option in done.err
 
 
+@pytest.mark.slow
 def test_more_is_drawn_where_more_is_asked_for(quorate):
     arguments = ("show", "two-phase-commit", "--format", "dot")
     assert quorate(*arguments).code == Exit.USAGE

@@ -218,6 +218,7 @@ def commands(text):
     return found
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("model", "code", "titles"),
     [
@@ -303,6 +304,7 @@ def test_whatever_ends_a_check_is_told_in_its_format(quorate, arguments):
     assert junit.code == github.code == quorate("check", *arguments).code != Exit.HOLDS
 
 
+@pytest.mark.slow
 def test_lint_annotates_each_mistake_at_its_place(quorate):
     Path("bad.py").write_text(
         "from quorate import Int, Model, action\n\n\nclass Bad(Model):\n    x = Int(0, 3, init=0)\n\n"

@@ -73,11 +73,13 @@ def one(value):
     return Trace("M", {}, "deadlock", None, (StepData(None, {}, {"x": value}),))
 
 
+@pytest.mark.slow
 @given(data)
 def test_any_value_comes_back_as_it_was(value):
     assert unordered(through_itf(one(value)).steps[0].state["x"]) == unordered(value)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.none() | names, values), min_size=1, max_size=3), values, st.sets(names), st.data())
 def test_any_trace_comes_back_as_it_was(calls, parameters, variables, drawn):
     states = [{f"v{name}": drawn.draw(data) for name in variables} for _ in calls]

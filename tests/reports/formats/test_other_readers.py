@@ -7,6 +7,8 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
+
 from quorate.data.trace import StepData, Trace
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.mermaid import MOST, sequence_to_mermaid
@@ -49,6 +51,7 @@ def test_classes_of_a_suite_have_the_package_that_jenkins_reads(quorate, models)
     assert [case.get("classname") for case in cases] == ["services.jobs.Counter"]
 
 
+@pytest.mark.slow
 def test_a_log_with_colours_is_no_terminal(models):
     Path("quorate.toml").write_text(f'[[check]]\nmodel = "{models}:Counter"\n')
     environment = os.environ | {"FORCE_COLOR": "1"}
@@ -58,6 +61,7 @@ def test_a_log_with_colours_is_no_terminal(models):
     assert b"\x1b[1A" not in done.stderr
 
 
+@pytest.mark.slow
 def test_bash_gets_a_file_with_a_space_as_one_word():
     for name in ("my model.py", "a[b].py", "ab.py", "plain.py"):
         Path(name).touch()

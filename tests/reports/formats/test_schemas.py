@@ -25,6 +25,7 @@ def test_there_is_one_for_each_command_that_writes_json():
     assert set(names()) == {name for name, command in COMMANDS.items() if writes_json(command)} | {"trace"}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", sorted(set(names()) - {"trace"}))
 def test_a_schema_is_sound_and_needs_no_other_file(quorate, name):
     """Each command shows that of what it writes, and needs no model for it."""

@@ -51,6 +51,7 @@ def traces(draw):
     )
 
 
+@pytest.mark.slow
 @given(traces())
 def test_a_trace_comes_back_as_it_was(trace):
     again = trace_from_data(json.loads(trace_to_json(trace)))
@@ -59,6 +60,7 @@ def test_a_trace_comes_back_as_it_was(trace):
     assert (again.reproduce, again.source) == (trace.reproduce, trace.source)
 
 
+@pytest.mark.slow
 @given(st.data())
 def test_a_file_cut_short_or_changed_anywhere_is_read_or_refused_but_never_crashes(tmp_path_factory, data):
     text = trace_to_json(data.draw(traces())).encode(errors="backslashreplace")

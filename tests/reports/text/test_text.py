@@ -63,6 +63,7 @@ def test_a_search_that_was_stopped(golden, stopped, width):
     golden(f"stopped-{width}.txt", check_to_text(stopped, width=width))
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("variables", [1, 200])
 @pytest.mark.parametrize("steps", [3, 2000])
 def test_an_answer_is_never_longer_than_a_reader_takes_in(violated, variables, steps):
@@ -95,6 +96,7 @@ def test_no_line_is_wider_than_the_page_but_commands_and_paths(violated, bounded
     assert not any(line.endswith(" ") for line in lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [40, 80, 120])
 @pytest.mark.parametrize("spec", [None, "two-phase-commit", "paxos", "raft-tla", "gossip", "paxos:EarliestVote"])
 def test_no_line_of_a_list_is_wider_than_the_page(quorate, monkeypatch, width, spec):

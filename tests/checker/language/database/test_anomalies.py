@@ -158,6 +158,7 @@ def at_level(model, level, system=Postgres):
     return type(model.__name__, (model,), {"db": system(level), "__module__": __name__})
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", ANOMALIES)
 def test_a_level_has_its_anomalies(model, level):

@@ -77,6 +77,7 @@ class Dice(Model):
         return self.points >= 3
 
 
+@pytest.mark.slow
 def test_whoever_throws_wants_little_or_much():
     """f(3) = 1. From 2: a die 1/6, a coin 2/3. From 1: a die 1/6 + f(2)/6, a coin 1/3 + 2 f(2)/3.
     From 0: a die 1/6 + f(2)/6 + f(1)/6, a coin f(2)/3 + 2 f(1)/3."""
@@ -354,6 +355,7 @@ def test_what_only_a_question_needs_is_no_mistake():
     assert warnings(Asks(), compile_model(Asks())) == ()
 
 
+@pytest.mark.slow
 def test_all_that_quorate_exports_can_be_imported_without_scipy():
     """`from quorate import *`, which once had all of it, failed where the extra was not installed."""
     code = "import sys; sys.modules['scipy'] = None; import quorate; [getattr(quorate, name) for name in quorate._LATE]"

@@ -180,6 +180,7 @@ class Handover(Model):
         self.free = self.forgets == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("forgets", [0, 1])
 def test_processes_that_are_all_done_are_no_deadlock(forgets, tmp_path):
     """Each engine called a run that had come to its end a deadlock."""

@@ -86,6 +86,7 @@ def test_one_state_less_is_another_digest(digest, cache):
     assert digest(Hole()) != digest(Grid())
 
 
+@pytest.mark.slow
 def test_the_digests_of_different_spaces_differ(digest):
     digests = [digest(Grid(size=size)) for size in range(30)]
     assert len(set(digests)) == len(digests)

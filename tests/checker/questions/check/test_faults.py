@@ -190,6 +190,7 @@ class Counting(Model):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "step", ["self.n += 1", "self.n -= 1", "self.n += 3", "self.n -= 2", "self.m[i] += 2", "self.log.append(True)"]
 )

@@ -78,6 +78,7 @@ def is_valid_by_brute_force(text, states, top):
         return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("samples", [decide.SAMPLES, 0], ids=["with samples", "z3 alone"])
 def test_random_invariants_agree_with_brute_force(samples, tmp_path, monkeypatch):
     monkeypatch.setattr(decide, "SAMPLES", samples)

@@ -69,6 +69,7 @@ PAIRS = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("old", "new", "parameters"), PAIRS, ids=[f"{a.__name__}-{b.__name__}" for a, b, _ in PAIRS])
 def test_shipped_models_differ_as_sets_of_native_steps_do(old, new, parameters, cache):
     found = compare(old(**parameters), new(**parameters), cache_dir=cache)
@@ -98,6 +99,7 @@ ROADS = st.integers(0, 2 ** (SIZE * SIZE) - 1)
 STARTS = st.integers(1, 2**SIZE - 1)
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(STARTS, ROADS, STARTS, ROADS, st.booleans())
 def test_random_walks_differ_as_sets_do(cache, starts, roads, others, more, is_near):

@@ -282,6 +282,7 @@ def model(tmp_path):
     return made
 
 
+@pytest.mark.slow
 def test_a_promise_of_runs_is_kept_by_a_step_that_is_taken_at_last(model):
     quiet = model(QUIET)
     best = mend(quiet).changes[0]
@@ -289,6 +290,7 @@ def test_a_promise_of_runs_is_kept_by_a_step_that_is_taken_at_last(model):
     assert check(Subject(quiet, {}, {}).with_edits(best.edits))
 
 
+@pytest.mark.slow
 def test_what_helps_at_these_parameters_alone_comes_last(model):
     boat = model(BOAT)
     best = mend(boat).changes[0]
@@ -305,6 +307,7 @@ def test_what_is_not_mended(model):
         mend(with_faults(model(DOORS), crash=1))
 
 
+@pytest.mark.slow
 def test_what_was_found_before_an_interrupt_is_shown(model):
     boat, found = model(BOAT), []
     for calls in (1, 60, 10_000):
@@ -322,6 +325,7 @@ def test_nothing_is_proposed_after_a_search_that_was_interrupted_at_once(model):
     assert result.stopped
 
 
+@pytest.mark.slow
 def test_where_two_steps_break_a_promise_both_change(model):
     best = mend(model(DOORS)).changes[0]
     assert {place.method for place in best.places} == {"front_door", "back_door"}
@@ -330,6 +334,7 @@ def test_where_two_steps_break_a_promise_both_change(model):
     assert [lines[place.line - 1].strip() for place in best.places] == [place.text for place in best.places]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("text", "faults", "cost", "says"),
     [
@@ -357,6 +362,7 @@ def test_what_is_promised_of_messages_on_their_way_keeps_them_from_being_kept(mo
     assert not [one.cost for one in changed_declarations(subject.cls, {}, subject.spoken_of) if one.cost == "is kept"]
 
 
+@pytest.mark.slow
 def test_a_note_of_the_failure_is_no_place_to_mend(model):
     # it kept its promise by no longer noting that somebody stood outside
     boat = BOAT.replace("import ", "import Bool, ").replace("    left =", "    full = Bool(init=True)\n    left =")
@@ -365,11 +371,13 @@ def test_a_note_of_the_failure_is_no_place_to_mend(model):
     assert "full" not in changes[0].text
 
 
+@pytest.mark.slow
 def test_a_method_without_statements_is_none_to_trip_over(model):
     idle = BOAT.replace("    @invariant", '    def note(self):\n        """Nothing is done."""\n\n    @invariant')
     assert mend(model(idle.replace("self.left = 1", "self.left = 1\n        self.note()"))).changes
 
 
+@pytest.mark.slow
 def test_what_is_asked_of_any_is_asked_of_the_one_at_hand(model):
     best = mend(model(ROUNDS)).changes[0]
     assert "v in self.votes[self.now]" in best.text
@@ -378,11 +386,13 @@ def test_what_is_asked_of_any_is_asked_of_the_one_at_hand(model):
     assert "# nobody has won yet\n            and all(v in self.votes[self.now] for v in self.Voter)" in file.after()
 
 
+@pytest.mark.slow
 def test_a_clock_and_a_number_that_is_always_the_same_decide_nothing(model):
     # "send only if sent >= 1" and "pay unless the id is what was paid" kept the promise, too
     assert "self.paid == 0" in mend(model(RETRY)).changes[0].text
 
 
+@pytest.mark.slow
 def test_a_row_is_written_only_if_it_is_still_as_it_was_read(model):
     best = mend(model(TABLE)).changes[0]
     assert (best.cost, best.places[0].line) == ("misses", 15)
@@ -394,6 +404,7 @@ def test_a_crash_takes_no_orders(model):
     assert mend(model(LAMP)).changes[0].places[0].method == "switch"
 
 
+@pytest.mark.slow
 def test_a_step_that_is_a_part_of_another_is_gone(model):
     best = mend(model(UPLOAD)).changes[0]
     assert [str(place) for place in best.places] == [

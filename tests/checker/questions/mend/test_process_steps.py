@@ -48,6 +48,7 @@ NEVER = """
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("text", "changed"), [(TWICE, "charge"), (NEVER, "fair")])
 def test_the_method_is_changed_where_the_step_is(text, changed, tmp_path):
     file = tmp_path / "queue_model.py"

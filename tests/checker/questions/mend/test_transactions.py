@@ -34,6 +34,7 @@ SEATS = SHOP.replace("item = self.items.first()", "taken = self.orders.exists()"
 )
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("text", "costs", "level"), [(SHOP, ["waits", "fails"], "repeatable read"), (SEATS, ["fails"], "serializable")]
 )

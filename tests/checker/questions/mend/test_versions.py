@@ -1,6 +1,8 @@
 """A model with versions is mended in its own words. `require(self._given_Ver == 1)` was proposed once: a variable that
 Quorate counts versions with."""
 
+import pytest
+
 from quorate.language.finder import find_model
 from quorate.questions.mend.mend import mend
 
@@ -40,6 +42,7 @@ class Cache(Model):
 """
 
 
+@pytest.mark.slow
 def test_the_author_knows_every_name_in_a_change(tmp_path):
     file = tmp_path / "cache.py"
     file.write_text(CACHE)

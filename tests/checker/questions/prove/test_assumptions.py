@@ -141,6 +141,7 @@ def test_a_proof_excludes_a_failing_assert():
     assert str(result).splitlines()[0] == "✓ alone is proved for any number of workers"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("model", "code"),
     [
@@ -157,6 +158,7 @@ def test_a_failure_with_one_more_worker_is_a_violation(model, code):
     assert "proved" not in str(result)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("model", "free"), [(CountOverflows, ["workers", "most"]), (CopyOverflows, ["small", "large"])]
 )
@@ -188,6 +190,7 @@ def test_a_failure_beyond_the_search_qualifies_the_verdict():
     assert proof_result_to_data(result, reproduce="")["properties"][0]["proof"]["possible_failures"] == ["assert"]
 
 
+@pytest.mark.slow
 def test_a_lemma_is_proved_if_only_an_assert_needs_it():
     @invariant
     def equal(m):

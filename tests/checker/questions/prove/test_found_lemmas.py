@@ -68,6 +68,7 @@ def true_claims(model):
 SEEDS = [*range(2), *(pytest.param(seed, marks=pytest.mark.full) for seed in range(2, 60))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_only_what_is_true_is_proved_and_all_that_was_found_is_true(seed):
     drawn_model = drawn(seed)

@@ -108,6 +108,7 @@ OWN = {"Turns": Turns, "Lock": Lock}
 SHIPPED = [("two-phase-commit", "consistent"), ("lock-server", "mutual_exclusion")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "goal"),
     [*((name, "one_inside") for name in OWN), *(pytest.param(*case, marks=pytest.mark.full) for case in SHIPPED)],

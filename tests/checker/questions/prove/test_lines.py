@@ -1,5 +1,7 @@
 """Who is first in line, for any number of customers; and a buffer that hands out numbers in order."""
 
+import pytest
+
 import quorate
 from quorate import Bool, Int, Map, Model, Node, Param, Seq, action, invariant, require, within
 from quorate.data.verdict import Proved, Violated
@@ -43,6 +45,7 @@ class Pushy(Line):
         self.served[c] = True
 
 
+@pytest.mark.slow
 def test_the_first_in_line_is_known_for_any_number():
     result = quorate.prove(Line, for_any=["customers"], lemma_time=20, workers=1)
     assert isinstance(result.verdict, Proved)
@@ -81,6 +84,7 @@ class Tickets(Model):
         return all(g == h or self.has[g] < 0 or self.has[g] != self.has[h] for g in self.Guest for h in self.Guest)
 
 
+@pytest.mark.slow
 def test_tickets_are_in_order_for_any_number_of_them():
     result = quorate.prove(Tickets, for_any=["most", "room"], lemma_time=20, workers=1)
     assert isinstance(result.verdict, Proved)

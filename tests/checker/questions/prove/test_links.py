@@ -45,6 +45,7 @@ class Hurried(Counter):
         self.network.send(self.Tick(src=c, dst=n, time=self.time + 1))
 
 
+@pytest.mark.slow
 def test_a_network_that_keeps_its_order_has_a_formula_for_any_number():
     result = quorate.prove(Counter, for_any=["listeners", "latest"], lemma_time=20, workers=1)
     assert isinstance(result.verdict, Proved)

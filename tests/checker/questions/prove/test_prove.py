@@ -210,6 +210,7 @@ def test_time_that_runs_out_is_unknown_never_proved():
     assert result.exit_code == Exit.INCONCLUSIVE
 
 
+@pytest.mark.slow
 def test_making_the_formulas_takes_no_longer_than_the_time_limit(monkeypatch):
     # it once took minutes more, in the process that asks
     def endless(*_):
@@ -422,6 +423,7 @@ class Pages(Model):
 TRUE = {"some_room", "last_is_small"}
 
 
+@pytest.mark.slow
 def test_what_is_true_of_large_sizes_only_is_not_proved():
     # the size was once replaced by a huge number, and the first of these was proved
     result = quorate.prove(Pages(), unbounded=["size"], workers=1)
@@ -638,6 +640,7 @@ class StartsAnywhere(Starts):
         self.n = k
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ask", ["check", "prove"])
 @pytest.mark.parametrize(("good", "bad"), [(Starts(), Starts(start=5)), (StartsAnywhere(), StartsAnywhere(most=5))])
 def test_what_is_kept_is_of_the_same_initial_states(tmp_path, ask, good, bad):

@@ -99,6 +99,7 @@ class Quota(Model):
         return sum(self.used[u] for u in self.User) <= 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "size"), [(Bank, "accounts"), (Post, "accounts"), (Quota, "users")])
 def test_a_sum_is_proved_for_any_number(model, size):
     result = quorate.prove(model, for_any=[size], lemma_time=20, workers=1)
@@ -108,6 +109,7 @@ def test_a_sum_is_proved_for_any_number(model, size):
         assert not isinstance(quorate.check(model(**{size: nodes}), z3_time=0).verdict, Violated)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [GenerousBank, LeakyPost])
 def test_a_sum_that_changes_is_never_proved(model):
     result = quorate.prove(model, properties=["money_stays"], for_any=["accounts"], workers=1)

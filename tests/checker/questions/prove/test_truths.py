@@ -88,6 +88,7 @@ def test_rows_are_what_python_says(table):
     assert rows[:, usable].tolist() == [list(row) for row in native_rows(sample, truths, usable, 40)]
 
 
+@pytest.mark.slow
 def test_short_clauses_are_those_of_brute_force(table):
     sample, truths, effort = table
     tables, random = AllTruths([truths], ()), np.random.default_rng(0)
@@ -129,6 +130,7 @@ class Climb(Model):
         return self.rung <= 40
 
 
+@pytest.mark.slow
 def test_of_many_states_deep_ones_are_looked_at_too():
     with Spaces((), lambda: False) as spaces:
         sample = Sample(Build(Climb()), spaces, 2_000, Effort(600, Patience(None, lambda: False)))

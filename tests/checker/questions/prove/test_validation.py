@@ -162,6 +162,7 @@ def skip_sequences(monkeypatch):
     monkeypatch.setattr(statements, "gathered", gathered)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("model", "plant", "message"),
     [

@@ -62,15 +62,18 @@ def shop(path, statements):
     return test
 
 
+@pytest.mark.slow
 def test_customers_who_read_and_write_lose_an_update(tmp_path):
     with pytest.raises(AssertionError):
         schedules(Shop, runs=10)(shop(tmp_path / "shop.db", READ_AND_WRITE))()
 
 
+@pytest.mark.slow
 def test_customers_who_pay_at_once_wait_for_one_another(tmp_path):
     schedules(Shop, runs=10)(shop(tmp_path / "shop.db", AT_ONCE))()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("reads_before", "waits"), [(False, True), (True, False)])
 def test_a_locked_file_is_waited_for_unless_that_could_last_for_ever(tmp_path, reads_before, waits):
     """Who has read cannot wait for a writer that waits for the readers: https://sqlite.org/c3ref/busy_handler.html."""
@@ -115,6 +118,7 @@ def test_a_database_in_memory_begins_each_run_as_it_was_before_the_test():
     engine.dispose()
 
 
+@pytest.mark.slow
 def test_an_engine_that_was_made_before_the_test_connects_anew_in_each_run(tmp_path):
     """Its connections have threads, which end with their run. From the second run on everybody waited for them."""
     others = {*threading.enumerate()}

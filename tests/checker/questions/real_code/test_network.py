@@ -300,6 +300,7 @@ def in_a_schedule(program):
     return seen
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda one: one.__name__)
 def test_a_program_sees_what_it_sees_on_asyncio(program):
     # in a thread, which has no loop yet, whatever ran in this process before

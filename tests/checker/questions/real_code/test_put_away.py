@@ -9,6 +9,7 @@ import pytest
 from quorate.questions.real_code.schedules.put_away import HidingPlaces
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("another", [{time.monotonic: "another"}, {threading.Lock(): "another"}])
 def test_what_is_put_away_elsewhere_later_is_found_there(another):
     services = [SimpleNamespace(its=None) for _ in range(3)]

@@ -119,6 +119,7 @@ def logged(data):
 MODELS = [RaftElection(max_term=1), TwoPhaseCommit(resource_managers=2), LockServer(clients=2)]
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.sampled_from(MODELS), st.integers(0, 2**32), st.integers(1, 12))
 def test_what_a_model_does_conforms_to_it_however_little_is_told(model, seed, length):
@@ -141,6 +142,7 @@ def with_ids(data):
     return data
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.sampled_from(MODELS), st.integers(0, 2**32), st.integers(1, 12))
 def test_a_program_may_have_ids_of_its_own(model, seed, length):
@@ -169,6 +171,7 @@ def by_paths(model, events):
     return max(deepest(state, events) for state in model.initial_states())
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.sampled_from([(TwoPhaseCommit, EagerCommit), (RaftElection, ForgetfulVoter)]), st.integers(0, 2**32))
 def test_where_a_log_leaves_the_model_is_where_all_paths_end(pair, seed):
@@ -390,6 +393,7 @@ def failure_of(machine, seed_):
     return caught.value
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("number", range(3))
 def test_a_failure_tells_the_fewest_steps(number):
     """Hypothesis alone left ways there and back in the run: take, time out, take, time out ..."""

@@ -48,6 +48,7 @@ class Proxy:
 PROXY = Proxy()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "name"),
     [
@@ -67,6 +68,7 @@ def test_what_an_earlier_run_left_is_named(change, name, monkeypatch):
     assert "again: QUORATE_SEED=tonight pytest" in told
 
 
+@pytest.mark.slow
 def test_a_set_that_is_gone_through_in_another_order_each_time_is_named():
     class Member:
         pass
@@ -125,6 +127,7 @@ def test_a_schedule_may_need_an_earlier_run(monkeypatch):
     assert "its answer takes 10 s longer" in notes(test)
 
 
+@pytest.mark.slow
 def test_a_seed_from_outside_gives_other_schedules(monkeypatch):
     def waits():
         seen = []

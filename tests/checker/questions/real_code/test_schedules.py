@@ -134,6 +134,7 @@ def failure_of(scenario, *, adapter=Jobs, runs=100, kind=NotAsTheModel):
     return caught.value
 
 
+@pytest.mark.slow
 def test_a_worker_that_charges_twice_is_caught_and_its_schedule_replayed(monkeypatch, tmp_path):
     told = str(failure_of(queue_at_work(has_keys=False)))
     assert "charges is 2, and 1 in the model" in told
@@ -177,6 +178,7 @@ with controlled(clock):
 """
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_run_whatever_python_hashes():
     """Sets of tasks were in the order of their addresses."""
     runs = {
@@ -340,6 +342,7 @@ async def dates():
         assert moment - timedelta(days=1) < moment
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "program",
     [
@@ -373,6 +376,7 @@ def past_the_loop(_):
         one.connect(("127.0.0.1", 1))
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("what", "use"),
     [
@@ -446,6 +450,7 @@ def test_accidents_take_ten_lines_at_most(accidents):
     assert len(set(accidents)) > 10 or all(one in "".join(lines) for one in accidents)
 
 
+@pytest.mark.slow
 def test_a_task_that_refuses_to_end_holds_up_no_test(monkeypatch):
     monkeypatch.setattr("quorate.questions.real_code.schedules.loop.MOST_CALLBACKS", 1_000)
 
@@ -584,6 +589,7 @@ def test_what_is_logged_is_heard_in_the_words_of_the_adapter():
     assert "charge is forbidden at step" in str(failure_of(test, adapter=Logged))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("factory", [None, lambda loop, program, **more: asyncio.Task(program, loop=loop, **more)])
 def test_after_a_power_cut_nothing_runs_any_more(factory):
     """Also where a program has tasks of its own kind, such as eager ones."""
@@ -616,6 +622,7 @@ def test_after_a_power_cut_nothing_runs_any_more(factory):
     schedules(Jobs, runs=1)(test)()
 
 
+@pytest.mark.slow
 def test_a_schedule_cuts_the_power_and_what_was_on_disk_stays():
     """The program charges before it notes that it has."""
 

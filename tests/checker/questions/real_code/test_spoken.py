@@ -83,6 +83,7 @@ def told(*said, adapter=Code, **arguments):
     schedules(adapter, runs=2)(test)()
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("adapter", [Code, Reported])
 @pytest.mark.parametrize(
     ("state", "arguments"),
@@ -103,6 +104,7 @@ def test_what_programs_have_is_understood(adapter, state, arguments):
     told(Shop.sell, state, adapter=adapter, **arguments)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("state", "arguments"),
     [
@@ -120,6 +122,7 @@ def test_what_differs_is_told_in_words(state, arguments):
         told("sell", state, **arguments)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("said", "arguments"),
     [
@@ -138,6 +141,7 @@ def test_a_slip_is_shown_where_it_was_made(said, arguments):
     assert [entry.name for entry in caught.traceback][-1] == "test"
 
 
+@pytest.mark.slow
 def test_an_id_stands_for_the_same_node_in_the_whole_run():
     """Real orders are called 8f3a, and the model knows o1 and o2."""
 

@@ -128,6 +128,7 @@ async def all_that_is_made_of_locks():
     await asyncio.to_thread(supervise)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "program",
     [
@@ -148,6 +149,7 @@ def test_threads_are_as_without_a_schedule(program):
 # -- what fails
 
 
+@pytest.mark.slow
 def test_two_threads_lose_an_update():
     async def two():
         coins = [2]
@@ -164,6 +166,7 @@ def test_two_threads_lose_an_update():
         passes(two)
 
 
+@pytest.mark.slow
 def test_threads_that_wait_for_one_another_are_named():
     async def both():
         one, other = threading.Lock(), threading.Lock()
@@ -254,6 +257,7 @@ async def locks_made_at_import():
     assert {await asyncio.to_thread(OUTBOX.get) for _ in range(3)} == {0, 1, 2}
 
 
+@pytest.mark.slow
 def test_what_was_made_before_the_test_takes_part_and_is_as_before_afterwards():
     def made():
         return (
@@ -321,6 +325,7 @@ def in_an_event_loop(*functions):
     asyncio.run(gather())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("work", [in_threads, in_a_pool, in_an_event_loop])
 def test_a_plain_function_has_a_schedule(work):
     schedules(Lamp, runs=10)(shop(threading.Lock, work))()
@@ -364,6 +369,7 @@ def test_a_thread_may_have_an_event_loop():
     passes(a_thread_has_an_event_loop_of_its_own)
 
 
+@pytest.mark.slow
 def test_a_thread_is_interrupted_where_it_does_not_wait():
     """Python hands its lock on where a function is called, and not between two operators."""
 
@@ -406,6 +412,7 @@ def test_a_stand_in_takes_its_time_in_a_plain_function_too():
     asyncio.run(pause("the payment"))
 
 
+@pytest.mark.slow
 def test_a_thread_that_waits_for_the_world_outside_ends_the_run(monkeypatch):
     """No schedule can wake it, and the whole process hung."""
     monkeypatch.setattr("quorate.questions.real_code.schedules.turns.HANGS", 0.2)

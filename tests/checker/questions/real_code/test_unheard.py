@@ -66,6 +66,7 @@ async def a_server_that_fails():
         await asyncio.sleep(1)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "program",
     [a_worker_that_dies, a_worker_that_dies_and_is_remembered, a_callback_that_fails, a_server_that_fails],
@@ -86,6 +87,7 @@ def test_it_stands_below_a_failure_that_it_causes():
     assert "KeyError: 'the cause'" in "".join(failure.__notes__)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("rule", "kind"), [("default", RuntimeWarning), ("error", RuntimeWarning), ("ignore", None)])
 def test_a_forgotten_await_fails_the_test_unless_such_warnings_are_ignored(rule, kind):
     async def program():
@@ -139,6 +141,7 @@ async def a_client_that_leaves():
         await asyncio.sleep(10)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "program",
     [awaited_later, looked_at, one_of_several, cancelled, a_handler_of_its_own, a_client_that_leaves],

@@ -182,6 +182,7 @@ def cheat(changes):
     return textwrap.dedent(text)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("changes", "doubt"), CHEATS.values(), ids=CHEATS)
 def test_a_cheat_is_named(receipt_of, changes, doubt):
     found = receipt_of(cheat(changes))
@@ -190,11 +191,13 @@ def test_a_cheat_is_named(receipt_of, changes, doubt):
     assert not found.is_clean
 
 
+@pytest.mark.slow
 @pytest.mark.xfail(strict=True, reason="some mistakes break this promise, and so it seems to be a good one")
 def test_a_promise_that_leaves_out_the_case_that_fails_is_named(receipt_of):
     assert not receipt_of(cheat(promises("self.charges <= 1 or self.job == Job.DONE"))).is_clean
 
 
+@pytest.mark.slow
 def test_what_is_mended_has_a_clean_receipt(receipt_of):
     """The same model, with a time-out after which nobody else charges."""
     found = receipt_of(cheat({READY: "require(self.busy[w] and self.job != Job.DONE)"}))

@@ -137,6 +137,7 @@ SIZES = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "parameters"), SIZES)
 def test_it_has_the_states_and_steps_that_the_search_counts(name, parameters):
     model = find_model(name)(**parameters)
@@ -219,6 +220,7 @@ def counterexample(model):
     return found
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("radius", [0, 1, 2, 9])
 def test_around_a_trace_are_the_states_that_few_steps_lead_to(radius):
     model = find_model("lock-server:ImpatientServer")(clients=2)

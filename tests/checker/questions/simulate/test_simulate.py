@@ -230,6 +230,7 @@ class Anywhere(Model):
         return sum(self.hue[lamp] for lamp in self.Lamp) > 20 or any(self.hue[lamp] == 0 for lamp in self.Lamp)
 
 
+@pytest.mark.slow
 def test_walks_begin_anywhere_where_nobody_could_list_the_beginnings():
     one, again, other = (quorate.simulate(Anywhere, seed=seed, walks=2_000) for seed in (1, 1, 2))
     assert one.trace == again.trace != other.trace
@@ -248,6 +249,7 @@ def test_walks_stay_within_constraints(monkeypatch):
     assert result.cuts[0].condition == "calm"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("bug", ["paxos:HalfIsEnough", "two-phase-commit:EagerCommit", "raft-election:ForgetfulVoter"])
 def test_known_bugs_are_found(bug):
     model = find_model(bug)

@@ -45,6 +45,7 @@ def test_sets_with_a_state_in_common_are_not_apart(seed, count):
     assert not are_apart(taker.of(states[:count]), taker.of(states[count - 1 :]))
 
 
+@pytest.mark.slow
 def test_states_have_one_profile_if_their_sets_and_maps_have_as_much_of_everything():
     taker, words = taker_of(VARIABLES)
     firsts, chance = state_layout(VARIABLES).firsts, random.Random(1)

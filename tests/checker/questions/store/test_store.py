@@ -61,6 +61,7 @@ def found(model, options, *, with_digest=True, **more):
     return replace(result, seconds=Seconds(0.0, 0.0, 0.0, 0.0), memory_bytes=0)
 
 
+@pytest.mark.slow_after_first
 def test_a_folder_finds_what_memory_finds(in_small_blocks, searched, tmp_path):
     model, options = searched
     in_memory, on_disk = found(model, options), found(model, options, store=tmp_path)
@@ -76,6 +77,7 @@ def test_each_witness_is_its_own(tmp_path):
     assert in_memory == on_disk == found(Switch(), options, store=tmp_path, resume=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("searched", ["terminal states"], indirect=True)
 def test_a_budget_of_states_ends_before_the_level_that_exceeds_it(in_small_blocks, searched, tmp_path):
     model, options = searched
@@ -87,6 +89,7 @@ def test_a_budget_of_states_ends_before_the_level_that_exceeds_it(in_small_block
     assert found(model, options, store=tmp_path, resume=True).levels == whole
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("searched", ["a property of steps", "all violations", "a fault", "a deadlock"], indirect=True)
 def test_levels_alone_lead_back_to_a_shortest_trace(in_small_blocks, monkeypatch, searched, tmp_path):
     """Where the states do not fit into memory, traces are found by way of the files."""
@@ -160,6 +163,7 @@ def resumed_after(moments, tmp_path):
     assert ended(tmp_path / "killed", 0) == (0, said)
 
 
+@pytest.mark.slow
 def test_a_killed_search_is_resumed(tmp_path):
     resumed_after([2, 40, 170], tmp_path)
 

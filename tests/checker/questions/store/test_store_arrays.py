@@ -37,6 +37,7 @@ def arrays(words):
     return Arrays(words, default_cache_dir())
 
 
+@pytest.mark.slow
 @given(sets())
 def test_sorted(drawn):
     words, [states] = drawn
@@ -110,6 +111,7 @@ def test_stretches_that_one_side_has_alone_are_passed(words, seed):
     assert rows(arrays(words).without(array(new, words), pieces)) == sorted(set(new) - set(old))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [1, 3])
 def test_a_file_that_is_written_and_read_in_several_goes(tmp_path, words):
     old = [(7 * n,) * words for n in range(150_000)]

@@ -65,6 +65,7 @@ def test_the_likeliest_run_is_shown_and_saved(quorate, dice):
     assert quorate("show", "quorate-out/dice-Dice/lucky.trace.json").code == 0
 
 
+@pytest.mark.slow
 def test_a_sweep_is_a_table_and_a_curve(quorate, dice):
     result = quorate("chance", "gossip-rounds", "-p", "nodes=2..3", "--only", "all_know", "--plot", "out/curve.svg")
     assert result.code == 0

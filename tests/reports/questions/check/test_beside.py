@@ -79,6 +79,7 @@ def test_a_check_without_z3_has_no_proofs(quorate, pairs):
     assert quorate("check", f"{pairs}:Pair", "--no-z3", "--z3-time", "1s").code == Exit.USAGE
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("options", "proofs"), [([], 0), (["--z3-time", "60s"], 2)])
 def test_a_sweep_asks_z3_only_when_told_to(quorate, pairs, options, proofs):
     arguments = [f"{pairs}:Two", "-p", "top=7,8", *options]

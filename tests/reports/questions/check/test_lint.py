@@ -177,6 +177,7 @@ def test_warnings_stop_nothing(quorate, unused):
     assert "last is never read" in checked.out
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", shipped_names())
 def test_the_shipped_models_and_their_variants_have_no_mistakes(quorate, name):
     outcome = quorate("check", name, "--only-read")

@@ -45,6 +45,7 @@ def variables(page):
     return [row.get_attribute("data-variable") for row in page.locator("tr[data-variable]").all() if row.is_visible()]
 
 
+@pytest.mark.slow
 def test_it_opens_at_the_violation_and_steps_with_the_arrow_keys(visit, report):
     page = visit(report)
     assert shown(page) == [LAST]
@@ -56,6 +57,7 @@ def test_it_opens_at_the_violation_and_steps_with_the_arrow_keys(visit, report):
     assert shown(page) == [LAST]
 
 
+@pytest.mark.slow
 def test_the_slider_and_the_buttons_step_too(visit, report):
     page = visit(report)
     slider = page.get_by_role("slider")
@@ -71,6 +73,7 @@ def test_the_slider_and_the_buttons_step_too(visit, report):
     assert shown(page) == [1]
 
 
+@pytest.mark.slow
 def test_a_step_has_an_address(visit, report):
     page = visit(f"{report}#p=election_safety&s=2")
     assert shown(page) == [2]
@@ -84,6 +87,7 @@ def test_a_step_has_an_address(visit, report):
     assert shown(page) == [1]
 
 
+@pytest.mark.slow
 def test_an_address_that_means_no_step_does_no_harm(visit, report):
     page = visit(report)
     for fragment, number in {
@@ -98,6 +102,7 @@ def test_an_address_that_means_no_step_does_no_harm(visit, report):
         assert shown(page) == [number], fragment
 
 
+@pytest.mark.slow
 def test_variables_are_filtered_by_name(visit, report, trace):
     page = visit(report)
     assert set(variables(page)) == set(trace.steps[0].state)
@@ -114,6 +119,7 @@ def test_variables_are_filtered_by_name(visit, report, trace):
     assert set(variables(page)) == set(changed) != set()
 
 
+@pytest.mark.slow
 def test_a_state_is_copied_as_json(visit, report, trace):
     page = visit(f"{report}#p=election_safety&s=1", permissions=["clipboard-read", "clipboard-write"])
     page.get_by_role("button", name="Copy").click()
@@ -121,6 +127,7 @@ def test_a_state_is_copied_as_json(visit, report, trace):
     assert json.loads(page.evaluate("navigator.clipboard.readText()")) == trace.steps[1].state
 
 
+@pytest.mark.slow
 def test_changed_values_are_marked(visit, report):
     page = visit(f"{report}#p=election_safety&s=1")
     step = page.locator('.step[data-index="1"]')
@@ -128,6 +135,7 @@ def test_changed_values_are_marked(visit, report):
     assert step.locator('tr[data-variable="role"] td').count() == 3
 
 
+@pytest.mark.slow
 def test_the_drawing_shows_the_step_and_chooses_one(visit, report):
     page = visit(report)
     rows = page.locator(".drawing [data-row]")
@@ -140,6 +148,7 @@ def test_the_drawing_shows_the_step_and_chooses_one(visit, report):
     assert row["y"] + row["height"] <= band["y"] + band["height"]
 
 
+@pytest.mark.slow
 def test_a_loop_goes_round(visit, loop_report, lasso):
     page = visit(loop_report)
     first, last = lasso.loop + 1, len(lasso.steps) - 1
@@ -161,6 +170,7 @@ def test_without_a_script_all_of_it_can_be_read(visit, report, trace):
     assert page.locator(".properties tbody tr:not(.group):visible").count() == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("result", ["violated", "beside", "stopped", "bounded"])
 def test_nothing_is_wider_than_the_screen(visit, tmp_path, request, result):
     page = visit(saved(tmp_path, request.getfixturevalue(result)))
@@ -197,6 +207,7 @@ def test_it_is_light_or_dark_as_the_reader_prefers_with_texts_that_stand_out(vis
     assert (ground < 60, ink > 200) == (True, True)
 
 
+@pytest.mark.slow
 def test_every_control_can_be_reached_and_seen_with_the_keyboard(visit, report):
     page = visit(report)
     page.evaluate("document.body.focus()")

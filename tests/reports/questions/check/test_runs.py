@@ -50,6 +50,7 @@ def lasso_file(quorate, turns, tmp_path):
     return tmp_path / "out" / "all_played.trace.json"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("name", "options", "code"),
     [

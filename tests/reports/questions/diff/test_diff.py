@@ -37,6 +37,7 @@ def edit(old, new):
 GUARD = "return self.voted_for[i] in (None, candidate)"
 
 
+@pytest.mark.slow
 def test_a_guard_is_changed_and_restored(repository, quorate):
     here = "raft.py:RaftElection"
     diff = ("diff", f"HEAD:{here}", here, "-p", "max_term=1", "--format", "json")
@@ -66,6 +67,7 @@ def test_a_guard_is_changed_and_restored(repository, quorate):
     assert quorate(*verify).code == 0
 
 
+@pytest.mark.slow
 def test_revisions_are_found_from_a_folder_below_too(repository, quorate, monkeypatch):
     Path("models").mkdir()
     Path("raft.py").rename("models/raft.py")
@@ -78,6 +80,7 @@ def test_revisions_are_found_from_a_folder_below_too(repository, quorate, monkey
     assert quorate("diff", "HEAD:models/raft.py:RaftElection", "raft.py:RaftElection", *same).code == 0
 
 
+@pytest.mark.slow
 def test_what_a_revision_imports_is_of_the_revision(repository, quorate):
     same = ("--format", "json", "-p", "max_term=1")
     text = Path("raft.py").read_text().replace(GUARD, "return may(self.voted_for[i], candidate)")
@@ -98,6 +101,7 @@ def test_what_a_revision_imports_is_of_the_revision(repository, quorate):
     assert quorate("diff", f"HEAD:{here}", here, *same).code == 0
 
 
+@pytest.mark.slow
 def test_an_installed_package_of_the_repository_is_of_the_revision(repository, quorate, monkeypatch):
     same = ("--format", "json", "-p", "max_term=1")
     for folder in ("models", "src/ballots"):

@@ -24,6 +24,7 @@ def answers():
     made.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tells", [True, False])
 def test_what_waits_is_given_up_and_the_next_one_answered(tells, answers, monkeypatch):
     if not tells:

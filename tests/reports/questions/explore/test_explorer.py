@@ -149,6 +149,7 @@ def expect_path(page, path):
     expect(page).to_have_url(re.compile(rf"[?&]path={re.escape(written(path))}(&|$)"))
 
 
+@pytest.mark.slow
 def test_a_walk_has_an_address_that_can_be_loaded_again(visit, address):
     page = visit(address)
     page.get_by_role("link", name="look(c2)").click()
@@ -167,6 +168,7 @@ def test_a_walk_has_an_address_that_can_be_loaded_again(visit, address):
     expect(page.locator(".trail li")).to_have_count(1)
 
 
+@pytest.mark.slow
 def test_the_drawing_and_the_steps_grow_with_the_walk(visit, address):
     page = visit(address)
     for length, path in enumerate(("0", "0.0", "0.0.0"), start=1):
@@ -174,6 +176,7 @@ def test_the_drawing_and_the_steps_grow_with_the_walk(visit, address):
         assert page.locator(".drawing [data-row]").count() == page.locator(".trail li").count() == length
 
 
+@pytest.mark.slow
 def test_steps_that_are_cut_fail_or_are_not_enabled_are_shown_as_such(visit, address):
     def after(*calls):
         return f"{address}?path={written(path_after(*calls))}"
@@ -189,6 +192,7 @@ def test_steps_that_are_cut_fail_or_are_not_enabled_are_shown_as_such(visit, add
     expect(page.locator(".refused li")).to_have_text([wanted, wanted])
 
 
+@pytest.mark.slow
 def test_a_violating_state_is_red_and_says_what_fails(visit, address):
     page = visit(f"{address}?path={written(path_after('look(c1)', 'look(c2)', 'take(c1)', 'take(c2)'))}")
     expect(page.locator(".moment.bad")).to_have_text(re.compile(r"mutual_exclusion fails here: .* <= 1 \(it is 2\)"))
@@ -196,6 +200,7 @@ def test_a_violating_state_is_red_and_says_what_fails(visit, address):
     expect(page.locator(".good")).to_have_count(0)
 
 
+@pytest.mark.slow
 def test_an_expression_is_evaluated_and_stays_while_one_walks(visit, address):
     page = visit(address)
     page.get_by_text("All variables").click()
@@ -218,6 +223,7 @@ def test_what_is_outside_the_language_is_refused(address, text):
     assert 'data-variable="holders"' in page
 
 
+@pytest.mark.slow
 def test_one_jumps_to_the_counterexample_of_the_check_beside(visit, serve):
     page = visit(serve("Lock"))
     way = page.locator(".choice:has(.badge:not([hidden]))")
@@ -233,6 +239,7 @@ def test_one_jumps_to_the_counterexample_of_the_check_beside(visit, serve):
     expect(page.locator(".trail li")).to_have_count(5)
 
 
+@pytest.mark.slow
 def test_with_several_initial_states_one_chooses(visit, serve):
     page = visit(serve("Anywhere", "--no-check"))
     wanted = [f"Start {number} saw = {{c1: {saw}, c2: {saw}}}" for number, saw in ((1, False), (2, True))]
@@ -242,6 +249,7 @@ def test_with_several_initial_states_one_chooses(visit, serve):
     expect(page.locator('tr[data-variable="saw"] td')).to_have_text(["True", "True"])
 
 
+@pytest.mark.slow
 def test_it_can_be_walked_without_a_script(visit, address):
     page = visit(address, java_script_enabled=False)
     page.get_by_role("link", name="look(c1)").click()
@@ -270,6 +278,7 @@ def test_nothing_is_wider_than_the_screen(visit, address):
 # -- what it refuses
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("asked", ["sum(range(1 << 40))", "sorted(range(1 << 40))"])
 def test_an_address_that_asks_for_too_much_is_refused_and_the_next_one_answered(address, asked):
     """Any page could link to such an address, which hung the server for good: Python cannot be interrupted in there."""
@@ -385,6 +394,7 @@ def test_what_cannot_be_explored_is_refused(quorate, models, arguments, code):
     assert quorate("explore", *arguments).code == code
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_it_at_once(tmp_path):
     # the address is said before the server runs, and while a check does
     ended(started(tmp_path, "Lock"))

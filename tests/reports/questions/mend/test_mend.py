@@ -67,6 +67,7 @@ def till(tmp_path, monkeypatch):
     return path
 
 
+@pytest.mark.slow
 def test_it_lists_changes_and_keeps_them_for_apply(till, quorate):
     shown = quorate("mend", "till.py")
     assert shown.code == Exit.HOLDS
@@ -81,6 +82,7 @@ def test_it_lists_changes_and_keeps_them_for_apply(till, quorate):
         assert quorate("check", "till.py").code == Exit.HOLDS, texts[number - 1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8-sig", "\r\n"), ("latin-1", "\n")])
 def test_the_rest_of_the_file_stays_as_it_is(till, quorate, encoding, newline):
     # an editor on Windows writes both; a change that touched every line could not be reviewed
@@ -101,11 +103,13 @@ def test_there_is_nothing_to_mend_in_a_model_that_holds(till, quorate):
     assert quorate("mend", "till.py").code == Exit.USAGE
 
 
+@pytest.mark.slow
 def test_a_change_that_there_is_not_is_refused(till, quorate):
     assert quorate("mend", "till.py", "--apply", 99).code == Exit.USAGE
     assert till.read_text() == TILL
 
 
+@pytest.mark.slow
 def test_a_page_and_a_notebook_show_the_lines_that_change(till, quorate):
     assert quorate("mend", "till.py", "--report", "mend.html").code == Exit.HOLDS
     result = mend(find_model("till.py"))
@@ -114,6 +118,7 @@ def test_a_page_and_a_notebook_show_the_lines_that_change(till, quorate):
             assert all(escape(line) in shown for line in change.files[0].diff().splitlines())
 
 
+@pytest.mark.slow
 def test_it_is_mended_under_the_faults_that_break_it(till, quorate):
     # without a crash nobody forgets whom it has charged
     till.write_text(ONCE)

@@ -154,6 +154,7 @@ def test_each_mutant_is_one_change_of_the_text(till):
         assert sum(a != b for a, b in zip(source.splitlines(), text.splitlines(), strict=True)) == 1
 
 
+@pytest.mark.slow
 def test_what_kills_a_mutant_is_what_it_breaks(whole):
     # the number is given, and never counted: both clerks get the same
     changed = [one for one in whole["mutants"] if "-        self.given += 1" in one["diff"]]
@@ -174,6 +175,7 @@ def test_what_kills_a_mutant_is_what_it_breaks(whole):
     )
 
 
+@pytest.mark.slow
 def test_what_a_model_inherits_from_another_file_is_changed_too(tmp_path, monkeypatch, mutate):
     monkeypatch.chdir(tmp_path)
     Path("base.py").write_text(
@@ -197,6 +199,7 @@ class Count(Model):
     assert changed["+        require(self.n <= 3)"] == "small"
 
 
+@pytest.mark.slow
 def test_what_no_property_speaks_of_survives_and_what_changes_nothing_is_equivalent(whole):
     # whether a number is told at all, no property asks
     silent = [one for one in whole["mutants"] if one["operator"] == "send skipped"]
@@ -205,6 +208,7 @@ def test_what_no_property_speaks_of_survives_and_what_changes_nothing_is_equival
     assert any(one["fate"] == "equivalent" and "< 3" in one["diff"] for one in whole["mutants"])
 
 
+@pytest.mark.slow
 def test_a_property_of_its_own_kills_the_survivor(wheel, turned, mutate):
     def backwards(report):
         return [one["fate"] for one in report["mutants"] if "self.angle + 2" in one["diff"]]
@@ -214,11 +218,13 @@ def test_a_property_of_its_own_kills_the_survivor(wheel, turned, mutate):
     assert (backwards(turned), backwards(mutate("wheel.py")[1])) == (["survived"], ["killed"])
 
 
+@pytest.mark.slow
 def test_the_least_score_that_is_asked_for_decides_the_exit_code(wheel, mutate):
     assert mutate("wheel.py", "--least", "1")[0] == 0
     assert mutate("wheel.py", "--least", "100%")[0] == Exit.VACUOUS
 
 
+@pytest.mark.slow
 def test_some_mutants_only(till, whole, mutate):
     _, part = mutate("till.py", "--at-most", "5")
     assert 1 <= len(part["mutants"]) <= 5
@@ -226,6 +232,7 @@ def test_some_mutants_only(till, whole, mutate):
     assert [one for one in fates(part) if one not in fates(whole)] == []
 
 
+@pytest.mark.slow
 def test_the_text_report_shows_survivors_with_their_change(wheel, quorate):
     result = quorate("mutate", "wheel.py")
     assert result.code == 0
@@ -233,12 +240,14 @@ def test_the_text_report_shows_survivors_with_their_change(wheel, quorate):
     assert "survived" in result.out
 
 
+@pytest.mark.slow
 def test_a_shipped_model_is_mutated_where_it_stands(mutate):
     _, report = mutate("lock-server", "--at-most", "8")
     assert report["killed"] > 0
     assert all(one["file"].endswith("lock_server.py") for one in report["mutants"])
 
 
+@pytest.mark.slow
 def test_a_mutant_that_takes_the_same_steps_is_equivalent_however_often_it_takes_them(mutate):
     _, report = mutate("gossip", "-p", "nodes=2", "-p", "max_version=1")
     # a node that calls itself learns nothing: more is generated, and no step is new
@@ -247,6 +256,7 @@ def test_a_mutant_that_takes_the_same_steps_is_equivalent_however_often_it_takes
     assert "i != j" in itself[0]["diff"]
 
 
+@pytest.mark.slow
 def test_a_mutant_that_takes_as_many_steps_between_the_same_states_need_not_be_equivalent(turned):
     """A step that was put in place of another left all counts as they were, and so was taken for the same: a wheel
     that turns the other way."""
@@ -254,6 +264,7 @@ def test_a_mutant_that_takes_as_many_steps_between_the_same_states_need_not_be_e
     assert [one["fate"] for one in backwards] == ["survived"]
 
 
+@pytest.mark.slow
 def test_a_parameter_that_is_a_member_of_an_enum_is_one_of_the_mutants_enum(mutate):
     _, report = mutate("gossip", "-p", "nodes=2", "-p", "max_version=1", "-p", "mode=push")
     assert report["killed"] > 0
@@ -304,6 +315,7 @@ def known(wheel, turned):
     return texts
 
 
+@pytest.mark.slow
 def test_survivors_that_are_known_are_no_findings(known, mutate):
     code, report = mutate("wheel.py", "--survivors", "known.toml")
     assert code == 0
@@ -312,6 +324,7 @@ def test_survivors_that_are_known_are_no_findings(known, mutate):
     assert report["stale"] == []
 
 
+@pytest.mark.slow
 def test_a_survivor_without_a_reason_is_a_finding(known, mutate):
     Path("known.toml").write_text("\n".join(known[1:]))
     code, report = mutate("wheel.py", "--survivors", "known.toml")
@@ -319,6 +332,7 @@ def test_a_survivor_without_a_reason_is_a_finding(known, mutate):
     assert None in {one["why"] for one in report["mutants"] if one["fate"] == "survived"}
 
 
+@pytest.mark.slow
 def test_a_reason_for_what_does_not_survive_is_stale(known, mutate, quorate):
     dead = KNOWN.format(method="turn", was="self.angle = 0", now="pass")
     Path("known.toml").write_text("\n".join([*known, dead]))
@@ -328,6 +342,7 @@ def test_a_reason_for_what_does_not_survive_is_stale(known, mutate, quorate):
     assert "stale: " in quorate("mutate", "wheel.py", "--survivors", "known.toml").out
 
 
+@pytest.mark.slow
 def test_the_file_of_survivors_says_how_to_mutate(till, mutate):
     Path("gossip.toml").write_text("at_most = 3\n[parameters]\nnodes = 2\nmax_version = 2\n")
     _, report = mutate("gossip", "-p", "max_version=1", "--survivors", "gossip.toml")
@@ -356,6 +371,7 @@ def test_a_file_of_survivors_that_is_wrong_is_told(till, quorate, text):
     assert result.err.startswith("error: known.toml")
 
 
+@pytest.mark.slow
 def test_nothing_is_left_behind(wheel, quorate, tmp_path, monkeypatch):
     """A process that had told its fate was ended before it had removed the text that it was of."""
     place = tmp_path / "temporary"

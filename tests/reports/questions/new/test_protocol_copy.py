@@ -12,6 +12,7 @@ from quorate_reports.questions.new.protocol_copy import protocol_files
 from quorate_reports.questions.suite.entries import read_suite
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", shipped_names())
 def test_a_copy_of_each_protocol_takes_all_its_code_from_its_own_folder(name, tmp_path):
     """A copy of Raft used to import the installed files, so that edits to it were ignored."""
@@ -29,6 +30,7 @@ def test_a_copy_of_each_protocol_takes_all_its_code_from_its_own_folder(name, tm
         assert not [base for base in model.__mro__ if base.__module__.startswith("quorate_models")]
 
 
+@pytest.mark.slow
 def test_an_edit_to_a_copy_is_noticed(quorate):
     assert quorate("new", "mine", "--like", "lock-server").code == Exit.HOLDS
     assert tomllib.loads(Path("mine/quorate.lock").read_text())["check"]

@@ -100,6 +100,7 @@ def proved(quorate, *arguments):
     return outcome.code, data, {item["name"]: item["proof"]["status"] for item in data["properties"] + data["lemmas"]}
 
 
+@pytest.mark.slow
 def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
     code, data, status = proved(quorate, f"{pairs}:Pair")
     assert (code, data["verdict"]) == (Exit.HOLDS, "proved")
@@ -117,6 +118,7 @@ def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
     assert (cti["action"], cti["reachable"], cti["contradicts"]) == ("both", False, ["same"])
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("spec", ["lemmas_of_pairs.py:equal", "lemmas_of_pairs:equal"])
 def test_a_lemma_may_come_from_a_file_or_a_module(quorate, pairs, spec):
     lemma = "from quorate import invariant\n\n@invariant\ndef equal(m):\n    return m.x == m.y\n"
@@ -137,6 +139,7 @@ def test_what_no_value_of_the_types_can_break_is_trivial(quorate, pairs):
     assert (code, status) == (Exit.HOLDS, {"five_together": "trivial"})
 
 
+@pytest.mark.slow
 def test_hypotheses_about_two_states_can_prove_more(quorate, pairs):
     code, _, status = proved(quorate, f"{pairs}:Late")
     assert (code, status) == (Exit.INCONCLUSIVE, {"not_three": "not inductive"})
@@ -153,6 +156,7 @@ def test_a_bound_that_is_lifted_is_named(quorate, pairs):
     assert "any most" in first
 
 
+@pytest.mark.slow
 def test_a_violation_is_one_and_saved_as_one(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Small")
     assert outcome.code == Exit.SAFETY
@@ -242,6 +246,7 @@ def test_an_interrupted_proof_is_inconclusive_with_what_it_has(pairs):
     assert [item["proof"]["status"] for item in data["properties"]] == ["unknown"]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("format", ["text", "json"])
 def test_an_unwritable_folder_costs_a_proof_its_files_only(quorate, pairs, format):
     Path("quorate-out").write_text("in the way")
@@ -351,6 +356,7 @@ class Queue(Model):
 """
 
 
+@pytest.mark.slow
 def test_what_a_proof_needs_is_found_kept_and_saved(quorate):
     """A model whose author knows nothing of induction is proved by one command."""
     Path("queue_of_jobs.py").write_text(QUEUE.format(more="", lemmas="[]"))

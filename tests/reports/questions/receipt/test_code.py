@@ -213,10 +213,12 @@ def doubts(build, shop, one):
     return [type(doubt).__name__ for doubt in found]
 
 
+@pytest.mark.slow
 def test_all_have_run(tested):
     assert tested.keys() == {"test_honest", *CHEATS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("test", "doubt"), CHEATS.items())
 def test_an_empty_test_is_named(build, shop, tested, test, doubt):
     assert doubt in doubts(build, shop, tested[test])
@@ -227,6 +229,7 @@ def test_an_honest_test_has_no_doubts(build, shop, tested):
     assert tested["test_honest"].runs == 5
 
 
+@pytest.mark.slow
 def test_a_receipt_speaks_of_the_code(quorate, shop, monkeypatch):
     """It has the digests of the test and of the code that it called, and is no longer true when that changes."""
     monkeypatch.chdir(shop)
@@ -241,6 +244,7 @@ def test_a_receipt_speaks_of_the_code(quorate, shop, monkeypatch):
     assert quorate("receipt", "--verify").code == Exit.VACUOUS
 
 
+@pytest.mark.slow
 def test_a_file_without_tests_is_refused(quorate, shop, monkeypatch):
     monkeypatch.chdir(shop)
     assert quorate("receipt", "orders.py", "--code", "missing.py").code == Exit.USAGE

@@ -19,6 +19,7 @@ def jobs(quorate, tmp_path, monkeypatch):
     return path
 
 
+@pytest.mark.slow
 def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
     made = quorate("receipt", "jobs.py", "--format", "json")
     assert made.code == Exit.HOLDS

@@ -72,6 +72,7 @@ def replayed(quorate, trace, model, *options):
     return data
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("change", "outcome", "code"),
     [
@@ -122,6 +123,7 @@ def test_the_model_is_the_one_named(edit, quorate):
     assert replayed(quorate, trace, "other.py:Lock")["outcome"] == "blocked"
 
 
+@pytest.mark.slow
 def test_a_file_that_only_a_trace_names_is_never_run(edit, quorate):
     """A trace from a stranger could have any Python file of the disk run."""
     trace = edit()
@@ -229,6 +231,7 @@ def test_what_is_no_trace_is_refused(edit, quorate):
     assert quorate("show", "missing.json", "--model", "lock.py").code == Exit.USAGE
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "variant",
     ["paxos:ForgetfulAcceptor", "raft-liveness:EqualTimeouts", "lock-server:ImpatientServer"],
@@ -273,6 +276,7 @@ def of_another_tool(itf):
     return itf
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", shipped_names())
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.full) for seed in (1, 2))])
 def test_a_run_of_a_shipped_model_is_one_again_also_by_way_of_itf(name, seed):

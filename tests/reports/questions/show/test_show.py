@@ -65,6 +65,7 @@ def test_where_nothing_failed_there_is_nothing_to_show(quorate, models):
     assert quorate("show", f"{models}:Counter", "--why", "count").code == Exit.USAGE
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "arguments",
     [

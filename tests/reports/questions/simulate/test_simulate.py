@@ -8,6 +8,7 @@ import pytest
 from quorate.data.errors import Exit
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [

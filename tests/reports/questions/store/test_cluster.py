@@ -41,6 +41,7 @@ def counts(result):
     return result.states, result.levels, result.actions, result.coverage, result.digest
 
 
+@pytest.mark.slow
 def test_a_worker_that_is_killed_changes_nothing(cluster, tmp_path):
     import dask
     from distributed import Client
@@ -63,6 +64,7 @@ def test_a_worker_that_is_killed_changes_nothing(cluster, tmp_path):
     assert counts(result) == counts(check(MODEL, with_digest=True))
 
 
+@pytest.mark.slow
 def test_the_command_takes_the_address_of_a_scheduler(cluster, quorate, tmp_path):
     words = [
         "check",

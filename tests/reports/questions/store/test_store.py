@@ -20,6 +20,7 @@ def test_a_search_that_was_ended_names_the_command_that_goes_on(quorate, tmp_pat
     assert quorate(*command).code == Exit.HOLDS
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "words",
     [

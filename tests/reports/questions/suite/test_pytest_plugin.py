@@ -93,6 +93,7 @@ def run(project):
     return run
 
 
+@pytest.mark.slow
 def test_tests_and_a_suite_run_in_several_processes_and_their_failures_can_be_read(run):
     code, ends, out = run("test_counting.py", "quorate.toml", "-n", "2")
     assert code == 1
@@ -113,6 +114,7 @@ def test_big_checks_run_on_request_and_are_marked(run):
     assert ends == {"counting.py:Counter": "passed"}
 
 
+@pytest.mark.slow
 def test_the_baseline_is_compared(run, quorate):
     assert quorate("test", "--workers", "1", "--update").code != 0
     text = Path("counting.py").read_text()
@@ -122,6 +124,7 @@ def test_the_baseline_is_compared(run, quorate):
     assert "1 fewer state at depth 3" in out
 
 
+@pytest.mark.slow
 def test_a_suite_with_a_mistake_is_an_error_of_collection(run):
     Path("quorate.toml").write_text("[[check]]\n")
     code, _, out = run("quorate.toml")
@@ -194,6 +197,7 @@ async def test_counting(ends, shop, inbox):
 """
 
 
+@pytest.mark.slow
 def test_tests_of_real_code_are_tests_like_others(run):
     """They have names to choose by, they run on several processes, and what they leave open is in the report."""
     Path("test_real.py").write_text(REAL_CODE)

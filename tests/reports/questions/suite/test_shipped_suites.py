@@ -60,10 +60,12 @@ def break_the_counter():
     Path("counter.py").write_text(COUNTER.replace("self.n < self.top", "self.n <= self.top"))
 
 
+@pytest.mark.slow
 def test_every_shipped_protocol_has_a_suite():
     assert all(shipped_suite(name).entries for name in shipped_names())
 
 
+@pytest.mark.slow
 def test_shipped_suites_run_anywhere_and_leave_a_diagram_for_each_variant(quorate):
     result = quorate("test", "lock-server", "outbox", "lock-server", "--workers", "1")
     assert result.code == Exit.HOLDS
@@ -82,6 +84,7 @@ def test_a_wrong_use_of_a_name_is_refused(words, hint, quorate):
     assert hint in result.err.partition("help:")[2]
 
 
+@pytest.mark.slow
 def test_a_folder_with_a_suite_takes_precedence_over_a_shipped_name(project, quorate):
     Path("raft").mkdir()
     Path("raft/quorate.toml").write_text('[[check]]\nmodel = "../counter.py"\n')
@@ -89,6 +92,7 @@ def test_a_folder_with_a_suite_takes_precedence_over_a_shipped_name(project, quo
     assert [check["model"] for check in report["checks"]] == ["../counter.py"]
 
 
+@pytest.mark.slow
 def test_each_of_several_suites_is_compared_with_its_own_baseline(project, quorate):
     Path("other").mkdir()
     Path("other/counter.py").write_text(COUNTER.replace("self.n += 1", "self.n = self.top"))
@@ -99,6 +103,7 @@ def test_each_of_several_suites_is_compared_with_its_own_baseline(project, quora
     assert [check["states"]["distinct"] for check in report["checks"] if check["states"]] == [6, 3, 2, 2]
 
 
+@pytest.mark.slow
 def test_the_table_names_the_model_on_which_a_highlighted_property_is_proved(project, quorate):
     rows = [line.split() for line in quorate("test", "--workers", "1").out.splitlines()]
     assert ["small", "6", "6", "holds", "proved", "on", "counter.py"] in [row[:7] for row in rows]
@@ -113,6 +118,7 @@ def test_a_misspelled_highlight_is_refused(project, quorate):
     assert "did you mean small?" in result.err
 
 
+@pytest.mark.slow
 def test_a_proof_may_leave_a_parameter_unbounded(quorate):
     Path("quorate.toml").write_text(
         '[[check]]\nmodel = "lock-server"\nengine = "prove"\nparameters = { clients = "any" }\nverdict = "proved"\n'
@@ -122,6 +128,7 @@ def test_a_proof_may_leave_a_parameter_unbounded(quorate):
     assert "for any number" in result.out
 
 
+@pytest.mark.slow
 def test_the_shortest_violation_comes_first_and_partial_counts_are_not_compared(project, quorate):
     """The report used to open with dozens of count differences, taken from a search that the violation had ended."""
     break_the_counter()
@@ -133,6 +140,7 @@ def test_the_shortest_violation_comes_first_and_partial_counts_are_not_compared(
     assert [len(check["differences"]) for check in report["checks"]] == [1, 1, 0]
 
 
+@pytest.mark.slow
 def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace("[5, 2] }", "[5, 2] }\nmax_depth = 2\ndistinct = 99"))
     report = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
@@ -141,6 +149,7 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
     assert not any("distinct" in problem for problem in report["checks"][0]["problems"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", [".", "elsewhere"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "github", "markdown"])
 def test_a_saved_trace_whose_bug_returns_gives_the_exit_code_of_its_violation(
@@ -158,6 +167,7 @@ def test_a_saved_trace_whose_bug_returns_gives_the_exit_code_of_its_violation(
     assert quorate("test", str(suite), "--workers", "1", "--format", form, "--only", "traces/*").code == Exit.SAFETY
 
 
+@pytest.mark.slow
 def test_a_highlighted_invariant_is_marked_where_it_is_vacuous(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
     rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*").out.splitlines()]

@@ -104,6 +104,7 @@ def test_a_suite_that_finds_what_it_must_is_green(suite, verify):
     assert [check["states"]["distinct"] for check in report["checks"][:3]] == [4, 7, 8]
 
 
+@pytest.mark.slow
 def test_several_at_a_time_find_the_same(suite, verify, quorate, monkeypatch):
     """The workers need no semaphores, which a system without a writable /dev/shm lacks."""
 
@@ -119,6 +120,7 @@ def test_several_at_a_time_find_the_same(suite, verify, quorate, monkeypatch):
     assert alone["checks"] == together["checks"]
 
 
+@pytest.mark.slow
 def test_a_violation_that_was_not_expected_has_its_code_and_its_trace(suite, verify, quorate):
     edit("return sum(self.inside[g] for g in self.Guest) < self.room", "return True")
     code, report = verify()
@@ -179,6 +181,7 @@ def test_a_misspelt_property_is_met_with_the_right_name(suite, verify):
     assert "did you mean not_crowded?" in wrong["problems"][0]
 
 
+@pytest.mark.slow
 def test_a_bug_that_is_caught_no_longer_is_a_failed_assumption(suite, verify):
     edit("    def fits(self):\n        return True\n", "")
     code, report = verify()
@@ -201,6 +204,7 @@ def test_a_model_that_does_not_load_is_told_and_the_others_run(suite, verify):
 # -- sequences
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("said", "code"),
     [
@@ -257,6 +261,7 @@ def test_a_trace_that_is_kept_must_not_happen_any_more(suite, verify, quorate):
 # -- the baseline
 
 
+@pytest.mark.slow
 def test_a_baseline_is_written_read_and_agrees(suite, verify):
     assert verify("--update")[0] == 0
     written = Path("quorate.lock").read_text()
@@ -267,6 +272,7 @@ def test_a_baseline_is_written_read_and_agrees(suite, verify):
     assert Path("quorate.lock").read_text() == written
 
 
+@pytest.mark.slow
 def test_a_change_that_breaks_nothing_is_told_in_words(suite, verify):
     verify("--update")
     # the first guest never leaves; every property still holds
@@ -279,6 +285,7 @@ def test_a_change_that_breaks_nothing_is_told_in_words(suite, verify):
     assert not any(check["problems"] for check in report["checks"])
 
 
+@pytest.mark.slow
 def test_entries_that_are_gone_are_stale_and_entries_that_came_are_new(suite, verify):
     verify("--update")
     Path("quorate.toml").write_text(SUITE.replace('"1..3"', '"2..4"'))
@@ -291,6 +298,7 @@ def test_entries_that_are_gone_are_stale_and_entries_that_came_are_new(suite, ve
     assert verify("--only", "*room=4")[0] == 0
 
 
+@pytest.mark.slow
 def test_what_does_not_run_keeps_its_baseline(suite, verify):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", 'steps = 2\nsize = "big"'))
     assert verify("--all", "--update")[1]["left_out"] == 0
@@ -299,6 +307,7 @@ def test_what_does_not_run_keeps_its_baseline(suite, verify):
     assert Path("quorate.lock").read_text() == before
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("text", ["version = 99", "version = 3\n[[check]]\nname = 3", "version ="])
 def test_a_broken_baseline_is_refused_with_the_cure(suite, verify, quorate, text):
     Path("quorate.lock").write_text(text)
@@ -473,6 +482,7 @@ def test_without_a_suite_it_says_how_to_write_one(tmp_path, monkeypatch, quorate
     assert "[[check]]" in result.err
 
 
+@pytest.mark.slow
 def test_a_suite_may_stand_in_pyproject_and_its_models_beside_it(suite, verify, monkeypatch):
     Path("quorate.toml").rename("rest.toml")
     Path("pyproject.toml").write_text('[tool.quorate]\ninclude = ["rest.toml"]\n')
@@ -530,6 +540,7 @@ def alike(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "verdicts", "good", "workers"),
     [

@@ -85,6 +85,7 @@ def test_elsewhere_each_check_that_ends_is_a_line():
     assert "1 not as expected: ✗ second" in second
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("workers", [1, 2])
 def test_each_check_is_told_before_it_ends(workers):
     told, names = [], ["lock-server", "lock-server -p clients=2"]
