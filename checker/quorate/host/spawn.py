@@ -70,12 +70,16 @@ def _interpreter(handles: Sequence[int]) -> subprocess.Popen[bytes]:
         executable = getattr(sys, "_base_executable", sys.executable)
         if executable != sys.executable:
             options["env"] = os.environ | {"__PYVENV_LAUNCHER__": sys.executable}
-        return subprocess.Popen([executable, *arguments], creationflags=subprocess.CREATE_NEW_PROCESS_GROUP, **options)
-    blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
-    try:
-        return subprocess.Popen([sys.executable, *arguments], pass_fds=handles, **options)
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
+        process = subprocess.Popen(
+            [executable, *arguments], creationflags=subprocess.CREATE_NEW_PROCESS_GROUP, **options
+        )
+    else:
+        blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+        try:
+            process = subprocess.Popen([sys.executable, *arguments], pass_fds=handles, **options)
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
+    return process
 
 
 def _import_path() -> list[str]:

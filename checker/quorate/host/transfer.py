@@ -230,7 +230,7 @@ def _class(cls: type) -> Reduction:
 def _enum_member(member: enum.Enum) -> Reduction:
     base = next(base for base in type(member).__mro__ if base.__flags__ & restore.IMMUTABLE_TYPE)
     arguments = base.__getnewargs__(member) if hasattr(base, "__getnewargs__") else ()
-    state = dict(vars(member)), {}
+    state: Reduction = dict(vars(member)), {}
     return restore.enum_member, (type(member), base, arguments, member._name_), state, None, None, restore.fill_slots
 
 
