@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 QUERY_SECONDS = 20.0
 LEAST_SECONDS = 1.0
 SHORT_SECONDS = 2.0
+START_UP_SECONDS = 10.0
+"""The longest wait for a spawned process to start and to compile the model. It does not count as time for proofs."""
 
 
 class Beside:
@@ -79,6 +81,8 @@ class Beside:
         assert self._pipe is not None
         kept = self._kept
         waits = patience if patience > kept.waited else 0.0
+        if waits:
+            is_readable(self._pipe, START_UP_SECONDS)
         until = time.perf_counter() + waits
         while is_readable(self._pipe, max(0.0, until - time.perf_counter())):
             try:
@@ -87,6 +91,8 @@ class Beside:
                 break
             if isinstance(message, QuorateError):
                 raise message
+            if message is None:
+                continue
             if isinstance(message, str):
                 kept.refused = message
                 break
@@ -114,6 +120,9 @@ def _prove(build: Build, chosen: Sequence[Property], names: Sequence[str], pipe:
     # the search has the right of way
     lower_priority()
     try:
+        # None announces that the model is compiled; a forked process has inherited that work
+        build.system(chosen)
+        pipe.send(None)
         for named in _proofs(build, chosen, names):
             pipe.send(named)
     except InternalError:
