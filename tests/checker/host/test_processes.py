@@ -1,11 +1,16 @@
 """Killing a check once left its z3 process running for minutes: no process of ours outlives the one that started it."""
 
 import ast
+import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from quorate.host.pool import WorkerDied, run_jobs
+from quorate.host.processes import ProcessTree, start, stop
 
 ROOT = Path(__file__).parents[3]
 STARTING = {"Process", "ProcessPoolExecutor", "Pool", "fork", "forkpty"}
@@ -53,6 +58,46 @@ def test_a_process_ends_with_the_one_that_started_it(tasks, may_fork):
         process.kill()
         # they share the pipe, so this ends when the last of them has ended
         assert process.communicate(timeout=60) == ("", None)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Ctrl-C is no signal there")
+def test_a_spawned_process_ignores_ctrl_c_while_it_starts():
+    process, pipe = start(lambda pipe: pipe.send(pipe.recv()), may_fork=False)
+    os.kill(process.pid, signal.SIGINT)
+    pipe.send("echo")
+    assert pipe.recv() == "echo"
+    stop(process, pipe)
+
+
+def test_a_process_tree_includes_descendants_outside_the_process_group():
+    child = "import time; data = b'x' * 50_000_000; print('begun', flush=True); time.sleep(600)"
+    parent = f"import subprocess, sys; subprocess.run([sys.executable, '-c', {child!r}], start_new_session=True)"
+    with subprocess.Popen([sys.executable, "-c", parent], stdout=subprocess.PIPE, start_new_session=True) as process:
+        tree = ProcessTree(process.pid)
+        process.stdout.readline()
+        memory = tree.memory()
+        tree.kill()
+        assert process.communicate(timeout=60) == (b"", None)
+    assert memory > 50_000_000
+
+
+def test_an_interrupted_pool_stops_the_running_job_and_starts_no_other():
+    def work(job, interrupted, report):
+        report("begun")
+        while not interrupted():
+            pass
+        return "stopped"
+
+    news = []
+    results = run_jobs(work, ["first", "second"], 1, lambda: bool(news), lambda *told: news.append(told))
+    assert dict(results) == {"first": "stopped", "second": None}
+    assert news == [("first", "begun")]
+
+
+def test_a_pool_names_the_job_whose_worker_died():
+    with pytest.raises(WorkerDied) as caught:
+        list(run_jobs(lambda *_: os._exit(1), ["fatal"], 1, lambda: False, print))
+    assert caught.value.job == "fatal"
 
 
 def test_a_worker_of_a_pool_may_prove():

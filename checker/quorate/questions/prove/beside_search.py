@@ -68,8 +68,10 @@ class Beside:
         if patience > self._kept.waited:
             self.start()
         if self._process is not None:
-            self._listen(patience)
-            self.close()
+            try:
+                self._listen(patience)
+            finally:
+                self.close()
             if self._entry is not None:
                 write(self._entry, self._kept)
         refused = self._kept.refused

@@ -26,6 +26,7 @@ from quorate import (
 from quorate.compiler.build import Build
 from quorate.data.errors import Exit, InternalError, ParameterError
 from quorate.formulas.encoding import Encoding
+from quorate.questions.prove import beside_search
 from quorate.questions.prove.any_number.smallest import confirm
 from quorate.questions.prove.beside_search import Beside
 from quorate.questions.prove.queries import Asker, Query
@@ -536,29 +537,16 @@ def test_what_z3_said_is_kept(tmp_path):
     assert broken.proofs(30.0)["not_bad"].status == "not inductive"
 
 
-class Silent:
-    """The end of a pipe through which nothing comes. `waits` are the seconds that it was listened to."""
-
-    def __init__(self):
-        self.waits = []
-
-    def poll(self, seconds):
-        self.waits.append(seconds)
-        return False
-
-    def close(self):
-        pass
-
-
-def test_what_was_waited_for_in_vain_is_not_waited_for_again(tmp_path):
-
+def test_what_was_waited_for_in_vain_is_not_waited_for_again(tmp_path, monkeypatch):
     def waits(seconds):
+        timeouts = []
+        monkeypatch.setattr(beside_search, "is_readable", lambda pipe, timeout: timeouts.append(timeout))
         beside = Beside(Build(Wheel(), tmp_path), Wheel.model_properties())
         beside.start()
-        beside._pipe.close()
-        beside._pipe = silent = Silent()
         assert beside.proofs(seconds)["not_bad"].status == "unknown"
-        return [round(wait) for wait in silent.waits]
+        *start_up, for_proofs = map(round, timeouts)
+        assert start_up == ([beside_search.START_UP_SECONDS] if for_proofs else [])
+        return [for_proofs]
 
     assert waits(5.0) == [5]
     assert waits(5.0) == [0]
