@@ -1,1 +1,1 @@
-"""The computer that Quorate runs on: its processes, Ctrl-C, and what is kept on its disk between runs."""
+"""The operating system: processes, memory, files, the console and the shell. Platform differences live only here."""

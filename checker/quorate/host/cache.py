@@ -30,7 +30,7 @@ def _folder_digest(folder: str) -> str:
     assert files, folder
     kept = default_cache_dir() / f"{digest(repr(files))}.source"
     try:
-        return kept.read_text()
+        return kept.read_text("utf-8")
     except OSError:
         mark = digest(b"".join(Path(path).read_bytes() for path, _, _ in files))
         keep(kept, mark.encode())

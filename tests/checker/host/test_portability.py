@@ -1,5 +1,6 @@
 """What differs between operating systems, as far as Linux can test it. `tests/platforms` runs whole commands."""
 
+import ast
 import ctypes
 import subprocess
 from pathlib import Path
@@ -87,3 +88,29 @@ def test_the_limit_of_a_container_holds_where_psutil_knows_nothing(monkeypatch):
     monkeypatch.setattr(container, "free_memory", lambda: 1000)
     assert memory.available_memory() == 1000
     assert memory.reservable_memory() > 0
+
+
+def uses_the_locale(call):
+    """Return whether a call reads or writes text without naming an encoding."""
+    name, keywords = ast.unparse(call.func), {keyword.arg for keyword in call.keywords}
+    if "encoding" in keywords:
+        return False
+    if name.endswith((".read_text", ".write_text")):
+        return len(call.args) == name.endswith(".write_text")
+    if name == "open" or (name.endswith(".open") and name != "os.open"):
+        modes = call.args[name == "open" :]
+        return not modes or (isinstance(modes[0], ast.Constant) and "b" not in modes[0].value)
+    return name.startswith("subprocess.") and "text" in keywords
+
+
+def test_the_source_names_its_encodings_and_keeps_unix_in_the_host_package(repository):
+    faults = []
+    for path in [*(repository / "checker").rglob("*.py"), *(repository / "reports").rglob("*.py")]:
+        text = path.read_text("utf-8")
+        if any(word in text for word in ("open(", "_text(", "subprocess.")):
+            calls = [node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Call)]
+            faults += [f"{path}:{call.lineno}" for call in calls if uses_the_locale(call)]
+        if path.parent.name != "host":
+            unix = ("import fcntl", "import resource", "import mmap", "os.sysconf", '"/proc')
+            faults += [f"{path}: {word}" for word in unix if word in text]
+    assert faults == []
