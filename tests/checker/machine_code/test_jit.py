@@ -97,14 +97,14 @@ def test_memory_and_bit_counts() -> None:
 
 
 def test_calls_into_the_c_library_are_linked() -> None:
-    """LLVM turns a loop that clears memory into a call of memset, which lies far from the loaded code."""
+    """LLVM turns a loop that clears memory into a call of memset (bzero on macOS), far from the loaded code."""
     module = Module()
     b, (array, n) = begin_function(module, "f", VOID, array=POINTER, n=I64)
     with b.for_range(0, n) as i:
         b.store_at(array, i, i64(0))
     b.ret_void()
     compiled = compile_module(lambda: module, "", None)
-    assert b"memset" in compiled.object_code
+    assert b"memset" in compiled.object_code or b"bzero" in compiled.object_code
     array = (ctypes.c_uint64 * 1000)(*range(1000))
     compiled.function("f", None, [ctypes.c_void_p, I])(array, 999)
     assert (sum(array), array[999]) == (999, 999)
