@@ -11,7 +11,6 @@ from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.contents import elements
 from quorate.language.declarations import Bool, Int, Message, Node, Option, Party, Record, Var
 from quorate.language.fairness import strong, weak
-from quorate.language.fault_mixins import with_faults
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.params import Bound, Param
@@ -57,6 +56,7 @@ if TYPE_CHECKING:
     from quorate.language.database.declared import autocommit as autocommit
     from quorate.language.database.declared import table as table
     from quorate.language.database.declared import transaction as transaction
+    from quorate.language.fault_mixins import with_faults
     from quorate.language.titles import title as title
     from quorate.questions.chance.chance import how_likely as how_likely
     from quorate.questions.check.check import check as check
@@ -127,6 +127,7 @@ _LATE = {
     "step": "quorate.questions.real_code.reported_steps",
     "title": "quorate.language.titles",
     "why": "quorate.runs.attempt",
+    "with_faults": "quorate.language.fault_mixins",
 }
 
 

@@ -22,15 +22,23 @@ from quorate_reports.text.text_page import WARN, TextPage
 HELP = ("-h", "--help")
 
 
-def run(words: Sequence[str], interrupted: Callable[[], bool] | None = None) -> int:
-    """Run the command that words mean, on standard output and standard error; its exit code."""
+def run(
+    words: Sequence[str],
+    interrupted: Callable[[], bool] | None = None,
+    *,
+    before_user_code: Callable[[], None] = lambda: None,
+) -> int:
+    """Run a command line on standard output and standard error, and return its exit code.
+
+    `before_user_code` is called when the command's module is imported and no model has been loaded yet.
+    """
     words = [_composed(word) for word in words]
     # known also where the words are no command: an error is told in that format, and its details go to that folder
     form, out = _given(words, "--format"), _given(words, "--out")
     use_utf8_when_redirected(is_for_programs=form not in (None, "", "text"))
     page, errors = TextPage.on(sys.stdout), TextPage.on(sys.stderr)
     return guarded(
-        lambda: _run(words, page, errors, interrupted),
+        lambda: _run(words, page, errors, interrupted, before_user_code),
         page=page,
         errors=errors,
         is_json=form == "json",
@@ -46,7 +54,13 @@ def _composed(word: str) -> str:
     return word if word.isascii() else ":".join(p if os.path.exists(p) else normalize("NFC", p) for p in parts)  # noqa: PTH110
 
 
-def _run(words: Sequence[str], page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
+def _run(
+    words: Sequence[str],
+    page: TextPage,
+    errors: TextPage,
+    interrupted: Callable[[], bool] | None,
+    before_user_code: Callable[[], None],
+) -> int:
     if words and words[0] == "--version":
         from importlib.metadata import version
 
@@ -71,6 +85,7 @@ def _run(words: Sequence[str], page: TextPage, errors: TextPage, interrupted: Ca
         write_help(page, name, command)
         return 0
     module, declared = command.load()
+    before_user_code()
     asks_schema = _given(rest, "--format") == "schema"
     # which says what any model gives, so that none has to be named
     options = parse(declared, name, rest, whole=not asks_schema)

@@ -26,10 +26,9 @@ def main() -> None:
         with Interrupt() as interrupt:
             from quorate_reports.cli.app import run
 
-            # Exempt the modules loaded so far from garbage collection, which shortens the exit. This must precede any
-            # user code: frozen objects are never finalized, so a file that it leaves open would not be flushed.
-            gc.freeze()
-            code = run(sys.argv[1:], interrupt)
+            # Freezing exempts Quorate's modules from garbage collection, which shortens the exit. It must precede any
+            # user code: frozen objects are never finalized, so a file that a model leaves open would not be flushed.
+            code = run(sys.argv[1:], interrupt, before_user_code=gc.freeze)
     except KeyboardInterrupt:
         sys.stderr.write("interrupted\n")
         code = INCONCLUSIVE
