@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from measuring import BY_HAND, QUORATE, LargeSearch, command, environment
+from measuring import BY_HAND, QUORATE, LargeSearch, Run, command, environment
 from rich.console import Console
 from rich.table import Table
 
@@ -33,11 +33,9 @@ def check_seconds(model: str, folder: Path, program: Path) -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def search_seconds(arguments: list[str], cache: Path, counts: set[int], program: Path) -> float:
-    """Return the CPU time of a single-threaded check without symmetry reduction; add its state count to `counts`."""
-    run = command(*arguments, "--threads", "1", cache=cache, program=program)
-    counts.add(run.report["states"]["distinct"])
-    return run.processor
+def search(arguments: list[str], cache: Path, program: Path) -> Run:
+    """Run a single-threaded check without symmetry reduction."""
+    return command(*arguments, "--threads", "1", cache=cache, program=program)
 
 
 def best(measure: Callable[[Path], float], programs: list[Path], rounds: int) -> list[float]:
@@ -46,15 +44,22 @@ def best(measure: Callable[[Path], float], programs: list[Path], rounds: int) ->
     return [min(column) for column in zip(*times[1:], strict=True)]
 
 
-def throughputs(search: LargeSearch, cache: Path, programs: list[Path], rounds: int) -> list[float]:
-    """Return each program's distinct states per CPU second, without the time of a check that stops at once."""
-    counts: set[int] = set()
-    whole = best(partial(search_seconds, search.arguments, cache, counts), programs, rounds)
+def throughputs(large: LargeSearch, cache: Path, programs: list[Path], rounds: int) -> list[float]:
+    """Return each program's distinct states per CPU second.
+
+    The time is the difference between a check that stops just before the last state and one that stops at once, so
+    that start-up and reporting cancel out.
+    """
+    counts = {search(large.arguments, cache, program).report["states"]["distinct"] for program in programs}
     if len(counts) != 1:
-        sys.exit(f"the state counts of {search.model} differ: {sorted(counts)}")
-    start_up = best(partial(search_seconds, [*search.arguments, "--max-states", "10"], cache, set()), programs, rounds)
-    [states] = counts
-    return [states / (total - overhead) for total, overhead in zip(whole, start_up, strict=True)]
+        sys.exit(f"the state counts of {large.model} differ: {sorted(counts)}")
+    states = counts.pop() * 99 // 100
+
+    def seconds(limit: int, program: Path) -> float:
+        return search([*large.arguments, "--max-states", str(limit)], cache, program).processor
+
+    long, short = (best(partial(seconds, limit), programs, rounds) for limit in (states, 10))
+    return [states / (total - overhead) for total, overhead in zip(long, short, strict=True)]
 
 
 def main() -> None:
@@ -76,9 +81,9 @@ def main() -> None:
         for model in SMALL_CHECKS:
             ours, theirs = best(partial(check_seconds, model, folder), programs, 3 * options.rounds)
             table.add_row(f"warm check of {model}, CPU s", f"{ours:.3f}", f"{theirs:.3f}", f"{ours / theirs:.2f}")
-        for search in BY_HAND.values():
-            ours, theirs = (rate / 1e6 for rate in throughputs(search, folder, programs, options.rounds))
-            table.add_row(f"{search.model}, M states/s", f"{ours:.2f}", f"{theirs:.2f}", f"{ours / theirs:.2f}")
+        for large in BY_HAND.values():
+            ours, theirs = (rate / 1e6 for rate in throughputs(large, folder, programs, options.rounds))
+            table.add_row(f"{large.model}, M states/s", f"{ours:.2f}", f"{theirs:.2f}", f"{ours / theirs:.2f}")
     Console(width=150).print(table)
 
 
