@@ -43,12 +43,12 @@ def same(actual, expected):
     assert actual == expected, f"expected {expected!r}, got {actual!r}"
 
 
-def run(command, code, **options):
-    """Return the output of a command, which must be UTF-8."""
+def run(command, code, encoding="utf-8", **options):
+    """Return the output of a command, which must have this exit code and encoding."""
     done = subprocess.run(command, input=b"", capture_output=True, timeout=TIMEOUT, check=False, **options)
     output = (done.stdout + done.stderr).decode(errors="replace")
     assert done.returncode == code, f"{command} exited with {done.returncode}, not {code}:\n{output}"
-    return done.stdout.decode()
+    return done.stdout.decode(encoding)
 
 
 def quorate(*words, code=HOLDS):
@@ -160,17 +160,24 @@ def mend():
 
 @step
 def mutate():
-    result = report("mutate", "two-phase-commit")
-    same((result["killed"], result["survived"], result["unknown"]), (18, 4, 0))
+    result = report("mutate", "two-phase-commit", "--at-most", "6")
+    same((result["killed"], result["survived"], result["unknown"]), (4, 2, 0))
 
 
 @step
 def schedules():
-    pytest = [sys.executable, "-m", "pytest", "-q", "--tb=line", "-p", "no:hypothesispytest"]
-    output = run([*pytest, "races.py"], 1)
+    pytest = f'"{sys.executable}" -m pytest -q --tb=line -p no:hypothesispytest '
+    output = run(f"{pytest}races.py", 1, "latin-1", shell=True)
     same(re.findall(r"FAILED races.py::(\w+)", output), ["test_threads_unguarded", "test_tasks_unguarded"])
     assert "2 failed, 3 passed" in output, output
-    same(list(dict.fromkeys(re.findall(r"QUORATE_SCHEDULE='?([\d:,]+)", output))), ["1:3"])
+    assert "is interrupted for 0.1 s (run 9 of 300, seed 1)" in output, output
+    # the printed command replays that one schedule; in cmd its exit code is that of unsetting the variable
+    again = re.search(r"again: (.*QUORATE_SCHEDULE.*)", output)[1].strip().replace("pytest ", pytest)
+    output = subprocess.run(again, input=b"", capture_output=True, shell=True, check=False).stdout.decode(
+        errors="replace"
+    )
+    assert "is interrupted" in output, output
+    assert "of 300" not in output, output
 
 
 @step

@@ -49,8 +49,8 @@ def quote(word: str, shell: Shell | None = None) -> str:
         return word
     if shell == "powershell":
         return _powershell_string(word)
-    # cmd expands %NAME% even between quotes, so each percent sign is escaped outside them
-    return "^%".join(part and _cmd_string(part) for part in word.split("%")) or '""'
+    # cmd expands %NAME% even between quotes, but finds no variable whose name has quotes
+    return "%".join(part and _cmd_string(part) for part in word.split("%")) or '""'
 
 
 def join(words: Iterable[str], shell: Shell | None = None) -> str:

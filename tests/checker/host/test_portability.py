@@ -21,7 +21,7 @@ from quorate.host import container, files, memory, shell
         ("it's $x & y", "'it''s $x & y'", '"it\'s $x & y"'),
         ("my folder\\", "'my folder\\'", '"my folder\\\\"'),
         ('say "a"', "'say \"a\"'", '"say ""a"""'),
-        ("%PATH%", "'%PATH%'", '^%"PATH"^%'),
+        ("%PATH%", "'%PATH%'", '%"PATH"%'),
         ("-1.5", "'-1.5'", '"-1.5"'),
     ],
 )
