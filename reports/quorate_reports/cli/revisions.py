@@ -47,8 +47,13 @@ def model_at(spec: str, faults: Faults | None = None) -> Iterator[type[Model]]:
         if copy is None:
             hint = f"`git ls-tree -r --name-only {revision}` lists its files"
             raise LoadError(f"git has no {path} in revision {revision}", hint=hint)
-        with _in_place_of(root, tree):
-            model = find_faulty(f"{copy}:{name}" if name else str(copy), faults)
+        try:
+            with _in_place_of(root, tree):
+                model = find_faulty(f"{copy}:{name}" if name else str(copy), faults)
+        except LoadError as error:
+            # the temporary copy is gone before the user reads the message
+            message, hint = (text and text.replace(str(copy), place) for text in (error.message, error.hint))
+            raise LoadError(message or "", hint=hint, diagnostics=error.diagnostics) from None
         yield model
 
 

@@ -139,7 +139,7 @@ def in_words(why: WhyUnproved) -> str:
         case ReachableFailure():
             return "a step fails"
         case NotInductive(action):
-            return f"{action} breaks it in a state of which nothing says that it cannot be"
+            return f"not inductive: {action} breaks it from a state that the invariants and lemmas allow"
         case ProvedForOne(model, unbounded):
             return f"proved for {model}, but not for any {listed(unbounded)}"
         case LongerRuns(most):

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 MODELS, INVARIANTS = "quorate_models", "quorate_invariants"
 DROPPED_KEYS = (*PINS, "verdict", "source", "size")
 """Keys that describe the shipped model. In a copy any passing verdict is good, and the baseline holds the counts."""
+IGNORED = "quorate-out/\n__pycache__/\n"
 PASSING = (None, "holds", "holds within bounds", "proved")
 HEADER = """\
 # The checks that `quorate test` runs. Their last accepted results are in quorate.lock;
@@ -43,7 +44,7 @@ def protocol_files(name: str) -> dict[PurePosixPath, str]:
     files = {_path(module): _renamed(source) for module, source in modules.items()}
     for package in {parent for path in files for parent in path.parents if parent.name}:
         files.setdefault(package / "__init__.py", _package_source(package, model))
-    return {**dict(sorted(files.items())), PurePosixPath(SUITE): suite}
+    return {**dict(sorted(files.items())), PurePosixPath(SUITE): suite, PurePosixPath(".gitignore"): IGNORED}
 
 
 def model_spec(model: type[Model]) -> str:

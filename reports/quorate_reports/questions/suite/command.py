@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.errors import NothingCheckedError, UsageError
+from quorate.data.errors import Exit, NothingCheckedError, UsageError
 from quorate.host.processes import default_workers
 from quorate_reports.cli.options import arguments, command_line, folder, max_time, option, quiet, report_format
 from quorate_reports.cli.quantities import parse_count, parse_seconds
@@ -55,7 +55,7 @@ class TestOptions:
     workers: str | None = option(
         "--workers", "Checks at a time.  [default: one per processor]", metavar="N", again=False
     )
-    max_time: str | None = max_time()
+    max_time: str | None = max_time("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
     folder: Path | None = folder()
     format: SuiteFormat = report_format(SuiteFormat)
     quiet: bool = quiet()
@@ -141,11 +141,13 @@ class TestCommand:
         found: dict[tuple[Path, str], Outcome] = {}
         try:
             for outcome in run_entries(chosen, workers, self.interrupted, *([table.told] if table else [])):
+                if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and self.interrupted():
+                    outcome = replace(outcome, is_interrupted=True)
                 known = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
                 if outcome.facts is not None and known is not None:
                     outcome = replace(outcome, differences=differences(known, outcome.facts))
                 found[_key(outcome.entry)] = outcome
-                if table is not None:
+                if table is not None and not outcome.is_interrupted:
                     table.ended(outcome)
         finally:
             if table is not None:
@@ -165,17 +167,19 @@ class TestCommand:
             case "markdown":
                 self.page.verbatim(markdown(report))
             case "text":
-                TextReport(self.page, self.errors, self.options.folder, self.options.quiet).write(report, suites)
+                own = [suite for suite in suites if suite.protocol is None and not self.options.update]
+                writer = TextReport(self.page, self.errors, self.options.folder, self.options.quiet)
+                writer.write(report, suites, missing=[suite for suite in own if not suite.lock.exists()])
             case _:
                 assert_never(self.options.format)
 
     def _update(self, suite: Suite, baseline: Baseline, outcomes: Sequence[Outcome]) -> None:
-        """Rewrite the baseline. A check that did not run keeps its record; one that left the suite loses it."""
+        """Rewrite the baseline. A check that failed or did not run keeps its record; one that is gone loses it."""
         names = {entry.name for entry in suite.entries}
         found = {name: facts for name, facts in baseline.items() if name in names}
-        found |= {
-            one.entry.name: one.facts for one in outcomes if one.facts is not None and one.entry.suite == suite.path
-        }
+        for one in (one for one in outcomes if one.entry.suite == suite.path and not one.is_interrupted):
+            if one.facts is not None and not (one.problems and one.entry.name in found):
+                found[one.entry.name] = one.facts
         try:
             write_file(suite.lock, baseline_text(found).encode())
         except OSError as error:

@@ -169,9 +169,12 @@ def _cell(text: str) -> str:
 
 def summary(report: SuiteReport) -> str:
     """The run in a sentence."""
-    total = len(report.outcomes)
-    bad = sum(not outcome.is_good for outcome in report.outcomes)
+    unfinished = sum(outcome.is_interrupted for outcome in report.outcomes)
+    total = len(report.outcomes) - unfinished
+    bad = sum(not outcome.is_good for outcome in report.outcomes) - unfinished
     parts = [f"{count(total, 'check')} as expected" if not bad else f"{bad} of {count(total, 'check')} not as expected"]
+    if unfinished:
+        parts.insert(0, f"interrupted with {count(unfinished, 'check')} unfinished")
     if report.stale:
         parts.append(f"{count(len(report.stale), 'check')} of the baseline stale")
     if report.left_out:

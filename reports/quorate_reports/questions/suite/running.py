@@ -61,6 +61,7 @@ class Outcome:
     problems: tuple[str, ...] = ()
     differences: tuple[str, ...] = ()
     properties: tuple[PropertyResult, ...] = ()
+    is_interrupted: bool = False
 
     @property
     def is_good(self) -> bool:
@@ -287,7 +288,10 @@ def _problems(entry: SuiteEntry, result: CheckResult | ProofResult, facts: Basel
     elif entry.verdict != name:
         found.append(f"{named} (expected: {entry.verdict})")
     if isinstance(result.verdict, Inconclusive | Vacuous) and found:
-        found.append(result.verdict.reason)
+        # the reason speaks of "it"
+        names = [item.name for item in result.properties if item.verdict == result.verdict]
+        is_of_some = 0 < len(names) < len(result.properties) or len(names) == 1
+        found.append(f"{', '.join(names)}: {result.verdict.reason}" if is_of_some else result.verdict.reason)
     # several promises about runs may be broken at once, and one that is made for each node is many
     broken = [item.name for item in result.properties if isinstance(item.verdict, Violated)]
     is_meant = violates(entry.violates or "").is_about

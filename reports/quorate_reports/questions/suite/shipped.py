@@ -23,6 +23,8 @@ def resolve_suite(argument: str) -> Suite:
     if argument in shipped_names() and not path.is_file() and not (path / SUITE).is_file():
         return shipped_suite(argument)
     place, variant = split_spec(argument)
+    if place.endswith(".py"):
+        raise UsageError(f"{argument} is a model, not a suite", hint=f"quorate check {argument}")
     if not path.exists() and place in shipped_names() and variant:
         raise UsageError(
             f"{argument} is a model, not a suite", hint=f"quorate test {place}, or quorate check {argument}"

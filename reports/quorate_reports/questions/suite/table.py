@@ -29,7 +29,8 @@ LEGEND = {
 def write_results(page: TextPage, outcomes: Sequence[Outcome]) -> None:
     """Write a heading for each configuration, and below it a row for each of its properties."""
     groups = [(_heading(outcome), _rows(outcome, outcomes)) for outcome in outcomes]
-    _write_table(page, ["  property", "states", "depth", "verdict", "z3", "time"], groups, right={1, 2, 5})
+    z3 = "z3" if any(row[4] for _, rows in groups for row in rows) else ""
+    _write_table(page, ["  property", "states", "depth", "verdict", z3, "time"], groups, right={1, 2, 5})
     verdicts = {_plain(row[3]) for _, rows in groups for row in rows}
     for verdict, meaning in LEGEND.items():
         if verdict in verdicts:
@@ -72,7 +73,8 @@ def _property_cells(outcome: Outcome, outcomes: Sequence[Outcome]) -> Iterator[t
         if len(items) == 1:
             yield printable(items[0].name), verdict, _z3(items[0], outcome, outcomes)
         else:
-            kind = "reachability checks" if all(item.kind == "reachable" for item in items) else "other properties"
+            others = "other properties" if any(item.name in highlight for item in outcome.properties) else "properties"
+            kind = "reachability checks" if all(item.kind == "reachable" for item in items) else others
             yield f"{len(items)} {kind}", verdict, ""
 
 
@@ -89,13 +91,14 @@ def _verdict(item: PropertyResult) -> Part:
 
 def _z3(item: PropertyResult, outcome: Outcome, outcomes: Sequence[Outcome]) -> Part:
     """Describe the property's own proof, or name the model on which its suite proves a highlighted property."""
-    if item.proof is not None:
-        return z3_word(item.proof)
     entry = outcome.entry
+    if item.proof is not None:
+        is_weaker = isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.for_any
+        return "at fixed sizes only" if is_weaker else z3_word(item.proof)
     proved = [
         f"{printable(other.entry.model)}{assuming([one.proof], briefly=True)}"
         for other in outcomes
-        if other.entry.suite == entry.suite and item.name in entry.highlight
+        if other.is_good and other.entry.suite == entry.suite and item.name in entry.highlight
         for one in other.properties
         if one.name == item.name and isinstance(one.verdict, Proved)
     ]

@@ -21,7 +21,7 @@ from quorate_reports.questions.suite.table import write_results, write_variants
 from quorate_reports.text.text_page import BAD, GOOD, QUIET, WARN, TextPage
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import claim, count
 
 MAX_FINDINGS = 8
 """How many findings of one check are printed. The other report formats list them all."""
@@ -39,13 +39,14 @@ class TextReport:
     folder: Path | None
     quiet: bool
 
-    def write(self, report: SuiteReport, suites: Sequence[Suite]) -> None:
-        """Write the report, and save its counterexamples."""
+    def write(self, report: SuiteReport, suites: Sequence[Suite], missing: Sequence[Suite]) -> None:
+        """Write the report, and save its counterexamples. `missing` are the suites that lack a baseline."""
         page = self.page
         # saved before any unexpected violation, since `quorate show` draws the newest trace
         variants = [] if self.quiet else self._save_variants(report.outcomes)
-        self._write_failures([outcome for outcome in report.outcomes if not outcome.is_good])
-        others = [outcome for outcome in report.outcomes if _expected_violation(outcome) is None]
+        finished = [outcome for outcome in report.outcomes if not outcome.is_interrupted]
+        self._write_failures([outcome for outcome in finished if not outcome.is_good])
+        others = [outcome for outcome in finished if _expected_violation(outcome) is None]
         if others and not self.quiet:
             write_results(page, others)
             page.blank()
@@ -55,6 +56,11 @@ class TextReport:
         locks = ", ".join(str(suite.lock) for suite in suites if suite.protocol is None)
         for name in report.stale:
             page.line(("stale: ", WARN), printable(in_words(Stale(name, locks))))
+        for suite in missing:
+            note = (
+                f"there is no baseline {suite.lock}, so only verdicts were compared; `quorate test --update` writes it"
+            )
+            page.line(("note: ", WARN), note)
         if report.new:
             page.line(("note: ", WARN), in_words(NotInBaseline(len(report.new))))
         if any(outcome.differences for outcome in report.outcomes) and not any(o.problems for o in report.outcomes):
@@ -86,6 +92,9 @@ class TextReport:
             self._write_findings(outcome)
             if trace is not None and entry.model not in shown:
                 shown.add(entry.model)
+                if trace.loop is not None:
+                    # the steps alone do not show how the run goes on
+                    self.page.line(claim(trace), indent=4)
                 self.page.blank()
                 write_trace(self.page, trace)
                 self.page.blank()
@@ -105,8 +114,8 @@ class TextReport:
             page.line(printable(finding), indent=4)
         if len(lines) > MAX_FINDINGS:
             page.line(f"and {count(len(lines) - MAX_FINDINGS, 'more difference')}, listed by --format json", indent=4)
-        if outcome.error is not None and (outcome.error,) != outcome.problems:
-            page.verbatim("\n".join(printable(line) for line in outcome.error.split("\n")), indent=4)
+        details = [line for line in (outcome.error or "").splitlines() if line not in outcome.problems]
+        page.verbatim("\n".join(map(printable, details)), indent=4)
 
     def _save(self, entry: SuiteEntry, trace: Trace, name: str, *, with_graph: bool) -> tuple[Path, ...]:
         folder = (self.folder or Path(DEFAULT_FOLDER)) / name

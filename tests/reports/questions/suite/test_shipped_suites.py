@@ -8,6 +8,7 @@ import pytest
 
 from quorate.data.errors import Exit
 from quorate.language.finder import shipped_names
+from quorate_reports.cli.app import run
 from quorate_reports.questions.suite.shipped import shipped_suite
 
 COUNTER = """\
@@ -76,7 +77,12 @@ def test_shipped_suites_run_anywhere_and_leave_a_diagram_for_each_variant(quorat
 
 @pytest.mark.parametrize(
     ("words", "hint"),
-    [(["rafft"], "raft"), (["raft", "--update"], "--like raft"), (["raft:DoubleVote"], "quorate test raft")],
+    [
+        (["rafft"], "raft"),
+        (["raft", "--update"], "--like raft"),
+        (["raft:DoubleVote"], "quorate test raft"),
+        (["a.py"], "check"),
+    ],
 )
 def test_a_wrong_use_of_a_name_is_refused(words, hint, quorate):
     result = quorate("test", *words)
@@ -172,3 +178,23 @@ def test_a_highlighted_invariant_is_marked_where_it_is_vacuous(project, quorate)
     Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
     rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*").out.splitlines()]
     assert [row[3] for row in rows if row[:1] == ["small"]] == ["cannot", "holds"]
+
+
+def test_an_update_does_not_record_a_violation_over_a_good_result(project, quorate):
+    before = Path("quorate.lock").read_text()
+    break_the_counter()
+    assert quorate("test", "--workers", "1", "--only", "counter*", "--update").code == Exit.SAFETY
+    assert Path("quorate.lock").read_text() == before
+
+
+def test_a_missing_baseline_is_mentioned(project, quorate):
+    assert "no baseline" not in quorate("test", "--workers", "1", "--only", "*=2").out
+    Path("quorate.lock").unlink()
+    assert "no baseline" in quorate("test", "--workers", "1", "--only", "*=2").out
+
+
+def test_interrupted_checks_are_counted_and_not_listed_as_failures(quorate, capsys):
+    assert run(["test", "lock-server", "--workers", "1"], interrupted=lambda: True) == Exit.INCONCLUSIVE
+    printed = capsys.readouterr()
+    assert "✗" not in printed.out + printed.err
+    assert "interrupted with 3 checks unfinished" in printed.out
