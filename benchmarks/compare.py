@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import shutil
 import subprocess
@@ -12,7 +13,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from measuring import BY_HAND, QUORATE, LargeSearch, Run, command, environment
+from measuring import BY_HAND, QUORATE, LargeSearch, environment
 from rich.console import Console
 from rich.table import Table
 
@@ -20,6 +21,19 @@ from quorate.data.errors import Exit
 
 SMALL_CHECKS = {"jobs.py": Exit.SAFETY, "two-phase-commit": Exit.HOLDS}
 """Models whose check is mostly start-up, with the expected exit code."""
+TIMED_SEARCH = """
+import json, sys, time, quorate
+from quorate.language.finder import find_model
+
+name, parameters, properties = json.loads(sys.argv[1])
+model = find_model(name)(**parameters)
+options = dict(properties=properties, threads=1, symmetry=False)
+quorate.check(model, max_states=10, **options)
+start = time.process_time()
+result = quorate.check(model, **options)
+print(json.dumps([result.states.distinct, time.process_time() - start]))
+"""
+"""A program that times one search. The short check before it keeps imports out of the measurement."""
 
 
 def check_seconds(model: str, folder: Path, program: Path) -> float:
@@ -33,9 +47,14 @@ def check_seconds(model: str, folder: Path, program: Path) -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def search(arguments: list[str], cache: Path, program: Path) -> Run:
-    """Run a single-threaded check without symmetry reduction."""
-    return command(*arguments, "--threads", "1", cache=cache, program=program)
+def search_seconds(large: LargeSearch, cache: Path, counts: set[int], program: Path) -> float:
+    """Return the CPU time of a search in the Python beside `program`, and add its number of states to `counts`."""
+    arguments = json.dumps([large.model, large.parameters, large.only])
+    python = program.with_name("python")
+    output = subprocess.check_output([python, "-P", "-c", TIMED_SEARCH, arguments], env=environment(cache))
+    states, seconds = json.loads(output)
+    counts.add(states)
+    return float(seconds)
 
 
 def best(measure: Callable[[Path], float], programs: list[Path], rounds: int) -> list[float]:
@@ -45,21 +64,13 @@ def best(measure: Callable[[Path], float], programs: list[Path], rounds: int) ->
 
 
 def throughputs(large: LargeSearch, cache: Path, programs: list[Path], rounds: int) -> list[float]:
-    """Return each program's distinct states per CPU second.
-
-    The time is the difference between a check that stops just before the last state and one that stops at once, so
-    that start-up and reporting cancel out.
-    """
-    counts = {search(large.arguments, cache, program).report["states"]["distinct"] for program in programs}
+    """Return each program's distinct states per CPU second."""
+    counts: set[int] = set()
+    times = best(partial(search_seconds, large, cache, counts), programs, rounds)
     if len(counts) != 1:
         sys.exit(f"the state counts of {large.model} differ: {sorted(counts)}")
-    states = counts.pop() * 99 // 100
-
-    def seconds(limit: int, program: Path) -> float:
-        return search([*large.arguments, "--max-states", str(limit)], cache, program).processor
-
-    long, short = (best(partial(seconds, limit), programs, rounds) for limit in (states, 10))
-    return [states / (total - overhead) for total, overhead in zip(long, short, strict=True)]
+    [states] = counts
+    return [states / seconds for seconds in times]
 
 
 def main() -> None:
@@ -73,7 +84,9 @@ def main() -> None:
         parser.error(f"{options.other} is not a command")
     if options.rounds < 1:
         parser.error("--rounds must be positive")
-    programs = [QUORATE, Path(other).absolute()]
+    programs = [QUORATE, Path(other).resolve()]
+    if not programs[1].with_name("python").exists():
+        parser.error(f"{other} is not in a virtual environment: there is no python beside it")
     table = Table("measurement", "this", "other", "ratio", box=None)
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)

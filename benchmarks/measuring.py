@@ -61,13 +61,13 @@ def environment(cache: Path) -> dict[str, str]:
     return {**os.environ, "XDG_CACHE_HOME": str(cache), "PYTHONDONTWRITEBYTECODE": ""}
 
 
-def command(*arguments: str, cache: Path, every_state: bool = True, program: Path = QUORATE) -> Run:
+def command(*arguments: str, cache: Path, every_state: bool = True) -> Run:
     """Run `quorate check` and measure it from outside. It looks at every state, as the others do, or at one of those
     that differ only in which node is which, as it does by default."""
     options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
     with tempfile.TemporaryFile() as output:
         began = time.perf_counter()
-        process = subprocess.Popen([program, "check", *arguments, *options], stdout=output, env=environment(cache))
+        process = subprocess.Popen([QUORATE, "check", *arguments, *options], stdout=output, env=environment(cache))
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.perf_counter() - began
         if os.waitstatus_to_exitcode(status) not in (Exit.HOLDS, Exit.INCONCLUSIVE):
