@@ -43,7 +43,7 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_LOCK.acquire, after_in_parent=_LOCK.release, after_in_child=_LOCK.release)
 
 
-class Target(NamedTuple):
+class CompileTarget(NamedTuple):
     """The system and CPU that code is compiled for."""
 
     triple: str
@@ -52,10 +52,11 @@ class Target(NamedTuple):
 
 
 @functools.cache
-def host_target() -> Target:
+def host_target() -> CompileTarget:
     """Return the target of this process, as LLVM detects it."""
     with _LOCK:
-        return Target(llvm.get_process_triple(), llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten())
+        features = llvm.get_host_cpu_features().flatten()
+        return CompileTarget(llvm.get_process_triple(), llvm.get_host_cpu_name(), features)
 
 
 def machine_key() -> str:

@@ -135,7 +135,7 @@ def test_cached_code_is_found_by_its_key_only(tmp_path: Path) -> None:
     assert load_cached("one", None) is None
 
 
-@pytest.mark.parametrize("part", llvm.Target._fields)
+@pytest.mark.parametrize("part", llvm.CompileTarget._fields)
 def test_code_for_another_target_is_not_loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, part: str) -> None:
     """A cache that was shared with an emulated CPU ended in SIGILL, because its key came from /proc/cpuinfo."""
     compile_module(sum_below, "one", tmp_path)
