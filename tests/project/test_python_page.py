@@ -15,7 +15,8 @@ def page(repository):
     return (repository / "docs" / "reference" / "python.md").read_text()
 
 
-@pytest.mark.parametrize("name", sorted({*quorate._LATE} - {"FoundLemma", "LemmaSearch"}))
+# `with_faults` is imported lazily too, but belongs to the language reference
+@pytest.mark.parametrize("name", sorted({*quorate._LATE} - {"FoundLemma", "LemmaSearch", "with_faults"}))
 def test_names_and_arguments(page, name):
     value = getattr(quorate, name)
     assert f"`{name}`" in page
