@@ -47,6 +47,7 @@ class BodyLowerer(StatementLowerer):
             self.stack = [code]
             try:
                 result = build()
+                self.refuse_required_keywords()
                 if depth(result) > DEEPEST:
                     raise self.too_deep()
             except Mistake as mistake:
@@ -59,6 +60,14 @@ class BodyLowerer(StatementLowerer):
             self.restart()
         self.commit()
         return result
+
+    def refuse_required_keywords(self) -> None:
+        """Refuse a keyword-only parameter without a default: an action or property is never called with it."""
+        function = self.scope.function
+        for argument in function.tree.args.kwonlyargs:
+            if argument.arg not in function.keyword_defaults:
+                what = f"the keyword-only parameter {argument.arg} without a default"
+                raise self.refuse(argument, what, "remove the * before it, or give it a default")
 
     def too_deep(self) -> Mistake:
         """The mistake of a body that the engines cannot follow to its end."""

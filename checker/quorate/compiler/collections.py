@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from quorate.compiler import desugar, ir
-from quorate.compiler.coerce import BOOL, MOST_BITS, NOTHING, hold, in_words, join, names_of, set_made
+from quorate.compiler.coerce import BOOL, MOST_BITS, NOTHING, hold, in_words, is_int_enum, join, names_of, set_made
 from quorate.compiler.expressions import BETWEEN, ExpressionLowerer, negated
 from quorate.compiler.natives import hashable, made_as, made_like, never_equal
 from quorate.compiler.scope import Static
@@ -56,7 +56,7 @@ class CollectionLowerer(ExpressionLowerer):
         if isinstance(op, ast.In | ast.NotIn):
             found = self.membership(left, right, node)
             return found if isinstance(op, ast.In) else ir.Operate(BOOL, "not", (found,))
-        same = self.same_static(left, right)
+        same = self.same_static(left, right, by_identity=isinstance(op, ast.Is | ast.IsNot))
         if same is not None and isinstance(op, ast.Eq | ast.Is | ast.NotEq | ast.IsNot):
             return ir.Const(BOOL, same == isinstance(op, ast.Eq | ast.Is))
         if isinstance(op, ast.Lt | ast.LtE | ast.Gt | ast.GtE) and (pairs := _paired(left, right)):
@@ -106,7 +106,7 @@ class CollectionLowerer(ExpressionLowerer):
             return ir.Convert(kind.of, value, self.site("none", node))
         return value
 
-    def same_static(self, left: ast.expr, right: ast.expr) -> bool | None:
+    def same_static(self, left: ast.expr, right: ast.expr, *, by_identity: bool) -> bool | None:
         """Whether two names of types or strings mean the same; None if they are something else."""
         if not isinstance(left, ast.Name | ast.Attribute | ast.Constant) or not isinstance(
             right, ast.Name | ast.Attribute | ast.Constant
@@ -114,6 +114,8 @@ class CollectionLowerer(ExpressionLowerer):
             return None
         one, other = self.lower(left), self.lower(right)
         if isinstance(one, Static) and isinstance(other, Static) and not self.constant(one.value):
+            if by_identity and not isinstance(one.value, str):
+                return one.value is other.value
             return bool(one.value == other.value)
         return None
 
@@ -161,6 +163,10 @@ class CollectionLowerer(ExpressionLowerer):
             value = self.value(item, kind)
             if isinstance(domain.value, enum.EnumMeta) and isinstance(value.type, OptionType):
                 raise self.mistake("Q304", "None is not looked for in an Enum class", item, "compare with None")
+            is_number = is_int_enum(value.type) or not isinstance(value.type, EnumType)
+            if isinstance(domain.value, enum.EnumMeta) and value.type != kind and is_number:
+                what = f"whether {self.words(value)} is in an Enum class depends on the version of Python"
+                raise self.mistake("Q304", what, item, "compare with the members")
             return self.once(value, lambda known: self.inhabits(known, kind, node))
         whole = self.present(self.as_value(domain, container), container)
         if isinstance(whole.type, MapType) and not self.queues(whole):
@@ -236,6 +242,8 @@ class CollectionLowerer(ExpressionLowerer):
             return ir.Lazy(BOOL, "and", (present, inner))
         if isinstance(kind, OptionType):
             return self.inhabits(value, kind.of, node)
+        if is_int_enum(own) and isinstance(kind, IntType):
+            return self.inhabits(self.enum_value(value, node), kind, node)
         if isinstance(own, IntType) and isinstance(kind, IntType):
             low, high = (self.as_value(self.parameter(end), node) for end in kind.ends)
             above = self.operate("ge", (value, low), node)

@@ -24,6 +24,8 @@ def argument_mistake(action: Action, function: SourceFunction, types: Mapping[st
     first = ["self", *(["the message"] if action.message is not None else [])]
     parameters = function.tree.args.args
     own = function.name_span()
+    if function.tree.args.posonlyargs:
+        return Mistake("Q101", f"{action.name} has positional-only parameters", own, "remove the /")
     if len(parameters) < len(first):
         what = " and ".join(first)
         return Mistake("Q601", f"{action.name} takes {what} first", own, f"write def {action.name}(self, ...)")

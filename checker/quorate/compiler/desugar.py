@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Container
 from typing import Any, cast
 
+from quorate.compiler.source import assigned_names
 from quorate.language.written import statements, with_parts
 
 
@@ -55,13 +57,17 @@ def _display(node: ast.List | ast.Tuple | ast.Set, elements: list[ast.expr]) -> 
     return ast.copy_location(made, node)
 
 
-def branches(node: ast.Match) -> list[ast.stmt] | None:
-    """`match` as `if`, `elif` and `else`; None if a pattern takes a value apart."""
+def branches(node: ast.Match, read: Container[str]) -> list[ast.stmt] | None:
+    """`match` as `if`, `elif` and `else`; None if a pattern takes a value apart. The function uses the names `read`."""
     whole = isinstance(node.subject, ast.Tuple)
     parts = node.subject.elts if isinstance(node.subject, ast.Tuple) else [node.subject]
     # what a test says of a record is known of a name
     by_type = any(isinstance(part, ast.MatchClass) for case in node.cases for part in ast.walk(case.pattern))
     plain = [isinstance(part, ast.Name) if by_type else _is_plain(part) for part in parts]
+    # a capture must not change a subject that is read again
+    captured = set(assigned_names(part for case in node.cases for part in ast.walk(case.pattern)))
+    changed = [any(isinstance(name, ast.Name) and name.id in captured for name in ast.walk(part)) for part in parts]
+    plain = [is_plain and not is_changed for is_plain, is_changed in zip(plain, changed, strict=True)]
     first, values = held([part for part, is_plain in zip(parts, plain, strict=True) if not is_plain])
     subjects = [part if is_plain else values.pop(0) for part, is_plain in zip(parts, plain, strict=True)]
     rest: list[ast.stmt] = []
@@ -69,7 +75,13 @@ def branches(node: ast.Match) -> list[ast.stmt] | None:
         patterns = [case.pattern]
         if whole and isinstance(case.pattern, ast.MatchSequence) and len(case.pattern.patterns) == len(subjects):
             patterns = case.pattern.patterns
-        elif whole and not catches_all(case):
+        elif whole and catches_all(case):
+            # the parts may have different types, so the tuple is only built if it is used
+            targets = [ast.Name(name, ast.Store()) for name in assigned_names([case.pattern]) if name in read]
+            value = ast.copy_location(ast.Tuple(subjects, ast.Load()), node.subject)
+            rest = [*(assign(ast.copy_location(target, case.pattern), value) for target in targets), *case.body]
+            continue
+        elif whole:
             return None
         if any(isinstance(part, ast.MatchClass) for pattern in patterns for part in ast.walk(pattern)):
             taken = _record_case(case, patterns, subjects, rest)

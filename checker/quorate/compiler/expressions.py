@@ -440,8 +440,12 @@ class ExpressionLowerer(NameLowerer):
         match node.op, operand:
             case ast.USub(), ir.Const(IntType(), int(number), None):
                 return ir.Const(integers(-number, -number), -number)
-        names = {ast.USub: "neg", ast.Invert: "invert"}
-        return operand if isinstance(node.op, ast.UAdd) else self.operate(names[type(node.op)], (operand,), node)
+            case ast.UAdd(), _ if operand.type == BOOL:
+                return self.operate("int", (operand,), node)
+            case ast.UAdd(), _:
+                is_number = isinstance(operand.type, IntType)
+                return operand if is_number else self.operate("add", (operand, ir.Const(IntType(0, 0), 0)), node)
+        return self.operate({ast.USub: "neg", ast.Invert: "invert"}[type(node.op)], (operand,), node)
 
     def choose(self, node: ast.IfExp, expected: Type | None) -> Lowered:
         condition = self.condition(node.test)

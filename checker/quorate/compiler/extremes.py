@@ -141,11 +141,16 @@ class ExtremeLowerer(DomainLowerer):
 
 def _keys(key: ast.expr) -> list[tuple[str, ast.expr]]:
     """The parts of a key, each with the name that it has for an element."""
-    if isinstance(key, ast.Lambda) and len(key.args.args) == 1:
+    if isinstance(key, ast.Lambda) and _takes_one(key.args):
         name = key.args.args[0].arg
         return [(name, part) for part in (key.body.elts if isinstance(key.body, ast.Tuple) else [key.body])]
     element = "an element"
     return [(element, _at(key, ast.Call(key, [_at(key, ast.Name(element, ast.Load()))], [])))]
+
+
+def _takes_one(parameters: ast.arguments) -> bool:
+    others = parameters.posonlyargs or parameters.kwonlyargs or parameters.vararg or parameters.kwarg
+    return len(parameters.args) == 1 and not others
 
 
 def _has_order(kind: Type) -> bool:

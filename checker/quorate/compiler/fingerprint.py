@@ -11,7 +11,7 @@ import enum
 import hashlib
 import itertools
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import BuiltinFunctionType, FunctionType
@@ -19,9 +19,9 @@ from typing import Any
 
 from quorate.compiler.source import SourceFunction, Sources
 from quorate.data.errors import LoadError
-from quorate.language.actions import ActionDeclaration
+from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration
-from quorate.language.model import Model, own_classes
+from quorate.language.model import Model
 from quorate.language.params import Expression
 from quorate.language.properties import Property
 from quorate.language.types import Compound, EnumType, NodeValue, Type
@@ -48,10 +48,11 @@ def spelled(kind: Any) -> str:
 
 @dataclass
 class Reach:
-    """What one digest has reached so far: functions, objects that have attributes, and the attribute names in use."""
+    """What one digest has reached so far: functions, objects, enum members, and the attribute names in use."""
 
     functions: list[Any]
     objects: list[Any] = field(default_factory=list)
+    members: list[enum.Enum] = field(default_factory=list)
     attributes: dict[str, None] = field(default_factory=dict)
 
 
@@ -71,15 +72,24 @@ class Fingerprints:
                 said += self._function(function, reach)
             done = len(reach.functions)
             # a model can reach into a module, a class or another object only by an attribute name in its source
-            pairs = [
-                pair for pair in itertools.product(range(len(reach.objects)), reach.attributes) if pair not in read
-            ]
+            owners = [*enumerate(reach.objects), *((member.name, member) for member in reach.members)]
+            pairs = [(*owner, name) for owner in owners for name in reach.attributes]
+            pairs = [(label, owner, name) for label, owner, name in pairs if (id(owner), name) not in read]
             if not pairs:
                 return hashlib.sha256("\n".join(said).encode()).hexdigest()[:32]
-            read.update(pairs)
-            for number, name in pairs:
-                if hasattr(reach.objects[number], name):
-                    said.append(f"{number}.{name} = {self._value(getattr(reach.objects[number], name), reach)}")
+            for label, owner, name in pairs:
+                read.add((id(owner), name))
+                # whether an enum member has its siblings as attributes depends on the version of Python
+                is_sibling = isinstance(owner, enum.Enum) and name in type(owner).__members__
+                if not is_sibling and hasattr(owner, name):
+                    said.append(f"{label}.{name} = {self._value(getattr(owner, name), reach)}")
+
+    def argument_types(self, action: Action) -> list[Type]:
+        """List the types of an action's arguments in the order of its parameters, which is part of its source."""
+        return [action.arguments[name] for name in action.names if name in action.arguments]
+
+    def _classes(self) -> Iterable[type]:
+        return self.model._declaring_classes()
 
     def _function(self, function: FunctionType, reach: Reach) -> list[str]:
         """Describe a function's source, and the value of each name that it uses."""
@@ -93,7 +103,8 @@ class Fingerprints:
         return [_shape(source.tree), *(f"{name} = {self._value(value, reach)}" for name, value in names)]
 
     def _defaults(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
-        return (("default", value) for value in function.__defaults__ or ())
+        yield from (("default", value) for value in function.__defaults__ or ())
+        yield from (function.__kwdefaults__ or {}).items()
 
     def _enum_values(self) -> list[str]:
         """Describe the integer enums in the model's types, whose values decide how their members compare."""
@@ -125,7 +136,7 @@ class Fingerprints:
         if name in self.model.types:
             yield name, self.model.types[name]
             return
-        for base in own_classes(type(self.model)):
+        for base in self._classes():
             if name in vars(base):
                 yield name, vars(base)[name]
 
@@ -157,6 +168,9 @@ class Fingerprints:
     def _detail(self, value: Any, reach: Reach) -> str:
         """Describe all that `_summary` leaves out. Every value has a description: none is skipped as unknown."""
         if isinstance(value, enum.Enum | enum.EnumMeta):
+            # a model can read the attributes of a constant member, such as `self.mode.value`
+            members: list[Any] = list(value) if isinstance(value, enum.EnumMeta) else [value]
+            reach.members += [member for member in members if not any(member is one for one in reach.members)]
             return _values_of(value if isinstance(value, enum.EnumMeta) else type(value))
         if value is None or isinstance(value, int | Type | Expression):
             return ""
@@ -183,7 +197,7 @@ def _is_language(function: Any) -> bool:
 
 
 def _values_of(members: Any) -> str:
-    """Describe the values of an enum whose members are also integers or strings; those of others cannot be read."""
+    """Describe the values of an enum whose members are also integers or strings."""
     return f"{members.__name__} = {[one.value for one in members]}" if issubclass(members, int | str) else ""
 
 

@@ -113,13 +113,20 @@ class FunctionLowerer(CallLowerer):
         given: dict[str, ast.expr] = dict(zip(parameters, node.args, strict=False))
         twice = [keyword for keyword in node.keywords if keyword.arg in given]
         given |= {str(keyword.arg): keyword.value for keyword in node.keywords}
-        unknown = [key for key in given if key not in parameters]
+        by_position = len(parameters)
+        by_keyword = [argument.arg for argument in scope.function.tree.args.args if argument.arg in parameters]
+        unknown = [one for one in node.keywords if one.arg not in (*by_keyword, *scope.function.keyword_only)]
         # Python evaluated the defaults where the function was defined; the caller's names do not matter
         values = reversed(scope.function.code.__defaults__ or ())
-        defaults = dict(zip(reversed(parameters), values, strict=False))
+        defaults = dict(zip(reversed(parameters), values, strict=False)) | scope.function.keyword_defaults
+        parameters = [*parameters, *scope.function.keyword_only]
         missing = [parameter for parameter in parameters if parameter not in given and parameter not in defaults]
-        if unknown or twice or missing or len(node.args) > len(parameters):
-            raise self.mistake("Q210", f"{name} takes the arguments ({', '.join(parameters)})", node)
+        if unknown or twice or missing or len(node.args) > by_position:
+            marked = [*parameters[:by_position], "*", *parameters[by_position:]]
+            shown = marked if scope.function.keyword_only else parameters
+            if only := by_position - len(by_keyword):
+                shown = [*shown[:only], "/", *shown[only:]]
+            raise self.mistake("Q210", f"{name} takes the arguments ({', '.join(shown)})", node)
         before: list[ir.Statement] = []
         for parameter in parameters:
             lowered = self.lower(given[parameter]) if parameter in given else self.default(defaults[parameter], node)

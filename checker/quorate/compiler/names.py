@@ -124,7 +124,10 @@ class NameLowerer(UnionLowerer):
             is_global = node.id in scope.function.code.__globals__
             cure = "a value that changes is a variable of the model" if is_global else "assign to it on every path"
             raise self.mistake("Q202", f"{node.id} may have no value here", node, cure)
-        for space in (self.closure(scope), scope.function.code.__globals__, vars(builtins)):
+        if node.id in scope.function.variadic:
+            raise self.refuse(node, f"the variadic parameter {node.id}", "name each parameter, or pass a tuple")
+        around = (self.closure(scope), scope.function.code.__globals__, vars(builtins))
+        for space in (scope.function.keyword_defaults, *around):
             if node.id in space:
                 return Static(space[node.id])
         if node.id in scope.function.stored:

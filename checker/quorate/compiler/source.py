@@ -7,7 +7,7 @@ import functools
 import linecache
 import sys
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from importlib.machinery import SourceFileLoader
 from typing import Any
@@ -36,7 +36,22 @@ class SourceFunction:
     @property
     def parameters(self) -> list[str]:
         """The names of its positional parameters."""
-        return [argument.arg for argument in self.tree.args.args]
+        return [argument.arg for argument in (*self.tree.args.posonlyargs, *self.tree.args.args)]
+
+    @property
+    def keyword_only(self) -> list[str]:
+        """The names of its keyword-only parameters."""
+        return [argument.arg for argument in self.tree.args.kwonlyargs]
+
+    @property
+    def keyword_defaults(self) -> dict[str, Any]:
+        """The values of those keyword-only parameters that have a default."""
+        return {name: value for name, value in (self.code.__kwdefaults__ or {}).items() if name in self.keyword_only}
+
+    @property
+    def variadic(self) -> list[str]:
+        """The names of its `*args` and `**kwargs`."""
+        return [argument.arg for argument in (self.tree.args.vararg, self.tree.args.kwarg) if argument is not None]
 
     @functools.cached_property
     def nodes(self) -> list[ast.AST]:
@@ -46,16 +61,20 @@ class SourceFunction:
     @functools.cached_property
     def stored(self) -> frozenset[str]:
         """The names that its body gives a value."""
-        names = (node for node in self.nodes if isinstance(node, ast.Name))
-        return frozenset(name.id for name in names if isinstance(name.ctx, ast.Store))
+        return frozenset(assigned_names(self.nodes))
 
     @functools.cached_property
     def own(self) -> frozenset[str]:
         """The names that are its own because its body gives them a value; those of comprehensions are not."""
         scopes = (node for node in self.nodes if isinstance(node, COMPREHENSIONS))
         inner = {id(name) for scope in scopes for part in scope.generators for name in ast.walk(part.target)}
-        names = (node for node in self.nodes if isinstance(node, ast.Name) and id(node) not in inner)
-        return frozenset(name.id for name in names if isinstance(name.ctx, ast.Store))
+        return frozenset(assigned_names(node for node in self.nodes if id(node) not in inner))
+
+    @functools.cached_property
+    def read(self) -> frozenset[str]:
+        """The names that its body reads, or updates with an augmented assignment."""
+        names = (node.target if isinstance(node, ast.AugAssign) else node for node in self.nodes if _reads(node))
+        return frozenset(name.id for name in names if isinstance(name, ast.Name))
 
     def in_comprehension(self, node: ast.AST) -> bool:
         """True if a node is evaluated anew for each element of a comprehension, which is a function of its own."""
@@ -81,6 +100,19 @@ class SourceFunction:
             getattr(node, "end_lineno", None) or line,
             getattr(node, "end_col_offset", None) or column + 1,
         )
+
+
+def assigned_names(nodes: Iterable[ast.AST]) -> Iterator[str]:
+    """Yield the names that these nodes bind as the target of an assignment or a loop, or as a capture in a pattern."""
+    for node in nodes:
+        if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            yield node.id
+        elif isinstance(node, ast.MatchAs) and node.name is not None:
+            yield node.name
+
+
+def _reads(node: ast.AST) -> bool:
+    return isinstance(node, ast.AugAssign) or (isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load))
 
 
 class Sources:

@@ -12,6 +12,7 @@ from quorate.compiler import desugar, instead, ir
 from quorate.compiler.functions import Body
 from quorate.compiler.mistakes import Mistake
 from quorate.compiler.scope import Binding, Method, Self, Static
+from quorate.compiler.source import assigned_names
 from quorate.compiler.writes import WriteLowerer
 from quorate.language.actions import require, within
 from quorate.language.made_functions import is_written
@@ -91,7 +92,7 @@ class StatementLowerer(WriteLowerer):
                 return self.augmented(node)
             case ast.If():
                 return self.branch(node)
-            case ast.Match() if (branches := desugar.branches(node)) is not None:
+            case ast.Match() if (branches := desugar.branches(node, self.scope.function.read)) is not None:
                 return list(self.body(branches))
             case ast.For():
                 return self.loop(node)
@@ -253,8 +254,12 @@ class StatementLowerer(WriteLowerer):
         ):
             callee = Method(callee.value, None)
         if isinstance(callee, Method):
-            body, _ = self.inline(callee, node)
-            return list(body)
+            body, result = self.inline(callee, node)
+            evaluated: list[ir.Assign] = []
+            if result is not None:
+                # the value is unused, but computing it may fail
+                self.held(result, evaluated)
+            return [*body, *evaluated]
         if isinstance(callee, Static) and callable(callee.value):
             self.call(node, None)  # names the mistake if the function cannot be called at all
         raise self.refuse(node, "an expression without effect", "assign it, or remove it", "Q108")
@@ -331,8 +336,9 @@ class StatementLowerer(WriteLowerer):
         before: list[ir.Assign] = []
         slot, domain, lets = self.bind(node.target, node.iter, before)
         self.ordered(domain, node.iter)
-        again = self.rebound(node.target, assigned, names)
-        for name in {name for one in node.body for name in names_given(one)}:
+        changed = {name for one in node.body for name in names_given(one)}
+        again = self.rebound(node.target, assigned, names, changed)
+        for name in changed:
             # a later turn begins with what the one before it has left there
             slot_of_name = self.scope.names.get(name)
             if isinstance(slot_of_name, int):
@@ -347,12 +353,12 @@ class StatementLowerer(WriteLowerer):
         self.scope.assigned, self.scope.names, self.learned = assigned, names, learned
         return [*before, ir.Block(outer, (ir.For(slot, domain, (*lets, *again, *body), inner),))]
 
-    def rebound(self, target: ast.expr, assigned: set[str], names: dict[str, Binding]) -> Body:
-        """A loop over a name that has a value already changes that value: what each turn begins with."""
+    def rebound(self, target: ast.expr, assigned: set[str], names: dict[str, Binding], changed: set[str]) -> Body:
+        """Copy each loop variable that has a value before the loop, or is `changed` in its body, to a named local."""
         copies = []
         for part in ast.walk(target):
-            if isinstance(part, ast.Name) and part.id in assigned:
-                old, new = names[part.id], self.scope.names[part.id]
+            if isinstance(part, ast.Name) and (part.id in assigned or part.id in changed):
+                old, new = names[part.id] if part.id in assigned else self.named_slot(), self.scope.names[part.id]
                 assert isinstance(old, int)
                 assert isinstance(new, int)
                 copies.append(self.set_name(part.id, old, self.local(new, target), target))
@@ -361,10 +367,9 @@ class StatementLowerer(WriteLowerer):
 
 def names_given(statement: ast.stmt) -> Iterator[str]:
     """The names that a statement gives a value."""
+    yield from assigned_names(ast.walk(statement))
     for node in ast.walk(statement):
-        if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
-            yield node.id
-        elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
             yield node.name
 
 

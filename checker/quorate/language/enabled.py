@@ -42,7 +42,10 @@ def guard_of(model: Any, body: object) -> FunctionType:
         raise EnabledError(f"{body!r} is no step", hint="name an action of the model: self.enabled(self.enter, i)")
     guards: dict[FunctionType, FunctionType] = model._guards
     if body not in guards:
-        action = next((one for one in model.actions if type(model).lookup(one.name).body is body), None)
+        # a transformation may have replaced an action's body, and its name need not be that of its attribute
+        declared = model._declarations(ActionDeclaration).values()
+        names = {one.name for one in declared if one.body is body}
+        action = next((one for one in model.actions if one.name in names), None)
         guards[body] = _GuardBuilder(model, body, {body.__code__.co_varnames[0]}).build(action)
     return guards[body]
 
@@ -129,7 +132,7 @@ class _GuardBuilder:
         nodes = [node for statement in body for node in ast.walk(statement)]
         names = {node.attr for node in nodes if isinstance(node, ast.Attribute)}
         names |= {node.id for node in nodes if isinstance(node, ast.Name)}
-        spaces: list[Any] = [self.constants, _namespace(self.body), *map(vars, type(self.model).__mro__[:-2])]
+        spaces: list[Any] = [self.constants, _namespace(self.body), *map(vars, self.model._declaring_classes())]
         seen: set[Any] = set()
         while found := {id(space[name]): space[name] for space in spaces for name in names if name in space}:
             new = [value for key, value in found.items() if key not in seen]

@@ -63,6 +63,8 @@ def with_fairness(actions: Iterable[Action], declared: object) -> tuple[Action, 
     """The actions, with the fairness that a model declares in a list. Raises DeclarationError for one that means
     nothing."""
     known = {action.name: action for action in actions}
+    if isinstance(declared, set | frozenset) and any(isinstance(one, FairTogether) for one in declared):
+        raise DeclarationError("Q011", "fairness is a list, not a set", "write fairness = [weak(start, stop)]")
     if not isinstance(declared, list | tuple) or not any(isinstance(one, FairTogether) for one in declared):
         # another attribute of that name
         return tuple(known.values())

@@ -40,7 +40,7 @@ def made_function(tree: ast.FunctionDef, like: FunctionType, names: Mapping[str,
     code = _code(inside, tree.name)
     closure = tuple(cells[name] for name in code.co_freevars)
     made = types.FunctionType(code, like.__globals__, tree.name, None, closure)
-    made.__module__ = like.__module__
+    made.__module__, made.__kwdefaults__ = like.__module__, like.__kwdefaults__
     vars(made)[_TREE] = tree
     return made
 

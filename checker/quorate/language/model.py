@@ -194,11 +194,14 @@ class Model:
     @classmethod
     def _declarations(cls, kind: type | tuple[type, ...]) -> dict[str, Any]:
         """Class attributes of a kind, base classes first; one that is declared anew keeps its place."""
-        # nothing is declared in the two that every model has
-        bases = [base for base in reversed(cls.__mro__) if base not in (object, Model)]
-        names = dict.fromkeys(name for base in bases for name in vars(base))
+        names = dict.fromkeys(name for base in reversed(cls._declaring_classes()) for name in vars(base))
         found = ((name, _looked_up(cls, name)) for name in names)
         return {name: value for name, value in found if isinstance(value, kind)}
+
+    @classmethod
+    def _declaring_classes(cls) -> list[type]:
+        """List the model's class and its bases except `Model` and `object`, including mixins that follow `Model`."""
+        return [base for base in cls.__mro__ if base not in (object, Model)]
 
     @classmethod
     def lookup(cls, name: str) -> Any:
@@ -307,8 +310,11 @@ class Model:
         return tuple(found)
 
     def _resolve_actions(self, resolver: Resolver) -> tuple[Action, ...]:
-        actions = []
+        actions, by_name = [], dict[str, ActionDeclaration]()
         for name, declared in self._declarations(ActionDeclaration).items():
+            if by_name.setdefault(declared.name, declared) is not declared:
+                what = f"there are two actions named {declared.name}: an action has the name of its function"
+                raise refused(type(self), "Q011", what, name, f"write def {name}(...), and call a shared helper in it")
             try:
                 actions.append(declared.resolve(resolver))
             except ChanceError as error:

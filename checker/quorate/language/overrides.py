@@ -27,6 +27,12 @@ def bound_property(model: type, prop: Property) -> Property:
     overrides = _overrides(model, origin, prop.functions)
     if not overrides:
         return prop
+    for function, override in overrides.items():
+        # the arguments of a property for each node are passed by name
+        if prop.each and _parameters(function) != _parameters(override):
+            name = str(_method_name(origin, function))
+            what = f"{prop.name} passes its arguments to {name} by name, and {model.__name__} renames them"
+            raise refused(model, "Q008", what, name, f"override {name} with a method that has the same parameters")
     bound = prop.with_conditions(overrides)
     return bound if bound.name == prop.name else replace(bound, given=prop.name)
 
@@ -41,7 +47,13 @@ def bound_fairness(model: type, declared: Any) -> Any:
             one, where=_overrides(model, _declaring_class(model, one), [one.where]).get(one.where, one.where)
         )
 
+    if isinstance(declared, FairTogether):
+        return [bound(declared)]
     return [bound(one) for one in declared] if isinstance(declared, list | tuple) else declared
+
+
+def _parameters(function: Callable[..., Any]) -> tuple[str, ...]:
+    return function.__code__.co_varnames[1 : function.__code__.co_argcount]
 
 
 def _declaring_class(model: type, declaration: object) -> type:

@@ -140,6 +140,7 @@ def with_values(function: Callable[..., bool], values: tuple[tuple[str, Any], ..
     chosen = types.FunctionType(
         code, function.__globals__, function.__name__, tuple(given[name] for name in names), function.__closure__
     )
+    chosen.__kwdefaults__ = function.__kwdefaults__
     return functools.update_wrapper(chosen, function, updated=())
 
 

@@ -17,7 +17,7 @@ from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.made_functions import tree_of
-from quorate.language.model import Model, own_classes
+from quorate.language.model import Model
 from quorate.language.properties import Property
 from quorate.language.reserved import refused
 from quorate.language.source_text import names_in, tree_in_text
@@ -161,7 +161,7 @@ class ActionUses:
 
 def _functions_of(model: type[Model]) -> Iterator[FunctionType]:
     """Yield the methods and properties of a model, and the module-level functions that they refer to."""
-    pending: list[Any] = [value for base in own_classes(model) for value in vars(base).values()]
+    pending: list[Any] = [value for base in model._declaring_classes() for value in vars(base).values()]
     seen = set[FunctionType]()
     while pending:
         value = pending.pop()

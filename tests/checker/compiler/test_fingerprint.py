@@ -74,6 +74,7 @@ OTHER = {
     "what super() calls": ("return 4", "return 5"),
     "a constant of the model": ("cars // 2", "cars - 2"),
     "the type of an argument": ("Lane = Int(0, 2)", "Lane = Int(0, 1)"),
+    "which argument has which type": ("car=Car, lane=Lane", "lane=Car, car=Lane"),
     "the number of nodes": ("cars = Param(2)", "cars = Param(3)"),
 }
 
@@ -88,7 +89,7 @@ def digest(tmp_path_factory):
         path.write_text(text)
         model = find_model(f"{path}:Crossing")()
         go = next(action for action in model.actions if action.name == "go")
-        return Fingerprints(model).of(go.body, types=tuple(go.arguments.values()))
+        return Fingerprints(model).of(go.body, types=tuple(Fingerprints(model).argument_types(go)))
 
     return make
 
@@ -107,14 +108,15 @@ def test_it_is_the_same_on_another_day(digest):
 
 READER = """
 from dataclasses import dataclass
-from enum import IntEnum
+from enum import Enum, IntEnum
 
 from quorate import Int, Model, Var, action, require, within
 
+class Mixin: pass
 {module}
 
 
-class Reader(Model):
+class Reader(Model, Mixin):
     n = Int(0, 9, init=0)
     {attribute}
 
@@ -150,6 +152,13 @@ SOURCES = {
         "read": "self.level + 0",
     },
     "which function an alias is": {"module": "guard = (require, within)[N - 1]", "guard": "guard", "read": "1"},
+    "a keyword-only default": {"attribute": "top = N", "parameter": ", *, top=top", "read": "top"},
+    "a mixin after Model": {"module": "class Mixin:\n    def top(self): return N", "read": "self.top()"},
+    "the value of an Enum member": {
+        "module": "class Mode(Enum): SLOW = N",
+        "attribute": "mode = Mode.SLOW",
+        "read": "self.mode.value",
+    },
     "a closure": {"module": "def make(k):\n    def top(): return k\n    return top\ntop = make(N)", "read": "top()"},
 }
 

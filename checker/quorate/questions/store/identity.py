@@ -36,7 +36,7 @@ def identity(
             # a step in which a network loses a message has no text
             return ""
         received = () if action.message is None else (action.message,)
-        what = prints.of(action.body, types=(*received, *action.arguments.values()))
+        what = prints.of(action.body, types=(*received, *prints.argument_types(action)))
         return " ".join([what, *(f"{argument} in {place}" for argument, place in action.contents.items())])
 
     def properties(some: Sequence[Property]) -> list[list[str]]:
