@@ -53,7 +53,7 @@ def in_small_blocks(monkeypatch):
     monkeypatch.setattr(level_search, "MOST_OLD", 5)
     # code that is not optimised, and files that may be lost in a power cut, take less time
     monkeypatch.setattr(level_search, "LONG_SECONDS", float("inf"))
-    monkeypatch.setattr(folder, "_sync", lambda path: None)
+    monkeypatch.setattr(folder, "sync", lambda path: None)
 
 
 def found(model, options, *, with_digest=True, **more):
