@@ -129,7 +129,7 @@ class InOrder(Model):
         return all(self.last[a] < 0 for a in self.Person) or len(self.network) == 0
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [Transfers, InOrder])
 def test_sums_and_queues_mean_what_python_means(model):
     assert_fully_validated(model())
@@ -183,6 +183,7 @@ def proved_and_searched(text, probe, folder, most):
     return len(proved), len(invariants) - len(proved)
 
 
+@pytest.mark.slow
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
 def test_what_is_proved_for_any_number_holds_at_the_smallest(random, probe, meetings, folder):

@@ -114,6 +114,7 @@ def close(bounds, wanted):
         assert bounds.exact.get(state, value) == value
 
 
+@pytest.mark.slow
 @given(st.lists(CHOICES, min_size=STATES, max_size=STATES), SOME)
 def test_bounds_hold_the_true_value_whoever_decides(choices, goal):
     process, counted = process_of(choices)
@@ -134,6 +135,7 @@ def test_what_is_unknown_makes_the_bounds_wider(choices, goal, unknown):
             assert all(low <= value <= high for low, value, high in zip(bounds.low, wanted, bounds.high, strict=True))
 
 
+@pytest.mark.slow
 @given(st.lists(CHOICES, min_size=STATES, max_size=STATES), SOME)
 def test_within_a_number_of_steps(choices, goal):
     """By recursion over the steps that are left: those that do not count make a step of no length."""

@@ -250,7 +250,7 @@ def labelled_steps(model, state):
     }
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("spelling", SPELLINGS)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_faults_timers_processes_and_templates_agree_with_the_oracle(tmp_path, seed, spelling):
@@ -271,6 +271,7 @@ def test_faults_timers_processes_and_templates_agree_with_the_oracle(tmp_path, s
     assert {"crash", "restart", "partition", "tick", "pick"} <= seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spelling", ["action", "parameters", "override"])
 def test_the_compiled_search_finds_the_states_of_the_oracle(tmp_path, spelling):
     spec = random_spec(1)

@@ -137,6 +137,7 @@ def put(items, at, item):
     return (*items[:at], item, *items[at + 1 :])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("replicas", "writes", "reads", "ballots"),
     [

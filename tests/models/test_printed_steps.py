@@ -23,7 +23,7 @@ def first_steps(model):
     return list(found.values())
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("written", [show_call, show_brief_call])
 def test_a_step_is_read_back_as_it_is_printed(written):
     counted = 0

@@ -28,7 +28,7 @@ PROOFS = [
 MARKED = [pytest.param(*case, marks=[pytest.mark.full] if case[0] == "raft-tla" else []) for case in PROOFS]
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "values", "unbounded", "properties"), MARKED)
 def test_proved(name, values, unbounded, properties):
     result = quorate.prove(find_model(name)(**values), properties=properties, unbounded=unbounded)
@@ -79,6 +79,7 @@ def shipped():
     yield pytest.param("raft-tla", find_model("raft-tla"), marks=pytest.mark.full)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "model"), list(shipped()))
 def test_the_lemmas_are_true_of_all_that_is_reached(name, model):
     along: type[Model] = type("Along", (model,), {"properties": list(model.model_lemmas())})

@@ -45,6 +45,7 @@ def test_a_second_vote_in_a_term_is_caught(brute_force):
     assert {"one_vote_per_term", "election_safety"} <= brute_force(Turncoat(servers=2)).violated.keys()
 
 
+@pytest.mark.slow
 def test_two_servers_elect_replicate_and_commit(brute_force):
     space = brute_force(RaftTla(servers=2, values=2))
     assert space.reached == {prop.name for prop in RaftTla.model_properties() if prop.kind == "reachable"}

@@ -101,6 +101,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("broken", "values", "violated"), BROKEN)
 def test_a_broken_raft_violates_a_lemma_first(brute_force, broken, values, violated):
     space = brute_force(broken(values=2, **values), to_the_end=False)

@@ -59,6 +59,7 @@ def test_every_file_of_a_package_is_in_the_wheel_and_no_other(wheel, repository,
     assert {path for path in wheel.namelist() if path.startswith(f"{package}/")} == expected
 
 
+@pytest.mark.slow
 def test_the_entry_points_are_the_declared_ones(wheel, project):
     entry_points = configparser.ConfigParser(delimiters="=")
     entry_points.optionxform = str

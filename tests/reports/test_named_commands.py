@@ -21,6 +21,7 @@ def named_commands(text):
             yield words
 
 
+@pytest.mark.slow
 def test_pages_name_commands_that_there_are(repository):
     pages = [repository / "README.md", repository / "CONTRIBUTING.md", *(repository / "docs").rglob("*.md")]
     found = [(page.name, words) for page in pages for words in named_commands(page.read_text())]

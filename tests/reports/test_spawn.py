@@ -90,6 +90,7 @@ def without_times(data):
     return [without_times(value) for value in data] if isinstance(data, list) else data
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "command", "expected"),
     [
@@ -113,6 +114,7 @@ def test_a_command_gives_the_same_answer(text, command, expected, both, quorate)
     assert spawned == forked
 
 
+@pytest.mark.slow
 def test_the_explorer_serves_the_same_page(both):
     def page():
         explorer = ModelExplorer(find_model("mutex.py")())
@@ -124,6 +126,7 @@ def test_the_explorer_serves_the_same_page(both):
     assert spawned == forked
 
 
+@pytest.mark.slow
 def test_a_script_without_a_main_guard_runs_once(tmp_path):
     script = f"""
 import multiprocessing, os, sys, quorate

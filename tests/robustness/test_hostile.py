@@ -60,7 +60,7 @@ def test_a_hostile_input_gets_a_clean_answer(number, trace, tmp_path, monkeypatc
     try_one(number, trace, tmp_path, monkeypatch, quorate)
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.usefixtures("patience")
 @pytest.mark.parametrize("number", range(30))
 def test_a_hostile_input_of_a_graph_gets_a_clean_answer(number, trace, tmp_path, monkeypatch, quorate):

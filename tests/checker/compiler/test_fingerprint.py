@@ -94,6 +94,7 @@ def digest(tmp_path_factory):
     return make
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("edit", [*SAME, *OTHER])
 def test_what_changes_it(digest, edit):
     old, new = (SAME | OTHER)[edit]

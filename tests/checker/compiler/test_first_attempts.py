@@ -64,6 +64,7 @@ def model(declaration="", decorator="@action", parameters="self"):
     return MODEL.format(declaration=declaration, decorator=decorator, parameters=parameters)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "kind",
     [
@@ -123,6 +124,7 @@ DECLARATIONS = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("declaration", DECLARATIONS)
 def test_a_declaration_in_pythons_own_words_is_met_with_ours(errors, declaration):
     check_one(errors(model(declaration)), *DECLARATIONS[declaration])
@@ -165,6 +167,7 @@ STEPS = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("decorator", "parameters"), STEPS)
 def test_the_types_of_arguments(errors, decorator, parameters):
     check_one(errors(model("", decorator, parameters)), *STEPS[decorator, parameters])

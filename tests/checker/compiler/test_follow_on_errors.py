@@ -42,6 +42,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("case", CASES, ids=lambda case: next(iter(case.values())))
 def test_only_the_refused_call_is_reported(case, tmp_path):
     path = tmp_path / "sample.py"

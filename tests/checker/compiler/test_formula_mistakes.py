@@ -52,6 +52,7 @@ def model_of(promise, folder):
     return find_model(str(path))()
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("text", JOINED)
 def test_what_python_joins_is_refused_with_what_to_write(text, tmp_path):
     with pytest.raises(LoadError) as refused:

@@ -110,6 +110,7 @@ def states_of(model):
     return found
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", [Greatest, Turned, Conditional, Least, Helper, Held, Asked])
 def test_native_python_finds_as_many_states(model):
     result = check(model)

@@ -67,6 +67,7 @@ def errors(tmp_path):
     return found
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("body", REFUSED)
 def test_a_mistake_has_its_place_in_the_method(errors, body):
     lines = "".join(f"        {line}\n" for line in body.splitlines())

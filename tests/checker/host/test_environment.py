@@ -53,6 +53,7 @@ def test_memory_that_cannot_run_code(monkeypatch):
         quorate.check(Tap, properties=[])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("llvmlite", ["raise ImportError('not installed')", "raise OSError('no shared library')"])
 def test_an_unsupported_platform_gets_one_message(llvmlite, tmp_path):
     (tmp_path / "llvmlite.py").write_text(llvmlite)

@@ -103,6 +103,7 @@ def uses_the_locale(call):
     return name.startswith("subprocess.") and "text" in keywords
 
 
+@pytest.mark.slow
 def test_the_source_names_its_encodings_and_keeps_unix_in_the_host_package(repository):
     faults = []
     for path in [*(repository / "checker").rglob("*.py"), *(repository / "reports").rglob("*.py")]:

@@ -39,6 +39,7 @@ def wait(pipe):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("tasks", "may_fork"),
     [
@@ -100,6 +101,7 @@ def test_a_pool_names_the_job_whose_worker_died():
     assert caught.value.job == "fatal"
 
 
+@pytest.mark.slow
 def test_a_worker_of_a_pool_may_prove():
     """Python refused its children, and a check in a pool ended with an AssertionError."""
     asked = """
@@ -113,6 +115,7 @@ with get_context("fork").Pool(1) as pool:
     assert done.stdout == "0\n", done.stderr
 
 
+@pytest.mark.slow
 def test_every_process_is_started_so():
     places = set()
     for path in sorted([*ROOT.glob("checker/**/*.py"), *ROOT.glob("reports/**/*.py")]):

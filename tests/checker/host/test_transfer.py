@@ -77,6 +77,7 @@ def local_model():
     return Crossing
 
 
+@pytest.mark.slow
 def test_models_from_everywhere_arrive_unchanged(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     package = tmp_path / "counters"

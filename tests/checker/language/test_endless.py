@@ -41,6 +41,7 @@ class Wrong(Count):
         self.got[c] += 1
 
 
+@pytest.mark.slow
 def test_a_proof_needs_no_range():
     assert isinstance(prove(Count).verdict, Proved)
 

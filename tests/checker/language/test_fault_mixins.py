@@ -156,6 +156,7 @@ def test_a_lost_message_is_not_heard_and_a_duplicate_is_heard_twice(base):
     assert isinstance(check(with_faults(base, duplication=1)()).verdict, Violated)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("faults", "holds"), [({}, True), ({"partition": 1}, True), ({"loss": 1}, False), ({"crash": 1}, False)]
 )
@@ -176,6 +177,7 @@ class ForgottenVote(RaftElection):
     voted_for = Map(RaftElection.Server, Option(RaftElection.Server), init=None)
 
 
+@pytest.mark.slow
 def test_a_vote_that_a_crash_forgets_is_given_twice():
     """Two leaders of one term need a server that votes for both; only a crash makes it forget."""
     assert not isinstance(check(ForgottenVote(max_term=1)).verdict, Violated)

@@ -156,6 +156,7 @@ class Colour(Enum):
 """
 
 
+@pytest.mark.slow
 def test_a_file_is_one_module_by_whatever_way_it_is_asked_for(write, monkeypatch, tmp_path):
     """A mapping that imported its model compared the model's enums with those of a second copy, and never found any."""
     write("model.py", f"from quorate import *\n{COLOURS}\nclass M(Model):\n    c = Var(Colour, init=Colour.WHITE)\n")
@@ -333,6 +334,7 @@ def test_what_names_no_model_is_a_load_error(spec):
         find_model(spec)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("text", "line"),
     [

@@ -25,6 +25,7 @@ def test_it_keeps_its_parameters(model, passed_on):
     assert other.initial_states() == model.initial_states()
 
 
+@pytest.mark.slow
 def test_models_are_checked_in_a_pool():
     with ProcessPoolExecutor(1) as pool:
         found = pool.map(check, [Paxos(ballots=1, acceptors=acceptors) for acceptors in (1, 2)])

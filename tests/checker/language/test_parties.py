@@ -198,6 +198,7 @@ def test_links_between_nodes_of_different_types_keep_the_order(symmetry):
     assert isinstance(check(InOrder, symmetry=symmetry).verdict, Violated)
 
 
+@pytest.mark.slow
 def test_all_engines_have_the_same_states_of_such_links():
     model = Service()
     seen, todo = set(model.initial_states()), model.initial_states()

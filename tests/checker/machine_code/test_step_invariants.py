@@ -90,6 +90,7 @@ def something_changes(old, new):
     return any(new.has[i] != old.has[i] for i in old.N)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("condition", "by_key", "beforehand", "by_cells"),
     [

@@ -191,6 +191,7 @@ def test_values_of_all_types_are_in_the_form_of_a_trace(rich, text, data):
     assert StateExpression(rich, text).value(state) == data
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "text",
     [

@@ -230,6 +230,7 @@ class Queue(Model):
         return self.charges < 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("along", "code", "steps"),
     [
@@ -280,6 +281,7 @@ class Deep(Model):
         return self.at_lock < 3
 
 
+@pytest.mark.slow
 def test_walks_go_on_where_others_have_come_to():
     """One walk in three thousand opens a lock, and one in thirty billion opens all."""
     along = "..., unlock, ..., unlock, ..., unlock"

@@ -107,6 +107,7 @@ def test_what_is_not_plain_is_left_to_python(model, tmp_path):
     assert compiled_start(model(), kernel) is None
 
 
+@pytest.mark.slow
 def test_a_search_uses_it_where_there_are_many(tmp_path):
     model = Ring(size=10)
     assert MANY_CHOICES < 10 * 2**10

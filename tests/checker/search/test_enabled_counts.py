@@ -48,6 +48,7 @@ def expected():
     return dict(enabled)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", ["plain", "threads", "symmetry", "store"])
 def test_a_state_is_counted_once(mode, expected, tmp_path, monkeypatch):
     if mode == "symmetry":

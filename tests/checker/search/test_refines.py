@@ -58,6 +58,7 @@ class Forgetful(ForgetfulAcceptor):
     implements = refines(Voting, as_voting)
 
 
+@pytest.mark.slow
 def test_paxos_refines_voting_and_that_consensus(cache):
     assert isinstance(check(Votes(ballots=2), cache_dir=cache).verdict, Holds)
     result = check(Messages(), cache_dir=cache)
@@ -65,6 +66,7 @@ def test_paxos_refines_voting_and_that_consensus(cache):
     assert (type(result.verdict), result.states.distinct) == (Holds, 3_921)
 
 
+@pytest.mark.slow
 def test_an_acceptor_that_forgets_takes_a_step_of_its_own(cache):
     trace = check(Forgetful(), cache_dir=cache).verdict.trace
     assert (trace.kind, trace.property, trace.loop) == ("refines", "implements", None)

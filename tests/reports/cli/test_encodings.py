@@ -137,6 +137,7 @@ def test_a_name_is_the_same_with_its_accents_apart(quorate, tmp_path, monkeypatc
     assert quorate("check-log", apart("türme.py"), "run.log").code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_named", [False, True])
 def test_each_file_may_come_through_a_pipe(quorate, tmp_path, monkeypatch, is_named):
     """`quorate check - < jobs.py`, and `quorate check <(git show HEAD:jobs.py)`."""

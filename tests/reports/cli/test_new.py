@@ -34,6 +34,7 @@ REPAIRS = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("like", STARTERS)
 def test_the_command_that_new_ends_with_finds_the_bug(quorate, like):
     written = quorate("new", "first model.py", "--like", like)
@@ -45,6 +46,7 @@ def test_the_command_that_new_ends_with_finds_the_bug(quorate, like):
     assert len(json.loads(trace.read_text())["steps"]) == BUGS[like] + 1
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("like", STARTERS)
 def test_the_bug_can_be_repaired(quorate, like):
     quorate("new", "model.py", "--like", like)
@@ -55,7 +57,7 @@ def test_the_bug_can_be_repaired(quorate, like):
     assert quorate("check", "model.py", "--no-z3").code == Exit.HOLDS
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("like", ["queue", "cache", "lock", "worker", pytest.param("messages", marks=pytest.mark.full)])
 def test_the_repair_is_proved_for_any_number_of_nodes(quorate, like):
     """Nobody writes a lemma, and the model says Node(2)."""

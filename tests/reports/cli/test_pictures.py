@@ -37,6 +37,7 @@ def test_a_violation_leaves_three_files(quorate, models):
     assert shown.out == Path("here/small.dot").read_text()
 
 
+@pytest.mark.slow
 def test_a_picture_for_a_ticket_is_the_drawing_itself(quorate, tmp_path, monkeypatch, trace):
     """`-o failure.png` asked for the model, and drew the graph of its states, if graphviz was there."""
     pytest.importorskip("resvg_py")

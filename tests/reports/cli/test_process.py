@@ -15,6 +15,7 @@ import pytest
 from quorate.data.errors import Exit
 
 
+@pytest.mark.slow
 def test_a_reader_that_leaves_early_changes_nothing(start, models):
     process = start("check", f"{models}:Unsafe", "--out", "here", "-q")
     process.stdout.close()
@@ -25,7 +26,7 @@ def test_a_reader_that_leaves_early_changes_nothing(start, models):
     assert Path("here/small.trace.json").exists()
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "closed", "code"),
     [
@@ -60,6 +61,7 @@ class Noting(Unsafe):
 """
 
 
+@pytest.mark.slow
 def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
     Path("noting.py").write_text(UNCLOSED)
     process = start("check", "noting.py")
@@ -68,12 +70,14 @@ def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
     assert Path("global.txt").read_text() == Path("attribute.txt").read_text() == "loaded"
 
 
+@pytest.mark.slow
 def test_the_command_can_be_profiled(tmp_path):
     profile = tmp_path / "profile"
     subprocess.run([sys.executable, "-m", "cProfile", "-o", profile, "-m", "quorate", "--version"], check=True)
     assert "guarded" in pstats.Stats(str(profile)).get_stats_profile().func_profiles
 
 
+@pytest.mark.slow
 def test_unwritable_output_of_the_model_does_not_change_the_exit_code(start, models):
     Path("noisy.py").write_text('import sys\nfrom counters import Unsafe\nsys.__stdout__.write("no newline")\n')
     process = start("check", "noisy.py:Unsafe", "-q", env={**os.environ, "PYTHONUNBUFFERED": ""})
@@ -82,6 +86,7 @@ def test_unwritable_output_of_the_model_does_not_change_the_exit_code(start, mod
     assert process.wait() == Exit.SAFETY
 
 
+@pytest.mark.slow
 def test_an_encoding_without_arrows_gets_plain_signs(models, start):
     environment = {**os.environ, "PYTHONIOENCODING": "ascii"}
     process = start("check", f"{models}:Unsafe", env=environment)

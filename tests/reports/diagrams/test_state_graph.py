@@ -143,6 +143,7 @@ def drawn(text):
 # -- what the pictures are
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
@@ -299,6 +300,7 @@ def test_the_keys_of_the_json_are_these(quorate, lights, odd):
         assert {flag for node in data["nodes"] for flag in node["flags"]} <= set(FLAGS)
 
 
+@pytest.mark.slow
 def test_merged_nodes_are_counted_in_json(quorate):
     done = quorate("show", "raft-liveness", "--group-by", "m.role", "--format", "json")
     data = json.loads(done.out)
@@ -318,6 +320,7 @@ def test_the_command_that_it_names_gives_the_same(quorate, lights):
     assert quorate(*again.split()[1:]).out == first.out
 
 
+@pytest.mark.slow
 def test_graphml_is_what_networkx_reads(quorate):
     read = networkx.parse_graphml(quorate("show", "lock-server", "-p", "clients=2", "--format", "graphml").out)
     data = json.loads(quorate("show", "lock-server", "-p", "clients=2", "--format", "json").out)
@@ -440,6 +443,7 @@ def test_an_error_is_json_where_json_was_asked_for(quorate, lights):
     assert done.code == Exit.USAGE
 
 
+@pytest.mark.slow
 def test_a_space_too_large_to_draw_names_the_ways_out(quorate):
     done = quorate("show", "paxos", "--format", "dot")
     assert done.code == Exit.USAGE

@@ -329,6 +329,7 @@ class Count(Model):
 SOME = {"tag": "Some", "value": "s2"}
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", ["", "main::count::"])
 @pytest.mark.parametrize("action", [None, "", "step", "add", "main::count::add"])
 def test_a_run_of_another_tool_is_held_against_a_model(quorate, tmp_path, monkeypatch, path, action):

@@ -56,6 +56,7 @@ def each(request):
     return request.getfixturevalue(request.param)
 
 
+@pytest.mark.slow_after_first
 def test_every_kind_of_trace_is_accepted(as_published, each):
     as_published(["show", "t", "--format", "json"], json.dumps(trace_to_data(each)))
 

@@ -25,6 +25,7 @@ def test_a_page_may_go_after_the_stream_behind_it():
     assert stream.closed
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(
     words=st.lists(st.text("ab c\t質é", max_size=9).map(lambda word: word + " "), max_size=9),

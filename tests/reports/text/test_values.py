@@ -78,6 +78,7 @@ def test_a_change_is_told_as_deep_as_it_goes(old, new, texts):
     assert in_text({"same": 0, "x": old}, {"same": 0, "x": new}) == texts
 
 
+@pytest.mark.slow
 @given(st.dictionaries(names, data, max_size=3), st.dictionaries(names, data, max_size=3))
 def test_changes_are_told_exactly_of_the_variables_that_differ(old, new):
     differing = {name for name in {*old, *new} if name not in old or name not in new or differs(old[name], new[name])}

@@ -166,6 +166,7 @@ def test_a_level_has_its_anomalies(model, level):
     assert result.verdict.name == ("violated" if level in LEVELS[: ANOMALIES[model]] else "holds")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", [Stock, *(pytest.param(one, marks=pytest.mark.full) for one in [*ANOMALIES][1:])])
 def test_a_level_of_mysql_has_its_anomalies(model, level):
@@ -186,6 +187,7 @@ def test_a_failure_is_told_as_statements_and_what_each_client_saw():
     assert trace.shown(1).keys() == {"sold", "items"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", ["read committed", "repeatable read"])
 def test_clients_are_interchangeable(level):
     """A loop that only counted turned every search into one of all orders of the clients."""

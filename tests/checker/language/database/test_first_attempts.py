@@ -71,6 +71,7 @@ def load(tmp_path, line):
     return find_model(str(path))
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("line", REFUSED)
 def test_refused_at_its_place(tmp_path, line):
     with pytest.raises(LoadError) as refused:
@@ -80,6 +81,7 @@ def test_refused_at_its_place(tmp_path, line):
     assert mistake.hint
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("what", MEANT)
 def test_understood(tmp_path, what):
     model = load(tmp_path, MEANT[what])()

@@ -131,6 +131,7 @@ class Hurried(Stall):
         self.lot = wins
 
 
+@pytest.mark.slow
 def test_nobody_puts_off_for_ever_what_is_fair():
     """The least chance was 0, whatever the model said of fairness, where `check` showed that it happens."""
     assert exact(how_likely(Stall, questions=["has_won"])) == {"has_won": (0, 1)}

@@ -100,6 +100,7 @@ def test_ctrl_c_ends_an_audit_by_z3(monkeypatch):
     assert (result.audit.states, result.audit.z3_states) == (6, 0)
 
 
+@pytest.mark.slow
 def test_an_audit_keeps_to_the_limit_on_time(monkeypatch):
     def without_an_end(*_, **__):
         while True:

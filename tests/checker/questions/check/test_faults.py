@@ -156,6 +156,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", CASES, ids=lambda model: model.__name__)
 def test_a_fault_has_its_trace_its_line_and_its_values(model):
     result = quorate.check(model())

@@ -135,6 +135,7 @@ class Counter(Model):
         return self.x >= 0
 
 
+@pytest.mark.slow
 def test_bounds_constraints_rare_violations_and_exceptions_do_not_make_an_invariant_vacuous():
     assert vacuous_invariants(Counter) == {"in_range": CannotFail((("top", 4),))}
     assert vacuous_invariants(Counter(top=4)) == {}

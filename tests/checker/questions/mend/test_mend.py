@@ -399,6 +399,7 @@ def test_a_row_is_written_only_if_it_is_still_as_it_was_read(model):
     assert "filter(id=job.id, worker=None).update(worker=w)" in best.text
 
 
+@pytest.mark.slow
 def test_a_crash_takes_no_orders(model):
     # "crash only if it is noted" kept the promise, and nobody can build that
     assert mend(model(LAMP)).changes[0].places[0].method == "switch"

@@ -141,7 +141,7 @@ def test_a_proof_excludes_a_failing_assert():
     assert str(result).splitlines()[0] == "✓ alone is proved for any number of workers"
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "code"),
     [
@@ -158,7 +158,7 @@ def test_a_failure_with_one_more_worker_is_a_violation(model, code):
     assert "proved" not in str(result)
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "free"), [(CountOverflows, ["workers", "most"]), (CopyOverflows, ["small", "large"])]
 )
@@ -166,6 +166,7 @@ def test_a_range_that_depends_on_a_parameter_is_an_obligation(model, free):
     assert proved(model, for_any=free).exit_code is Exit.MODEL_FAULT
 
 
+@pytest.mark.slow
 def test_a_constraint_that_fails_initially_is_a_load_error():
     class Divides(Lock):
         @constraint
@@ -183,6 +184,7 @@ def test_a_failure_at_fixed_sizes_is_a_violation():
     assert "proved" not in str(check(Asserts(workers=2))).lower()
 
 
+@pytest.mark.slow
 def test_a_failure_beyond_the_search_qualifies_the_verdict():
     result = proved(FailsWithMany, for_any=["workers"]).assert_proved()
     assert [(one.action, one.kind) for one in result.possible_failures] == [("audit", "assert")]
@@ -267,6 +269,7 @@ class Constrained(Model):
         return self.n == 2
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("model", "free", "restricting"),
     [

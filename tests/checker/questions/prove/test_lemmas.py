@@ -146,6 +146,7 @@ class Pairs(Model):
         return sum(1 for n in self.N if self.inside[n]) != 1
 
 
+@pytest.mark.slow
 def test_what_cannot_be_said_is_not_found():
     found = quorate.find_lemmas(Pairs(), max_time=60)
     assert not found.found

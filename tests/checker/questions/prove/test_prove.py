@@ -133,6 +133,7 @@ class Wheel(Model):
         return self.x != 7
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(("k", "status"), [(1, "not inductive"), (2, "not inductive"), (3, "inductive")])
 def test_k_induction(k, status):
     # 6 -> 7, and 5 -> 6 -> 7; nothing leads to 5
@@ -310,6 +311,7 @@ def test_every_value_of_a_bound():
     assert result.properties["together"].proof.for_any
 
 
+@pytest.mark.slow
 def test_what_only_the_bound_made_true_is_not_proved_for_every_value():
     # with most=3 no state violates it; ticking 1000 times does
     assert statuses(quorate.prove(Clock(), properties=["below"], workers=1)) == {"below": "trivial"}
@@ -328,6 +330,7 @@ def test_what_is_no_number_has_no_every_value():
         quorate.prove(Moody(), unbounded=["fast"])
 
 
+@pytest.mark.slow
 def test_what_is_proved_for_every_value_does_not_wait_for_the_rest():
     """One property that only the bound makes true once kept all from being proved for every value."""
     result = quorate.prove(Clock(), for_any=["most"], workers=1)
@@ -494,6 +497,7 @@ def test_bounded_search_finds_what_is_to_be_reached():
     assert found["three"].verdict.name == "inconclusive"
 
 
+@pytest.mark.slow
 def test_bounded_search_finds_faults_and_step_violations():
     class Over(Steps):
         @action()
@@ -526,6 +530,7 @@ def test_check_says_what_z3_says(tmp_path):
     assert quorate.check(Steps(), cache_dir=tmp_path).properties[0].proof is None
 
 
+@pytest.mark.slow
 def test_what_z3_said_is_kept(tmp_path):
     first = quorate.check(Wheel(), z3_time=30.0, cache_dir=tmp_path)
     entry = next(tmp_path.glob("*.proof.json"))
@@ -537,6 +542,7 @@ def test_what_z3_said_is_kept(tmp_path):
     assert broken.proofs(30.0)["not_bad"].status == "not inductive"
 
 
+@pytest.mark.slow
 def test_what_was_waited_for_in_vain_is_not_waited_for_again(tmp_path, monkeypatch):
     def waits(seconds):
         timeouts = []

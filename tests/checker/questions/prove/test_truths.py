@@ -81,6 +81,7 @@ def test_what_fails_or_does_not_compile_is_left_out(table):
     assert [texts[number] for number in truths.failing] == ["m.diary[i][0] == t"]
 
 
+@pytest.mark.slow
 def test_rows_are_what_python_says(table):
     sample, truths, _ = table
     usable = AllTruths([truths], ()).usable

@@ -141,6 +141,7 @@ class NamedLikeALabel(Nodes):
         return not self.done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [Rounds, Power, Purse, Widened, NamedLikeALabel])
 def test_a_false_claim_is_not_proved(model):
     assert not attempt(model).goals
@@ -299,6 +300,7 @@ def test_a_model_that_compiles_only_with_values_is_refused_and_not_an_error():
     assert "how many values Pair has" in refusal.message
 
 
+@pytest.mark.slow
 def test_a_claim_that_is_false_only_from_five_nodes_on_is_found_violated():
     result = quorate.prove(Power, for_any=["nodes"])
     assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)

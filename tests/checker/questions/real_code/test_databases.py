@@ -147,6 +147,7 @@ def test_an_engine_that_was_made_before_the_test_connects_anew_in_each_run(tmp_p
         assert not thread.is_alive()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "connect", [lambda: redis.Redis(port=1).ping(), lambda: asyncio.run(redis.asyncio.Redis(port=1).ping())]
 )

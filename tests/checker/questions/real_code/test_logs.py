@@ -78,6 +78,7 @@ def some_steps(chosen, most):
     return steps
 
 
+@pytest.mark.slow
 def test_a_step_is_taken_between_its_beginning_and_its_end():
     """Tills that log outside their lock were blamed."""
     found = set()
@@ -256,6 +257,7 @@ class Spans(Adapter):
         return {"action": line["name"], "arguments": {"till": line["attributes"]["till.number"]}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("indent", [None, 2])
 def test_spans_are_steps_with_a_beginning_and_an_end(indent):
     """They are exported as they end, some at a time."""

@@ -290,12 +290,14 @@ class Sloppy(Locks):
         pass
 
 
+@pytest.mark.slow
 def test_a_program_that_does_as_its_model_passes():
     Locks.ends = 0
     run_state_machine_as_test(beside(LockServer(clients=2), Locks), settings=settings(max_examples=30, deadline=None))
     assert Locks.ends > 0
 
 
+@pytest.mark.slow
 def test_a_program_that_does_not_is_caught_at_the_step_that_it_gets_wrong():
     """Which failing run Hypothesis shows changes with its releases. Each ends where program and model part."""
     machine = beside(LockServer(clients=2), Sloppy)
@@ -393,7 +395,7 @@ def failure_of(machine, seed_):
     return caught.value
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(3))
 def test_a_failure_tells_the_fewest_steps(number):
     """Hypothesis alone left ways there and back in the run: take, time out, take, time out ..."""
@@ -409,12 +411,14 @@ def test_a_failure_tells_what_is_wrong_after_its_own_steps():
     assert len(steps) == 2
 
 
+@pytest.mark.slow
 def test_where_the_program_itself_fails_the_steps_are_told_too():
     failure = failure_of(beside(Charging(), StrictShop), 0)
     assert isinstance(failure, RuntimeError)
     assert len(failure.__notes__[0].splitlines()) == 1 + 5
 
 
+@pytest.mark.slow
 def test_an_action_may_have_any_name():
     """An action `take` took the place of a method of the machine, which then called itself."""
     machine = beside(Charging(), Shop)

@@ -428,6 +428,7 @@ def test_a_run_that_goes_on_for_ever_fails(monkeypatch):
     failure_of(test, kind=NeverEnds)
 
 
+@pytest.mark.slow
 def test_a_retry_without_an_end_is_told_with_the_one_accident_that_begins_it(monkeypatch):
     """Something was late in each turn of the loop: two hundred lines, and half a minute."""
     monkeypatch.setattr("quorate.questions.real_code.schedules.loop.MOST_CALLBACKS", 5_000)
@@ -773,6 +774,7 @@ def test_what_a_run_patches_is_as_before_in_the_next_and_after_the_test(monkeypa
     assert time.time is service.clock
 
 
+@pytest.mark.slow
 def test_what_a_test_loads_while_it_runs_has_the_clock_of_the_run(tmp_path, monkeypatch):
     """A scheduler was imported in the test, and waited for a day in the machine's own time. And FastAPI imports
     a module at its first endpoint, whose dates have a metaclass, which ended in a TypeError."""
@@ -906,6 +908,7 @@ def shop(has_cache):
     return test
 
 
+@pytest.mark.slow
 def test_a_cache_that_keeps_an_old_price_is_caught():
     schedules(Price, runs=100)(shop(has_cache=False))()
     assert "read is forbidden" in str(failure_of(shop(has_cache=True), adapter=Price, runs=300))

@@ -184,6 +184,7 @@ def test_threads_that_wait_for_one_another_are_named():
     assert str(caught.value).count("waits in work, test_threads.py:") == 2
 
 
+@pytest.mark.slow
 def test_threads_that_are_left_end_with_the_run():
     before = threading.active_count()
 
@@ -333,6 +334,7 @@ def test_a_plain_function_has_a_schedule(work):
         schedules(Lamp, runs=10)(shop(nullcontext, work))()
 
 
+@pytest.mark.slow
 def test_a_forbidden_step_fails_a_plain_function_whatever_it_raises():
     def test():
         in_threads(lambda: step("switch_on"), lambda: step("switch_on", {"is_on": False}))
@@ -426,6 +428,7 @@ def test_a_thread_that_waits_for_the_world_outside_ends_the_run(monkeypatch):
     os.write(writing, b"!")
 
 
+@pytest.mark.slow
 def test_a_machine_without_power_begins_nothing_in_a_thread():
     written = []
 

@@ -151,6 +151,7 @@ def test_whoever_looks_at_an_error_is_not_blamed(program):
     assert outcome(program) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("says", [lambda: pytest.skip("not here"), lambda: pytest.xfail("known")])
 def test_a_test_may_say_that_it_does_not_count(says):
     async def program():

@@ -214,6 +214,7 @@ def test_a_bug_that_is_found_is_named(receipt_of):
     assert found.teeth is None
 
 
+@pytest.mark.slow
 def test_what_was_not_tried_in_time_is_no_success(receipt_of, monkeypatch):
     """A search that the end of the time had stopped was once an error."""
     monkeypatch.setattr("quorate.questions.receipt.teeth.FIRST", 1)

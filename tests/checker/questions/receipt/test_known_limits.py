@@ -88,6 +88,7 @@ def test_a_step_that_fails_at_the_next_size_is_a_doubt(receipt_of):
     assert receipt.proof is None
 
 
+@pytest.mark.slow
 def test_a_failing_step_can_be_a_known_limit(receipt_of):
     receipt = receipt_of(FAILING + "\n    too_many = violates('assertions', found_at={'workers': 2})\n", seconds=5)
     assert not any(isinstance(doubt, BrokenAt) for doubt in receipt.doubts)

@@ -198,6 +198,7 @@ def test_the_loop_of_a_lasso_is_marked():
     assert {(a, b) for a, b, _, flags in ends(graph) if "loop" in flags} == {(0, 3), (3, 0)}
 
 
+@pytest.mark.slow
 def test_a_run_that_stays_somewhere_is_marked_there():
     graph = state_graph(find_model("anti-entropy:QuietRounds")(nodes=3))
     staying = [node for node in graph.nodes if "stays" in node.flags]
@@ -220,7 +221,7 @@ def counterexample(model):
     return found
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("radius", [0, 1, 2, 9])
 def test_around_a_trace_are_the_states_that_few_steps_lead_to(radius):
     model = find_model("lock-server:ImpatientServer")(clients=2)

@@ -99,6 +99,7 @@ def without_time(result):
     return replace(result, seconds=Seconds(0, 0, 0, 0), memory_bytes=0, walks=replace(result.walks, seconds=0))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [Opened, Jumps, Bursts, Locks, Corner])
 def test_a_seed_gives_the_same_whatever_the_threads(model):
     alone, *others = [quorate.simulate(model, seed=3, walks=5_000, depth=30, threads=threads) for threads in (1, 2, 3)]
@@ -243,6 +244,7 @@ class Crowded(Locks):
         return self.noise < 4
 
 
+@pytest.mark.slow
 def test_walks_stay_within_constraints(monkeypatch):
     monkeypatch.setattr(walks, "ROOM", 2)
     result = quorate.simulate(Crowded, seed=1, walks=2_000, properties=["half_open"])

@@ -78,6 +78,7 @@ def test_a_sweep_is_a_table_and_a_curve(quorate, dice):
     assert not Path("out/other.svg").exists()
 
 
+@pytest.mark.slow
 def test_the_page_has_each_answer_its_curve_and_its_run(quorate, dice):
     asked = ["--only", "all_know", "--only", "all_know_in_time", "-p", "nodes=3"]
     assert quorate("chance", "gossip-rounds", *asked, "--run", "--report", "out/page.html").code == 0

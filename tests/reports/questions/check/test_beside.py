@@ -54,6 +54,7 @@ def test_a_check_says_what_z3_can_prove(quorate, pairs):
     assert data["audit"] is None
 
 
+@pytest.mark.slow
 def test_a_check_says_what_lacks_a_lemma_and_shows_one_step(quorate, pairs):
     [proof] = [item["proof"] for item in checked(quorate, f"{pairs}:Late", "--z3-time", "60s")["properties"]]
     assert proof["status"] == "not inductive"

@@ -143,6 +143,7 @@ def test_the_mark_stands_under_the_expression(mistaken, width):
 NEWCOMER = sorted((Path(__file__).parent / "newcomer").glob("*.txt"), key=lambda path: path.stem)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", NEWCOMER, ids=lambda path: path.stem)
 def test_first_attempts_at_protocols(quorate, golden, tmp_path, path):
     """What was really written by one who had only read the README and the page of the language."""

@@ -23,6 +23,7 @@ class Crew(Model):
 """
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("options", "code"),
     [

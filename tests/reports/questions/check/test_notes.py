@@ -50,6 +50,7 @@ def notes(outcome):
     return [line.strip() for line in outcome.out.splitlines() if "on purpose" in line or "is said to" in line]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("switch", [[], ["--quiet"]])
 def test_a_variant_that_holds_says_where_it_does_not(quorate, variants, switch):
     outcome = quorate("check", f"{variants}:Tight", "-p", "limit=3", *switch)

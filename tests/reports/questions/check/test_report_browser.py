@@ -162,6 +162,7 @@ def test_a_loop_goes_round(visit, loop_report, lasso):
     assert shown(page) == [last]
 
 
+@pytest.mark.slow
 def test_without_a_script_all_of_it_can_be_read(visit, report, trace):
     page = visit(report, java_script_enabled=False)
     assert page.locator(".step:visible").count() == len(trace.steps)

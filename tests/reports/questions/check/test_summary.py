@@ -104,6 +104,7 @@ def test_a_reachability_check_never_holds(quorate, name, code, word):
     assert "hold" not in ended.out
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "words", [["counter.py:Counter"], ["counter.py:Wrong"], ["counter.py:Counter", "--max-states", "2"]], ids=" ".join
 )
@@ -114,6 +115,7 @@ def test_the_statistics_are_those_of_the_json(quorate, words):
     assert re.search(f"^  {line}<?[0-9.]+ m?s$", quorate("check", *words, "--no-z3").out, re.MULTILINE)
 
 
+@pytest.mark.slow
 def test_a_vacuous_invariant_is_flagged_until_the_hint_is_followed(quorate):
     ended = quorate("check", "counter.py:Counter", "--report", "report.html")
     assert (ended.code, groups_in(ended.out)["Invariants"]["small"]) == (0, "cannot fail")
@@ -142,6 +144,7 @@ def test_gossip_does_not_pass_reachability_off_as_convergence(quorate):
     assert commands_in(out) == ["check gossip:Convergence", "test gossip"]
 
 
+@pytest.mark.slow
 def test_only_a_protocol_with_a_suite_of_its_own_points_to_it(quorate):
     assert commands_in(quorate("check", "paxos", "--no-z3").out)[-1] == "test paxos"
     assert "quorate test" not in quorate("check", "two-phase-commit", "--no-z3").out

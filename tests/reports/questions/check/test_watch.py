@@ -42,6 +42,7 @@ def answer(start):
     assert "Traceback" not in process.stderr.read()
 
 
+@pytest.mark.slow
 def test_each_edit_is_answered(answer):
     assert "violate" not in answer()
     # a file that the model imports

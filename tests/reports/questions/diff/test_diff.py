@@ -128,6 +128,7 @@ def test_an_installed_package_of_the_repository_is_of_the_revision(repository, q
             sys.modules.pop(name, None)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("old", "options", "code"),
     [

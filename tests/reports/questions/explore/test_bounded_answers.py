@@ -33,6 +33,7 @@ def test_what_waits_is_given_up_and_the_next_one_answered(tells, answers, monkey
     assert answers.ask("another") == "another"
 
 
+@pytest.mark.slow
 def test_the_parent_enforces_the_cpu_limit_where_the_kernel_has_no_timer(monkeypatch):
     monkeypatch.setattr(processes, "set_cpu_alarm", lambda seconds: None)
     with closing(BoundedAnswers(lambda count: sum(range(count)), 0.2)) as answers:

@@ -212,6 +212,7 @@ def test_an_expression_is_evaluated_and_stays_while_one_walks(visit, address):
     expect_path(page, path_after("look(c1)"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     ["__import__('os').getcwd()", "m.nothing", "1 +", "m.holders.add(c1)", "open('locks.py')", "1 // 0", "x" * 1001],
@@ -260,6 +261,7 @@ def test_it_can_be_walked_without_a_script(visit, address):
     expect(page.locator("#answer code")).to_have_text("0")
 
 
+@pytest.mark.slow
 def test_variables_are_filtered_here_too(visit, address):
     page = visit(address)
     page.get_by_text("All variables").click()

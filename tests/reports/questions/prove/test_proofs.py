@@ -118,7 +118,7 @@ def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
     assert (cti["action"], cti["reachable"], cti["contradicts"]) == ("both", False, ["same"])
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", ["lemmas_of_pairs.py:equal", "lemmas_of_pairs:equal"])
 def test_a_lemma_may_come_from_a_file_or_a_module(quorate, pairs, spec):
     lemma = "from quorate import invariant\n\n@invariant\ndef equal(m):\n    return m.x == m.y\n"
@@ -128,6 +128,7 @@ def test_a_lemma_may_come_from_a_file_or_a_module(quorate, pairs, spec):
     assert data["properties"][0]["proof"]["lemmas"] == ["equal"]
 
 
+@pytest.mark.slow
 def test_another_property_may_be_a_lemma(quorate, pairs):
     code, data, status = proved(quorate, f"{pairs}:Two", "--only", "five_together", "--with", "same_pair")
     assert (code, status) == (Exit.HOLDS, {"five_together": "inductive", "same_pair": "inductive"})
@@ -149,6 +150,7 @@ def test_hypotheses_about_two_states_can_prove_more(quorate, pairs):
     assert "2-inductive" in quorate("prove", f"{pairs}:Late", "--k", "2").out
 
 
+@pytest.mark.slow
 def test_a_bound_that_is_lifted_is_named(quorate, pairs):
     code, data, _ = proved(quorate, f"{pairs}:Climb", "-p", "most=any")
     assert (code, data["unbounded"]) == (Exit.HOLDS, ["most"])
@@ -166,6 +168,7 @@ def test_a_violation_is_one_and_saved_as_one(quorate, pairs):
     assert [step.state["x"] for step in trace.steps] == [0, 1, 2, 3, 4, 5]
 
 
+@pytest.mark.slow
 def test_a_counterexample_to_induction_is_saved_and_can_be_shown(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Pair", "--without", "same", "--out", "here")
     saved = Path("here/five_together-induction.trace.json")
@@ -190,6 +193,7 @@ def test_the_command_of_a_proof_does_it_again(quorate, pairs):
     assert line == f"reproduce: {wanted}"
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("arguments", "code", "text"),
     [

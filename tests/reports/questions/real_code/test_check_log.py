@@ -166,6 +166,7 @@ def follow(tmp_path, monkeypatch, quorate):
     return followed
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "cp1252"])
 @pytest.mark.parametrize(("adapter", "line"), [("Objects", '{{"event": "{}", "by": "Jörg"}}'), ("Words", "{}")])
 def test_no_event_is_passed_over_for_the_encoding_of_the_log(follow, encoding, adapter, line):
@@ -192,6 +193,7 @@ def test_a_number_is_the_same_however_a_program_writes_it(follow, value):
     assert follow("Objects", (log % value.replace("1", "0")).encode()) == (Exit.SAFETY, 0)
 
 
+@pytest.mark.slow_after_first
 @pytest.mark.parametrize("value", ["null", '"n/a"', "NaN", "1.5", "[1]", '{"a": 1}', "true"])
 def test_a_value_that_is_none_of_its_kind_is_a_mistake_of_the_log(follow, value):
     """The program did nothing wrong there: the adapter has read something else than the number."""

@@ -224,6 +224,7 @@ def test_an_empty_test_is_named(build, shop, tested, test, doubt):
     assert doubt in doubts(build, shop, tested[test])
 
 
+@pytest.mark.slow
 def test_an_honest_test_has_no_doubts(build, shop, tested):
     assert doubts(build, shop, tested["test_honest"]) == []
     assert tested["test_honest"].runs == 5

@@ -46,6 +46,7 @@ def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
     assert not json.loads(verified.out)["true"]
 
 
+@pytest.mark.slow
 def test_a_doubt_is_shown_in_each_format(quorate, jobs):
     jobs.write_text(jobs.read_text().replace("return self.charges <= 1", "return self.charges >= 0"))
     for form in ("text", "markdown", "json"):

@@ -231,7 +231,7 @@ def test_what_is_no_trace_is_refused(edit, quorate):
     assert quorate("show", "missing.json", "--model", "lock.py").code == Exit.USAGE
 
 
-@pytest.mark.slow_after_first
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "variant",
     ["paxos:ForgetfulAcceptor", "raft-liveness:EqualTimeouts", "lock-server:ImpatientServer"],

@@ -74,6 +74,7 @@ def little_memory(tmp_path, monkeypatch):
     return ["check", "two-phase-commit", "-p", "resource_managers=6", "--no-z3", "--no-symmetry"]
 
 
+@pytest.mark.slow
 def test_a_search_that_outgrows_the_memory_goes_on_in_files(quorate, little_memory, tmp_path):
     done = quorate(*little_memory, "--format", "json")
     assert done.code == Exit.HOLDS

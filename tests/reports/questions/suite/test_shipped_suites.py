@@ -117,6 +117,7 @@ def test_the_table_names_the_model_on_which_a_highlighted_property_is_proved(pro
     assert ["not_nine", "holds"] in rows
 
 
+@pytest.mark.slow
 def test_a_misspelled_highlight_is_refused(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace('highlight = ["small"]', 'highlight = ["smal"]'))
     result = quorate("test", "--workers", "1")
@@ -180,6 +181,7 @@ def test_a_highlighted_invariant_is_marked_where_it_is_vacuous(project, quorate)
     assert [row[3] for row in rows if row[:1] == ["small"]] == ["cannot", "holds"]
 
 
+@pytest.mark.slow
 def test_an_update_does_not_record_a_violation_over_a_good_result(project, quorate):
     before = Path("quorate.lock").read_text()
     break_the_counter()

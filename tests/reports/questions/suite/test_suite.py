@@ -96,6 +96,7 @@ def edit(old, new):
     Path("door.py").write_text(text.replace(old, new))
 
 
+@pytest.mark.slow
 def test_a_suite_that_finds_what_it_must_is_green(suite, verify):
     code, report = verify()
     assert code == report["exit_code"] == Exit.HOLDS
@@ -239,6 +240,7 @@ def test_what_blocks_a_sequence_is_told_with_its_guard(suite, verify):
 # -- kept traces
 
 
+@pytest.mark.slow
 def test_a_trace_that_is_kept_must_not_happen_any_more(suite, verify, quorate):
     edit("return sum(self.inside[g] for g in self.Guest) < self.room", "return True")
     assert quorate("check", "door.py:Door", "--out", "found").code == Exit.SAFETY
