@@ -362,7 +362,14 @@ class ExpressionLowerer(NameLowerer):
             second = self.value(right, expected)
             return self.value(left, _as_display(second.type, expected)), second
         first = self.value(left, expected)
-        return first, self.value(right, _as_display(first.type, expected))
+        second = self.value(right, _as_display(first.type, expected))
+        return self.counted(first, left, second), self.counted(second, right, first)
+
+    def counted(self, value: ir.Expr, node: ast.expr, other: ir.Expr) -> ir.Expr:
+        """Convert `max(booleans)` or `min(booleans)` to 0 or 1 where the other operand is an integer."""
+        is_extreme = isinstance(node, ast.Call) and ast.unparse(node.func) in ("min", "max")
+        is_mixed = value.type == BOOL and isinstance(other.type, IntType)
+        return self.operate("int", (value,), node) if is_extreme and is_mixed else value
 
     def operate(self, name: str, arguments: tuple[ir.Expr, ...], node: ast.AST) -> ir.Expr:
         """Apply an operator of the table to integers or booleans."""

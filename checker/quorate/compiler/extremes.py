@@ -39,7 +39,8 @@ class ExtremeLowerer(DomainLowerer):
             else:
                 loop, element = self.ranging(source)
                 loops = (loop,)
-        if isinstance(element.type, BoolType):
+        is_boolean = isinstance(element.type, BoolType)
+        if is_boolean:
             element = self.operate("int", (element,), node)
         if isinstance(element.type, OptionType) and isinstance(element.type.of, IntType):
             element = ir.Convert(element.type.of, element, self.site("none", node))
@@ -58,6 +59,9 @@ class ExtremeLowerer(DomainLowerer):
                 cure = "a map is gone through by its keys; write .values() for what it holds"
             raise self.mistake("Q305", f"{kind} needs integers, and this is {self.words(element)}", place, cure)
         other = None if default is None else self.value(default)
+        is_boolean &= kind != "sum" and (other is None or other.type == BOOL)
+        if is_boolean and other is not None:
+            other = self.operate("int", (other,), node)
         result: Type = element.type
         if kind == "sum":
             lo, hi = element.type.lo, element.type.hi
@@ -67,7 +71,9 @@ class ExtremeLowerer(DomainLowerer):
             result = join(result, other.type) or result
             element, other = self.convert(element, result, node), self.convert(other, result, node)
         site = self.site("overflow" if kind == "sum" else "empty", node)
-        return ir.Fold(result, kind, loops, element, other, site)
+        folded = ir.Fold(result, kind, loops, element, other, site)
+        # the least or greatest of some booleans is a boolean
+        return self.not_equal(folded, ir.Const(IntType(0, 0), 0)) if is_boolean else folded
 
     def extreme(self, kind: str, node: ast.Call) -> ir.Expr:
         """`min` and `max`, of several arguments or of one iterable with an optional default."""

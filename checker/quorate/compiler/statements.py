@@ -225,7 +225,7 @@ class StatementLowerer(WriteLowerer):
         combined = ast.copy_location(ast.BinOp(reading, node.op, node.value), node)
         if isinstance(node.target, ast.Name):
             kind = self.value(reading).type
-            if isinstance(kind, SetType | SeqType | BagType):
+            if isinstance(kind.of if isinstance(kind, OptionType) else kind, SetType | SeqType | BagType):
                 raise self.refuse(
                     node, "changing a local collection in place", f"write {node.target.id} = {node.target.id} op ...",
                     "Q503",

@@ -65,6 +65,8 @@ NINE = {
     ),
     "an assignment to a loop variable": ("n = 0\nfor i in range(3):\n i = i + 2\n n += i\nself.x = n", ""),
     "an IntEnum in an integer type": ("self.x = 9 if self.level in self.Small else 1", ""),
+    "a maximum of booleans": ("self.x = 1 if max(self.x == n for n in self.Small) in self.Small else 9", ""),
+    "a minimum of booleans in a sum": ("self.x = 8 + min(self.x <= n for n in self.Small)", ""),
     "unary plus of an IntEnum": ("self.x = 9 if +self.level == 1 else 1", ""),
     "identity of equal types": ("self.x = 1 if self.Small is self.Other else 9", "Other = Int(0, 3)"),
 }
