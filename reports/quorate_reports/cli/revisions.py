@@ -52,8 +52,8 @@ def model_at(spec: str, faults: Faults | None = None) -> Iterator[type[Model]]:
                 model = find_faulty(f"{copy}:{name}" if name else str(copy), faults)
         except LoadError as error:
             # the temporary copy is gone before the user reads the message
-            message, hint = (text and text.replace(str(copy), place) for text in (error.message, error.hint))
-            raise LoadError(message or "", hint=hint, diagnostics=error.diagnostics) from None
+            message, help_text = error.message.replace(str(copy), place), (error.hint or "").replace(str(copy), place)
+            raise LoadError(message, hint=help_text or None, diagnostics=error.diagnostics) from None
         yield model
 
 
