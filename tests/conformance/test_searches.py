@@ -43,7 +43,7 @@ def small_searches_are_like_large_ones(monkeypatch):
     monkeypatch.setattr("quorate.search.symmetry.symmetry.ASKING_SHARE", float("inf"))
     monkeypatch.setattr("quorate.search.symmetry.symmetry.LEAST_RENAMINGS", 2)
     # files that may be lost in a power cut take less time
-    monkeypatch.setattr("quorate.questions.store.folder._sync", lambda path: None)
+    monkeypatch.setattr("quorate.questions.store.folder.sync", lambda path: None)
 
 
 @pytest.fixture
