@@ -58,6 +58,8 @@ class SuiteEntry:
     told_apart: str = ""
     highlight: tuple[str, ...] = ()
     suite: Path = Path()
+    with_digest: bool = True
+    """Whether to compute the digest of the set of states, which only a baseline needs."""
 
     @property
     def name(self) -> str:

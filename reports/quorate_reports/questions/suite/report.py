@@ -86,7 +86,7 @@ def _outcome(outcome: Outcome) -> dict[str, Any]:
         "exit_code": int(code_of(outcome)),
         "seconds": outcome.seconds,
         "states": states,
-        "digest": None if facts is None else facts.digest,
+        "digest": None if facts is None else facts.digest or None,
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "error": outcome.error,

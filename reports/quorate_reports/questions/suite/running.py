@@ -154,7 +154,7 @@ def _checked(
         deadlock=entry.deadlock,
         interrupted=interrupted,
         on_progress=on_progress,
-        with_digest=True,
+        with_digest=entry.with_digest,
         **limits,
     )
     highlighted = [item.name for item in result.properties if item.name in entry.highlight]
@@ -162,7 +162,7 @@ def _checked(
         from quorate.questions.check.vacuity.vacuity import vacuous_invariants, with_vacuity
 
         result = with_vacuity(
-            result, vacuous_invariants(build, highlighted, interrupted=interrupted or (lambda: False))
+            result, vacuous_invariants(build, highlighted, suggest=False, interrupted=interrupted or (lambda: False))
         )
     return _outcome(entry, result, facts_of(result))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -43,7 +44,7 @@ def shipped_suite(name: str) -> Suite:
         entries = tuple(entry for entry in entries if split_spec(entry.model)[0] == name)
     if not entries:
         raise _no_suite(name)
-    return Suite(path, entries, protocol=name)
+    return Suite(path, tuple(replace(entry, with_digest=False) for entry in entries), protocol=name)
 
 
 def shipped_suite_file(name: str) -> Path:

@@ -22,13 +22,16 @@ def vacuous_invariants(
     model: Model | type[Model] | Build,
     properties: Sequence[str] | None = None,
     *,
+    suggest: bool = True,
     cache_dir: Path | None = None,
     interrupted: Callable[[], bool] = lambda: False,
 ) -> dict[str, CannotFail]:
     """Return, by name, the invariants and step invariants that are true in every type-correct state of the model.
 
-    `properties` selects some by name. An invariant that z3 cannot decide within its budget is left out. This may fork,
-    so no other thread may be running. Raises LoadError and ParameterError as `check` does.
+    `properties` selects some by name. `suggest` also looks for parameters at which each could fail. An invariant that
+    z3 cannot decide within its budget is left out. This may fork, so no other thread may be running.
+
+    Raises LoadError and ParameterError as `check` does.
     """
     build = build_of(model, cache_dir)
     chosen = chosen_properties(build.model, properties)
@@ -38,8 +41,8 @@ def vacuous_invariants(
     conditions = [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
     answers = validity(conditions, build.cache_dir, interrupted)
     vacuous = [prop.name for prop, is_valid in zip(invariants, answers, strict=True) if is_valid]
-    if not vacuous:
-        return {}
+    if not vacuous or not suggest:
+        return dict.fromkeys(vacuous, CannotFail())
     raised = [(values, one) for values in larger(build.model) for one in _conditions_at(build, values, vacuous)]
     answers = validity([condition for _, condition in raised], build.cache_dir, interrupted)
     can_fail_with: dict[str, list[tuple[str, int]]] = {name: [] for name in vacuous}
