@@ -51,6 +51,10 @@ class Mutex(Model):
         return all(a == b or self.phase[a] == Phase.IDLE or self.phase[b] == Phase.IDLE
                    for a in self.Client for b in self.Client)
 """
+# z3 may return any shortest counterexample, so this variant has exactly one: c1 enters, then c2.
+ONE_COUNTEREXAMPLE = MUTEX.replace("Node(2)", "Node(2, symmetric=False)").replace(
+    "not self.locked", "self.locked == (c.index == 1)"
+)
 LEMMA = """
     @invariant
     def busy_is_locked(self):
@@ -96,7 +100,7 @@ def without_times(data):
     [
         (MUTEX + LEMMA, "prove mutex.py --workers 1", '"proved"'),
         (MUTEX, "prove mutex.py --workers 1", '"proved"'),
-        (MUTEX.replace("not self.locked", "True"), "prove mutex.py --engine bmc --max-depth 4", '"violated"'),
+        (ONE_COUNTEREXAMPLE, "prove mutex.py --engine bmc --max-depth 4", '"violated"'),
         (MUTEX + LEMMA + TAUTOLOGY, "check mutex.py --z3-time 60", '"cannot_fail": {'),
         (MUTEX + LEMMA, "mutate mutex.py --at-most 2 --workers 1", '"killed"'),
     ],
