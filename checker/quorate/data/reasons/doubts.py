@@ -158,6 +158,27 @@ Doubt: TypeAlias = (
     | OfCode
 )
 
+KINDS: dict[type[Doubt], str] = {
+    BreaksPromise: "BreaksPromise",
+    NotDecided: "NotDecided",
+    DeadActions: "DeadActions",
+    Idle: "Idle",
+    HiddenByBound: "HiddenByBound",
+    BrokenAt: "BrokenAt",
+    NothingPromised: "NothingPromised",
+    TrueByDefinition: "TrueByDefinition",
+    NoticesNothing: "NoticesNothing",
+    NotAllTried: "NotAllTried",
+    TestEnds: "TestEnds",
+    WithoutSchedules: "WithoutSchedules",
+    OfAnotherModel: "OfAnotherModel",
+    NothingIsLate: "NothingIsLate",
+    TakesStepsItself: "TakesStepsItself",
+    NeverSeen: "NeverSeen",
+    NobodyReports: "NobodyReports",
+}
+"""The value of `doubts[].kind` in a stored receipt, which must not change when a class is renamed."""
+
 
 def in_words(doubt: Doubt) -> str:
     """The sentence, without its capital and full stop."""

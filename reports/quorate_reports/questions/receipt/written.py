@@ -86,7 +86,7 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
         "doubts": [
             {
                 "topic": topic_of(doubt),
-                "kind": type(doubt).__name__,
+                "kind": doubts.KINDS[type(doubt)],
                 "says": doubts.in_words(doubt),
                 "help": doubts.cure(doubt),
             }
