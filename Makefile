@@ -78,8 +78,8 @@ test-browser: $(DEV) playground
 # The lowest releases that pyproject.toml allows are ones that work. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:
 	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
-		TESTS="$(addprefix tests/checker/,formulas machine_code search $(addprefix questions/,chance prove store)) \
-			tests/reports/questions/chance tests/checker/questions/real_code/test_real_code.py"
+		TESTS="$(addprefix tests/checker/,smt codegen search $(addprefix analyses/,probabilistic prove disk_search)) \
+			tests/reports/commands/probabilistic tests/checker/analyses/conformance/test_real_code.py"
 
 test-newest:
 	@rm -rf .venv-newest
@@ -100,7 +100,7 @@ lint: $(DEV)
 	$(BIN)/mypy
 
 docs: $(RUNTIME)
-	$(BIN)/python -m quorate.compiler.catalogue.errors_page > docs/reference/errors.md
+	$(BIN)/python -m quorate.compiler.diagnostics.errors_page > docs/reference/errors.md
 
 site: $(DEV)
 	$(BIN)/sphinx-build --quiet --fail-on-warning --keep-going --fresh-env --write-all docs build/site

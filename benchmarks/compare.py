@@ -23,7 +23,7 @@ SMALL_CHECKS = {"jobs.py": Exit.SAFETY, "two-phase-commit": Exit.HOLDS}
 """Models whose check is mostly start-up, with the expected exit code."""
 TIMED_SEARCH = """
 import json, sys, time, quorate
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 name, parameters, properties = json.loads(sys.argv[1])
 model = find_model(name)(**parameters)

@@ -12,12 +12,12 @@ from measuring import BY_HAND, LargeSearch
 from rich.console import Console
 from rich.table import Table
 
+from quorate.codegen.kernel import build_kernel
 from quorate.compiler.build import Build
-from quorate.language.finder import find_model
-from quorate.machine_code.kernel import build_kernel
+from quorate.language.loading.finder import find_model
 from quorate.search.batches import Batch, Batches
+from quorate.search.bfs import Search
 from quorate.search.limits import Limits
-from quorate.search.search import Search
 
 TURNS = 9
 SEARCHES = (

@@ -12,11 +12,11 @@ from measuring import BY_HAND, command
 from rich.console import Console
 from rich.table import Table
 
+from quorate.codegen.coverage import Plan
+from quorate.codegen.kernel import build_kernel
 from quorate.compiler.compile import compile_model
-from quorate.machine_code.coverage import Plan
-from quorate.machine_code.kernel import build_kernel
+from quorate.search.bfs import Search
 from quorate.search.limits import Limits
-from quorate.search.search import Search
 from quorate_models.paxos import Paxos
 from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import TwoPhaseCommit
@@ -44,7 +44,7 @@ def observing(table: Table) -> None:
         system = compile_model(model)
         kernels = [build_kernel(system, None, quick=False)]
         nothing = (Plan(0, ()),) * (len(system.actions) + len(system.properties))
-        with patch("quorate.machine_code.entry_points.plans", lambda _, plans=nothing: plans):
+        with patch("quorate.codegen.entry_points.plans", lambda _, plans=nothing: plans):
             kernels.append(build_kernel(system, None, quick=False))
         initial = [kernels[0].codec.encode(state) for state in model.initial_states()]
         seconds: list[list[float]] = [[], []]

@@ -19,15 +19,15 @@ from types import FunctionType
 from typing import Any
 
 from quorate import check, compare
+from quorate.analyses.repair.repair import mend
+from quorate.analyses.repair.repair_target import Subject
 from quorate.data.errors import Exit, QuorateError
 from quorate.language.actions import ActionDeclaration
-from quorate.language.finder import _varied_by, find_model, find_models, shipped_names
-from quorate.language.mentioned import names_in, names_of_steps
+from quorate.language.loading.finder import _varied_by, find_model, find_models, shipped_names
 from quorate.language.model import Model, own_classes, version_of
 from quorate.language.params import Computed, Param
-from quorate.language.processes.declared import Process
-from quorate.questions.mend.mend import mend
-from quorate.questions.mend.subject import Subject
+from quorate.language.processes.declarations import Process
+from quorate.language.referenced_names import names_in, names_of_steps
 
 SECONDS = 60.0
 TEXT = (FunctionType, ActionDeclaration, Process, Computed, Param)

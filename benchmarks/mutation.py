@@ -10,11 +10,11 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
+from quorate.analyses.mutation.mutation_testing import Score, Setting, mutation_score
 from quorate.host.processes import default_workers
-from quorate.language.finder import find_model, shipped_names
-from quorate.questions.mutate.mutate import Score, Setting, mutation_score
-from quorate_reports.cli.points import parse_points
-from quorate_reports.questions.mutate.survivors import Survivors, read_survivors
+from quorate.language.loading.finder import find_model, shipped_names
+from quorate_reports.cli.parameter_sweeps import parse_points
+from quorate_reports.commands.mutation.survivors import Survivors, read_survivors
 
 FATES = ("killed", "survived", "unknown", "equivalent", "invalid")
 FOLDER = Path(__file__).parent / "survivors"

@@ -18,7 +18,7 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate import bounded_check, prove
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 # the model, its parameters, the bounds that are lifted, the properties
 PROOFS = [

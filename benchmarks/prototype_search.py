@@ -14,12 +14,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from quorate.machine_code.builder import Builder, MutableLocal, begin_function
-from quorate.machine_code.jit import Compiled, compile_module
-from quorate.machine_code.module import I1, I64, POINTER, Function, Module, Value, boolean, i64
-from quorate.search.recent import RecentStates
-from quorate.search.visited import VisitedStates
-from quorate.search.visited_code import emit_search
+from quorate.codegen.llvm.builder import Builder, MutableLocal, begin_function
+from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.codegen.llvm.module import I1, I64, POINTER, Function, Module, Value, boolean, i64
+from quorate.search.recent_state_cache import RecentStates
+from quorate.search.visited_set import VisitedStates
+from quorate.search.visited_set_codegen import emit_search
 
 # Distinct states, generated states, depth: by TLC 1.8 on the TLA+ text.
 KNOWN = {

@@ -14,10 +14,10 @@ from typing import Any, TypeAlias
 from rich.console import Console
 from rich.table import Table
 
+from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.monitor import Judge, Rules
 from quorate.language.model import Model
 from quorate.language.state import data_of
-from quorate.questions.real_code.event import Event
-from quorate.questions.real_code.judge import Judge, Rules
 from quorate_models.lock_server import LockServer
 from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import TwoPhaseCommit

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 
 from quorate import layout_report, simulate
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODELS = ("two-phase-commit", "paxos", "raft", "raft-membership", "multi-paxos-smr")
 WALKS = 50_000

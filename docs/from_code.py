@@ -13,12 +13,12 @@ import in_browser
 from sphinx.application import Sphinx
 
 import quorate
+from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
-from quorate.questions.chance.data import Answer, ChanceResult, Estimate
-from quorate_reports.cli.commands import COMMANDS, JOBS
+from quorate_reports.cli.command_table import COMMANDS, JOBS
 from quorate_reports.cli.help import write_help
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.text.console import TextPage
 
 FUNCTIONS = {
     "Check": ("check", "with_faults"),

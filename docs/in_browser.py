@@ -13,7 +13,7 @@ from collections.abc import Callable
 from reader import BLOCK, take_over
 
 import quorate
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 from quorate.language.model import Model
 
 ROW = re.compile(r"^\| \[`([\w-]+):(\w+)`\]\([^)]*\)", re.MULTILINE)

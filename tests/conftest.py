@@ -99,7 +99,7 @@ def as_published():
 def _as_published(arguments, output: str) -> None:
     written = " ".join(map(str, arguments)).replace("--format=", "--format ")
     if "--format json" in written and output.strip():
-        from quorate_reports.cli.earlier_words import SCHEMAS
+        from quorate_reports.cli.deprecated_aliases import SCHEMAS
 
         data, command = json.loads(output), str(arguments[0])
         _validator(SCHEMAS.get(command, command)).validate(data)

@@ -6,17 +6,17 @@ import importlib
 from typing import TYPE_CHECKING, Any
 
 from quorate.language.actions import action, init, receive, require, within
-from quorate.language.chances import chance, expected
+from quorate.language.collection_arguments import elements
 from quorate.language.collections import Bag, Map, Seq, Set
-from quorate.language.contents import elements
 from quorate.language.declarations import Bool, Int, Message, Node, Option, Party, Record, Var
-from quorate.language.fairness import strong, weak
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.params import Bound, Param
-from quorate.language.processes.declared import process
-from quorate.language.properties import Property, constraint, invariant, reachable, step_invariant, violates
-from quorate.language.properties_of_runs import (
+from quorate.language.processes.declarations import process
+from quorate.language.properties.base import Property, constraint, invariant, reachable, step_invariant, violates
+from quorate.language.properties.fairness import strong, weak
+from quorate.language.properties.probabilistic import chance, expected
+from quorate.language.properties.temporal import (
     always,
     always_eventually,
     and_,
@@ -37,6 +37,28 @@ from quorate.language.versions import Version
 
 if TYPE_CHECKING:
     # `as` tells type checkers that a name is public
+    from quorate.analyses.check.check import check as check
+    from quorate.analyses.check.check import layout_report as layout_report
+    from quorate.analyses.conformance.adapter import Adapter as Adapter
+    from quorate.analyses.conformance.adapter import NotAsTheModel as NotAsTheModel
+    from quorate.analyses.conformance.generated_tests import covers as covers
+    from quorate.analyses.conformance.monitored_run import judged as judged
+    from quorate.analyses.conformance.reported_steps import during as during
+    from quorate.analyses.conformance.reported_steps import step as step
+    from quorate.analyses.conformance.simulation.pause import pause as pause
+    from quorate.analyses.conformance.simulation.schedules import schedules as schedules
+    from quorate.analyses.conformance.simulation.simulated_host import Machine as Machine
+    from quorate.analyses.conformance.stateful import stateful as stateful
+    from quorate.analyses.diff.diff import compare as compare
+    from quorate.analyses.probabilistic.analysis import how_likely as how_likely
+    from quorate.analyses.prove.bmc import bounded_check as bounded_check
+    from quorate.analyses.prove.find_lemmas import LemmaSearch as LemmaSearch
+    from quorate.analyses.prove.find_lemmas import find_lemmas as find_lemmas
+    from quorate.analyses.prove.prove import prove as prove
+    from quorate.analyses.prove.prove import prove as prove_invariants  # noqa: F401 - its name in earlier releases
+    from quorate.analyses.repair.repair import mend as mend
+    from quorate.analyses.show.state_graph import state_graph as state_graph
+    from quorate.analyses.simulate.simulate import simulate as simulate
     from quorate.data.errors import InternalError as InternalError
     from quorate.data.errors import LoadError as LoadError
     from quorate.data.errors import NothingCheckedError as NothingCheckedError
@@ -44,45 +66,23 @@ if TYPE_CHECKING:
     from quorate.data.errors import QuorateError as QuorateError
     from quorate.data.errors import UsageError as UsageError
     from quorate.data.results import FoundLemma as FoundLemma
-    from quorate.language.database.declared import DatabaseError as DatabaseError
-    from quorate.language.database.declared import DoesNotExist as DoesNotExist
-    from quorate.language.database.declared import F as F
-    from quorate.language.database.declared import IntegrityError as IntegrityError
-    from quorate.language.database.declared import MariaDB as MariaDB
-    from quorate.language.database.declared import MySQL as MySQL
-    from quorate.language.database.declared import OperationalError as OperationalError
-    from quorate.language.database.declared import Postgres as Postgres
-    from quorate.language.database.declared import SQLite as SQLite
-    from quorate.language.database.declared import autocommit as autocommit
-    from quorate.language.database.declared import table as table
-    from quorate.language.database.declared import transaction as transaction
-    from quorate.language.fault_mixins import with_faults
-    from quorate.language.titles import title as title
-    from quorate.questions.chance.chance import how_likely as how_likely
-    from quorate.questions.check.check import check as check
-    from quorate.questions.check.check import layout_report as layout_report
-    from quorate.questions.diff.diff import compare as compare
-    from quorate.questions.mend.mend import mend as mend
-    from quorate.questions.prove.bounded import bounded_check as bounded_check
-    from quorate.questions.prove.find_lemmas import LemmaSearch as LemmaSearch
-    from quorate.questions.prove.find_lemmas import find_lemmas as find_lemmas
-    from quorate.questions.prove.prove import prove as prove
-    from quorate.questions.prove.prove import prove as prove_invariants  # noqa: F401 - its name in earlier releases
-    from quorate.questions.real_code.adapter import Adapter as Adapter
-    from quorate.questions.real_code.adapter import NotAsTheModel as NotAsTheModel
-    from quorate.questions.real_code.covers import covers as covers
-    from quorate.questions.real_code.judged import judged as judged
-    from quorate.questions.real_code.reported_steps import during as during
-    from quorate.questions.real_code.reported_steps import step as step
-    from quorate.questions.real_code.schedules.machine import Machine as Machine
-    from quorate.questions.real_code.schedules.pause import pause as pause
-    from quorate.questions.real_code.schedules.schedules import schedules as schedules
-    from quorate.questions.real_code.stateful import stateful as stateful
-    from quorate.questions.show.state_graph import state_graph as state_graph
-    from quorate.questions.simulate.simulate import simulate as simulate
-    from quorate.runs.attempt import why as why
-    from quorate.runs.reason import explain_property as explain_property
-    from quorate.runs.rerun import rerun as rerun
+    from quorate.execution.explain_property import explain_property as explain_property
+    from quorate.execution.explain_step import why as why
+    from quorate.execution.rerun import rerun as rerun
+    from quorate.language.database.declarations import DatabaseError as DatabaseError
+    from quorate.language.database.declarations import DoesNotExist as DoesNotExist
+    from quorate.language.database.declarations import F as F
+    from quorate.language.database.declarations import IntegrityError as IntegrityError
+    from quorate.language.database.declarations import MariaDB as MariaDB
+    from quorate.language.database.declarations import MySQL as MySQL
+    from quorate.language.database.declarations import OperationalError as OperationalError
+    from quorate.language.database.declarations import Postgres as Postgres
+    from quorate.language.database.declarations import SQLite as SQLite
+    from quorate.language.database.declarations import autocommit as autocommit
+    from quorate.language.database.declarations import table as table
+    from quorate.language.database.declarations import transaction as transaction
+    from quorate.language.display_hints import title as title
+    from quorate.language.faults.injection import with_faults
 
 _ERRORS = ("InternalError", "LoadError", "NothingCheckedError", "ParameterError", "QuorateError", "UsageError")
 _DATABASE = (
@@ -100,34 +100,34 @@ _DATABASE = (
 )
 _LATE = {
     **dict.fromkeys(_ERRORS, "quorate.data.errors"),
-    **dict.fromkeys((*_DATABASE, "transaction"), "quorate.language.database.declared"),
-    "Adapter": "quorate.questions.real_code.adapter",
-    "Machine": "quorate.questions.real_code.schedules.machine",
-    "NotAsTheModel": "quorate.questions.real_code.adapter",
-    "bounded_check": "quorate.questions.prove.bounded",
-    "check": "quorate.questions.check.check",
-    "compare": "quorate.questions.diff.diff",
-    "covers": "quorate.questions.real_code.covers",
-    "during": "quorate.questions.real_code.reported_steps",
-    "explain_property": "quorate.runs.reason",
+    **dict.fromkeys((*_DATABASE, "transaction"), "quorate.language.database.declarations"),
+    "Adapter": "quorate.analyses.conformance.adapter",
+    "Machine": "quorate.analyses.conformance.simulation.simulated_host",
+    "NotAsTheModel": "quorate.analyses.conformance.adapter",
+    "bounded_check": "quorate.analyses.prove.bmc",
+    "check": "quorate.analyses.check.check",
+    "compare": "quorate.analyses.diff.diff",
+    "covers": "quorate.analyses.conformance.generated_tests",
+    "during": "quorate.analyses.conformance.reported_steps",
+    "explain_property": "quorate.execution.explain_property",
     "FoundLemma": "quorate.data.results",
-    "LemmaSearch": "quorate.questions.prove.find_lemmas",
-    "find_lemmas": "quorate.questions.prove.find_lemmas",
-    "how_likely": "quorate.questions.chance.chance",
-    "judged": "quorate.questions.real_code.judged",
-    "layout_report": "quorate.questions.check.check",
-    "mend": "quorate.questions.mend.mend",
-    "pause": "quorate.questions.real_code.schedules.pause",
-    "prove": "quorate.questions.prove.prove",
-    "rerun": "quorate.runs.rerun",
-    "schedules": "quorate.questions.real_code.schedules.schedules",
-    "simulate": "quorate.questions.simulate.simulate",
-    "stateful": "quorate.questions.real_code.stateful",
-    "state_graph": "quorate.questions.show.state_graph",
-    "step": "quorate.questions.real_code.reported_steps",
-    "title": "quorate.language.titles",
-    "why": "quorate.runs.attempt",
-    "with_faults": "quorate.language.fault_mixins",
+    "LemmaSearch": "quorate.analyses.prove.find_lemmas",
+    "find_lemmas": "quorate.analyses.prove.find_lemmas",
+    "how_likely": "quorate.analyses.probabilistic.analysis",
+    "judged": "quorate.analyses.conformance.monitored_run",
+    "layout_report": "quorate.analyses.check.check",
+    "mend": "quorate.analyses.repair.repair",
+    "pause": "quorate.analyses.conformance.simulation.pause",
+    "prove": "quorate.analyses.prove.prove",
+    "rerun": "quorate.execution.rerun",
+    "schedules": "quorate.analyses.conformance.simulation.schedules",
+    "simulate": "quorate.analyses.simulate.simulate",
+    "stateful": "quorate.analyses.conformance.stateful",
+    "state_graph": "quorate.analyses.show.state_graph",
+    "step": "quorate.analyses.conformance.reported_steps",
+    "title": "quorate.language.display_hints",
+    "why": "quorate.execution.explain_step",
+    "with_faults": "quorate.language.faults.injection",
 }
 
 

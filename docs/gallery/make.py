@@ -10,7 +10,7 @@ from pathlib import Path
 
 from quorate import check
 from quorate.data.verdict import Violated
-from quorate.language.finder import shipped_models, variants
+from quorate.language.loading.finder import shipped_models, variants
 from quorate.language.model import Model
 from quorate_models.gossip import Convergence
 from quorate_reports.diagrams.sequence.diagram import sequence

@@ -17,7 +17,7 @@ from pathlib import Path
 from rich.cells import cell_len
 
 from quorate_reports.cli.starter_models import STARTERS, starter
-from quorate_reports.pages.environment import colours
+from quorate_reports.html.jinja_env import colours
 
 HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
@@ -25,8 +25,8 @@ OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
 """The other packages that a page needs whole; they are plain Python."""
 LEFT_OUT = (
-    *(f"quorate/questions/{name}" for name in ("mend", "mutate", "real_code", "receipt", "store", "suite")),
-    *(f"quorate_reports/questions/{name}" for name in ("mend", "mutate", "real_code", "receipt", "suite")),
+    *(f"quorate/analyses/{name}" for name in ("repair", "mutation", "conformance", "receipt", "disk_search", "suite")),
+    *(f"quorate_reports/commands/{name}" for name in ("repair", "mutation", "conformance", "receipt", "suite")),
     "quorate_reports/agents",
 )
 """The parts that a page in a browser cannot use: code has no threads there, agents have no browser, there are no files

@@ -14,7 +14,7 @@ from typing import Annotated, Any, TypeAlias
 
 from quorate.language.collections import Map, Seq, Set
 from quorate.language.declarations import Bool, Int, Option
-from quorate.language.promises import Takes, promise, promise_of_steps
+from quorate.language.property_templates import Takes, promise, promise_of_steps
 
 # What the promises take. Those that speak of one value ask each value of a Map.
 Number: TypeAlias = Annotated[Any, Takes("an Int, or a Map to Int", (Int,), each=True)]

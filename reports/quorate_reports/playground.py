@@ -18,21 +18,21 @@ import quorate
 from quorate.data.errors import LoadError, QuorateError, UsageError, listed
 from quorate.data.results import CheckResult, Progress
 from quorate.data.trace import Trace
-from quorate.language.finder import find_models
+from quorate.language.loading.finder import find_models
 from quorate.language.model import Model
-from quorate_reports.cli.points import parse_points
-from quorate_reports.cli.problems import write_error
+from quorate_reports.cli.error_handling import write_error
+from quorate_reports.cli.parameter_sweeps import parse_points
+from quorate_reports.commands.check.notes import never_called, never_happened, variant_note
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.svg import sequence_svg
-from quorate_reports.questions.check.notes import never_called, never_happened, variant_note
+from quorate_reports.text.console import BAD, NEW, TextPage
 from quorate_reports.text.result import headline, violations, write_check
 from quorate_reports.text.styled import StyledText
-from quorate_reports.text.text_page import BAD, NEW, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import TONES, count, duration, style_of
 
 if TYPE_CHECKING:
-    from quorate_reports.pages.choices import ModelExplorer
+    from quorate_reports.html.interactive_walk import ModelExplorer
 
 FILE = Path("model.py")
 EXPLORE_SECONDS = 5.0
@@ -104,8 +104,8 @@ class Playground:
         """What `quorate prove` shows, and the first step drawn that is in the way."""
 
         def prove(page: Pieces, model: Model) -> PlaygroundAnswer:
-            from quorate_reports.questions.prove.command import LEMMA_SECONDS, free_numbers, shown_traces
-            from quorate_reports.questions.prove.text import write_proof
+            from quorate_reports.commands.prove.command import LEMMA_SECONDS, free_numbers, shown_traces
+            from quorate_reports.commands.prove.text import write_proof
 
             numbers = free_numbers(model, ())
             # the browser has too little of NumPy to look for lemmas
@@ -122,8 +122,8 @@ class Playground:
         """A page of `quorate explore`; `asked` is what stands behind the question mark of its address."""
 
         def walk(page: Pieces, model: Model) -> PlaygroundAnswer:
-            from quorate_reports.pages.choices import ModelExplorer
-            from quorate_reports.questions.explore.page import Background, PageRequest, answered
+            from quorate_reports.commands.explore.page import Background, PageRequest, answered
+            from quorate_reports.html.interactive_walk import ModelExplorer
 
             if self._walked is None or self._walked[0] != text:
                 self._walked = text, ModelExplorer(model)

@@ -1,6 +1,6 @@
 """How results look in Python: their repr, what `print` shows, the picture in a notebook, and files by their ending.
 
-The checker finds this module by its entry point, see `quorate.data.shown`.
+The checker finds this module by its entry point, see `quorate.data.renderer_hook`.
 """
 
 from __future__ import annotations
@@ -12,23 +12,23 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
+from quorate.analyses.probabilistic.results import ChanceResult
+from quorate.analyses.repair.results import MendResult
+from quorate.analyses.show.results import StateGraph
 from quorate.data.errors import UsageError, listed
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
-from quorate.questions.chance.data import ChanceResult
-from quorate.questions.mend.data import MendResult
-from quorate.questions.show.data import StateGraph
+from quorate_reports.commands.probabilistic.text import value, write_chance
+from quorate_reports.commands.prove.text import proof_headline, proof_to_text
+from quorate_reports.commands.repair.text import headline as headline_of_mend
+from quorate_reports.commands.repair.text import write_mend
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render
 from quorate_reports.diagrams.state_graph.text import write_graph
-from quorate_reports.questions.chance.text import value, write_chance
-from quorate_reports.questions.mend.text import headline as headline_of_mend
-from quorate_reports.questions.mend.text import write_mend
-from quorate_reports.questions.prove.text import proof_headline, proof_to_text
+from quorate_reports.text.console import TextPage
 from quorate_reports.text.result import check_to_text, headline
 from quorate_reports.text.steps import step_to_text
-from quorate_reports.text.text_page import TextPage
 from quorate_reports.text.trace import trace_to_text
 from quorate_reports.text.wording import MARKS, claim, count, style_of
 
@@ -116,7 +116,7 @@ def html(shown: CheckResult | ProofResult | Trace | StateGraph | ChanceResult | 
     """What a notebook shows: the sequence diagram of a failure, a state graph that is not too large, or the text."""
     match shown:
         case MendResult():
-            from quorate_reports.questions.mend.page import mend_cell
+            from quorate_reports.commands.repair.html import mend_cell
 
             return mend_cell(shown)
         case Trace() as trace:
@@ -171,7 +171,7 @@ def _json(trace: Trace) -> str:
 
 
 def _page(trace: Trace) -> str:
-    from quorate_reports.pages.traces import trace_html
+    from quorate_reports.html.traces import trace_html
 
     return trace_html(trace)
 

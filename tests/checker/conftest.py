@@ -16,7 +16,7 @@ from quorate import (
     step_invariant,
     within,
 )
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 
 class Counters(Model):

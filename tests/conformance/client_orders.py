@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from quorate.language.database.cutting import FAILURES
+from quorate.language.database.split_transaction import FAILURES
 
 HEAD = """\
 from quorate import *

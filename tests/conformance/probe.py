@@ -17,14 +17,14 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from unittest.mock import patch
 
+from quorate.codegen.coverage import observed
+from quorate.codegen.kernel import build_kernel
+from quorate.codegen.kernel_abi import Finding, Job
+from quorate.codegen.step_invariants import StepValue
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 from quorate.language.actions import CutOff, Disabled
-from quorate.language.exceptions import kind_of
-from quorate.machine_code.coverage import observed
-from quorate.machine_code.job import Finding, Job
-from quorate.machine_code.kernel import build_kernel
-from quorate.machine_code.step_invariants import StepValue
+from quorate.language.runtime_errors import kind_of
 
 BUFFER = 1 << 14
 COVERAGE_WORDS = 1024

@@ -7,9 +7,9 @@ everything; all solutions for the state after it are asked for.
 import z3
 
 from quorate.compiler.build import Build
-from quorate.formulas.encoding import Encoding
-from quorate.formulas.terms import not_, or_, truth
-from quorate.runs.reason import explain_property
+from quorate.execution.explain_property import explain_property
+from quorate.smt.encoding import Encoding
+from quorate.smt.terms import not_, or_, truth
 
 MOST = 40
 

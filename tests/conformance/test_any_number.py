@@ -11,13 +11,13 @@ from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 
 from quorate import Int, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
+from quorate.analyses.prove.parameterized.prover import AnyProver
+from quorate.analyses.prove.parameterized.query_solver import AnyAsker
+from quorate.analyses.prove.parameterized.validation.validate import validate
+from quorate.analyses.prove.workers import Here
 from quorate.compiler.build import Build
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
-from quorate.questions.prove.any_number.any_number import AnyProver
-from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.validation.validate import validate
-from quorate.questions.prove.workers import Here
+from quorate.language.loading.finder import find_model
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 randoms = st.randoms(use_true_random=True)

@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate.questions.chance.decision_process import DecisionProcess, Schedule
-from quorate.questions.chance.measures import ever, expected, within
-from quorate.questions.chance.traps import without_unfair_traps
+from quorate.analyses.probabilistic.end_components import without_unfair_traps
+from quorate.analyses.probabilistic.mdp import DecisionProcess, Schedule
+from quorate.analyses.probabilistic.reachability_and_rewards import ever, expected, within
 
 STATES = 4
 ROWS = st.dictionaries(st.integers(0, STATES - 1), st.integers(1, 3), min_size=1, max_size=3)

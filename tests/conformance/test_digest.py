@@ -10,6 +10,9 @@ import random
 import pytest
 
 from quorate import Int, Map, Model, Node, Option
+from quorate.analyses.check.state_digest import digest
+from quorate.codegen.packing.codec import encode
+from quorate.codegen.packing.layout import state_layout
 from quorate.compiler.compile import compile_model
 from quorate.language.types import (
     BagType,
@@ -24,9 +27,6 @@ from quorate.language.types import (
     SetType,
     UnionType,
 )
-from quorate.machine_code.codec import encode
-from quorate.machine_code.layout import state_layout
-from quorate.questions.check.digest import digest
 
 
 def mixed(number):

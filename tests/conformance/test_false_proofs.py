@@ -5,11 +5,11 @@ from random import Random
 
 import pytest
 
+from quorate.analyses.prove.parameterized.prover import AnyProver
+from quorate.analyses.prove.parameterized.query_solver import AnyAsker
+from quorate.analyses.prove.parameterized.validation.validate import validate
+from quorate.analyses.prove.workers import Here
 from quorate.compiler.build import Build
-from quorate.questions.prove.any_number.any_number import AnyProver
-from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.validation.validate import validate
-from quorate.questions.prove.workers import Here
 
 
 def reached(model, random, walks=3):

@@ -4,7 +4,9 @@ import enum
 
 import pytest
 
-from quorate.formulas.kinds import Unknowns, terms_of
+from quorate.analyses.prove.parameterized.type_encodings import OF_KIND
+from quorate.codegen.packing.codec import StateCodec
+from quorate.codegen.packing.layout import state_layout
 from quorate.language.state import State
 from quorate.language.types import (
     BagType,
@@ -27,10 +29,8 @@ from quorate.language.types import (
     UnionType,
     VersionType,
 )
-from quorate.machine_code.codec import StateCodec
-from quorate.machine_code.layout import state_layout
-from quorate.questions.prove.any_number.kinds import OF_KIND
 from quorate.search.symmetry.canonical import CanonicalForm
+from quorate.smt.type_encodings import Unknowns, terms_of
 
 
 class Colour(enum.Enum):

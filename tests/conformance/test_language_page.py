@@ -15,7 +15,7 @@ import quorate
 from quorate import Bool, Int, Map, Node, Seq, Set
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Violated
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "language.md"
 PREAMBLE = "from enum import Enum\nfrom quorate import *\n"

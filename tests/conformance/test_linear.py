@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 import pytest
 
 from quorate import Int, Model, Var, action, require
-from quorate.questions.real_code.event import Event
-from quorate.questions.real_code.judge import Judge, Rules
+from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.monitor import Judge, Rules
 
 MOST = 4
 

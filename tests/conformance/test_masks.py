@@ -12,13 +12,13 @@ import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 
+from quorate.codegen.quantifiers import QuantifierEmitter
+from quorate.codegen.set_masks import masked
+from quorate.codegen.speculation_safety import silent
 from quorate.compiler import ir
-from quorate.compiler.ir_parts import nodes
+from quorate.compiler.ir_walk import nodes
 from quorate.language.state import State
 from quorate.language.types import SetType
-from quorate.machine_code.masks import masked
-from quorate.machine_code.quantifiers import QuantifierEmitter
-from quorate.machine_code.silent import silent
 
 CONDITIONS, PAIRS, GUARDS, STATES = 12, 4, 3, 25
 DECLARATIONS = """
@@ -132,7 +132,7 @@ def check(random, probe, folder):
     model = probe.load(text, folder)()
     kernel = probe.Probe(model)
     in_order = patch.object(QuantifierEmitter, "sooner", lambda _, node: node)
-    with patch("quorate.machine_code.quantifiers.masked", return_value=None), in_order:
+    with patch("quorate.codegen.quantifiers.masked", return_value=None), in_order:
         loops = probe.Probe(model)
     found = [masked(node) for node in quantifiers(kernel.system)]
     asked = [asked for one in found if one is not None for asked in (*one.conditions, *one.decisive)]

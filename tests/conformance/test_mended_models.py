@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from quorate.language.finder import find_model
-from quorate.questions.mend.mend import mend
+from quorate.analyses.repair.repair import mend
+from quorate.language.loading.finder import find_model
 
 
 def explored(naive, text, name):

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 import quorate
 from quorate import check
-from quorate.compiler import ir, ir_parts
+from quorate.compiler import ir, ir_walk
 from quorate.compiler.compile import compile_model
 from quorate.compiler.ops import COLLECTION_OPERATORS, OPERATORS
 from quorate.data.errors import LoadError
@@ -274,7 +274,7 @@ def test_the_models_use_the_whole_language(probe, programs, folder):
         if operators:
             with contextlib.suppress(LoadError):
                 system = compile_model(probe.load(text, folder)())
-                bodies = ir_parts.nodes(system.actions + system.properties)
+                bodies = ir_walk.nodes(system.actions + system.properties)
                 operators -= {node.operator for node in bodies if isinstance(node, ir.Operate)}
         if not missing and not operators:
             return

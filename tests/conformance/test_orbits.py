@@ -6,13 +6,13 @@ import sys
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, action, check, invariant, require
-from quorate.machine_code.jit import backend
-from quorate.search.symmetry import canonical_code, symmetry
+from quorate.codegen.llvm.jit import backend
+from quorate.search.symmetry import canonical_codegen, reduction
 
 
 @pytest.fixture(autouse=True)
 def from_the_first_state_on(monkeypatch):
-    monkeypatch.setattr(symmetry, "LARGE", 1)
+    monkeypatch.setattr(reduction, "LARGE", 1)
 
 
 class Digraphs(Model):
@@ -59,7 +59,7 @@ def test_partial_functions_up_to_isomorphism():
 
 def test_it_is_given_up_where_too_many_nodes_look_alike(monkeypatch, tmp_path):
     """In a ring of five each node points to one and one points to it, and exchanging two changes the ring."""
-    monkeypatch.setattr(canonical_code, "MOST_ORDERS", 100)
+    monkeypatch.setattr(canonical_codegen, "MOST_ORDERS", 100)
     found = check(Functions, cache_dir=tmp_path)
     assert found.states.distinct == found.symmetry.kept == 6**5
     assert not found.symmetry.nodes

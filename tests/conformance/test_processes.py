@@ -12,8 +12,8 @@ import pytest
 
 from quorate import Bool, Int, Map, Message, Model, Network, Node, action, check, process, receive, require, with_faults
 from quorate.data.errors import LoadError
-from quorate.language.processes.declared import Process
-from quorate.runs.generators import RunningGenerators
+from quorate.execution.process_replay import RunningGenerators
+from quorate.language.processes.declarations import Process
 
 LEASES = runpy.run_path(str(Path(__file__).with_name("leases.py")))
 BY_PROCESS, BY_HAND = LEASES["ByProcess"], LEASES["ByHand"]

@@ -9,7 +9,7 @@ import pytest
 import quorate
 import quorate_invariants
 from quorate.data.verdict import Holds, Violated
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "promises.md").read_text()
 PREAMBLE = "from quorate import *\nfrom quorate_invariants import *\n"

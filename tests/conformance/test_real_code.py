@@ -5,12 +5,12 @@ import random
 import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, action, receive
-from quorate.data.plain import plain
+from quorate.analyses.conformance import monitor as judges
+from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.matching_steps import NativeSteps, PackedSteps
+from quorate.analyses.conformance.monitor import Judge, Rules
+from quorate.data.trace_values import plain
 from quorate.language.state import data_of
-from quorate.questions.real_code import judge as judges
-from quorate.questions.real_code.event import Event
-from quorate.questions.real_code.judge import Judge, Rules
-from quorate.questions.real_code.matching_steps import NativeSteps, PackedSteps
 from quorate_models.lock_server import LockServer
 from quorate_models.raft import Raft
 from quorate_models.raft_tla import RaftTla

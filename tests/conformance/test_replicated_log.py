@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from quorate import schedules
+from quorate.analyses.conformance.simulation.event_loop import NeverEnds
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY
 from quorate.data.errors import Exit
-from quorate.questions.real_code.schedules.loop import NeverEnds
-from quorate.questions.real_code.schedules.running_test import REPLAY
 
 HERE = Path(__file__).parent
 

@@ -13,10 +13,10 @@ from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
 
 from quorate import check
+from quorate.analyses.disk_search import explore as stored
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.results import Seconds
-from quorate.language.finder import shipped_models, variants
-from quorate.questions.store import store as stored
+from quorate.language.loading.finder import shipped_models, variants
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 MODELS = dict(shipped_models())
@@ -36,14 +36,14 @@ def worker():
 @pytest.fixture(autouse=True)
 def small_searches_are_like_large_ones(monkeypatch):
     """There are many tasks, and one state stands for its renamings from the first one on."""
-    monkeypatch.setattr("quorate.questions.store.found_levels.LEAST_BLOCKS", 1)
-    monkeypatch.setattr("quorate.questions.store.found_levels.TASKS", 3)
-    monkeypatch.setattr("quorate.search.symmetry.symmetry.LARGE", 1)
-    monkeypatch.setattr("quorate.search.symmetry.symmetry.HUGE", 1)
-    monkeypatch.setattr("quorate.search.symmetry.symmetry.ASKING_SHARE", float("inf"))
-    monkeypatch.setattr("quorate.search.symmetry.symmetry.LEAST_RENAMINGS", 2)
+    monkeypatch.setattr("quorate.analyses.disk_search.results.LEAST_BLOCKS", 1)
+    monkeypatch.setattr("quorate.analyses.disk_search.results.TASKS", 3)
+    monkeypatch.setattr("quorate.search.symmetry.reduction.LARGE", 1)
+    monkeypatch.setattr("quorate.search.symmetry.reduction.HUGE", 1)
+    monkeypatch.setattr("quorate.search.symmetry.reduction.ASKING_SHARE", float("inf"))
+    monkeypatch.setattr("quorate.search.symmetry.reduction.LEAST_RENAMINGS", 2)
     # files that may be lost in a power cut take less time
-    monkeypatch.setattr("quorate.questions.store.folder.sync", lambda path: None)
+    monkeypatch.setattr("quorate.analyses.disk_search.search_directory.sync", lambda path: None)
 
 
 @pytest.fixture

@@ -5,9 +5,9 @@ import random
 
 import pytest
 
+from quorate.codegen.packing.codec import encode
+from quorate.codegen.packing.layout import state_layout
 from quorate.compiler.compile import compile_model
-from quorate.machine_code.codec import encode
-from quorate.machine_code.layout import state_layout
 from quorate.search.symmetry.canonical import CanonicalForm
 
 

@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.host.patience import Patience
+from quorate.host.deadline import Patience
 from quorate.language.state import State
-from quorate.search.symmetry.by_text import told_apart
-from quorate.search.symmetry.by_z3 import is_blind
+from quorate.search.symmetry.smt_check import is_blind
+from quorate.search.symmetry.static_check import told_apart
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 

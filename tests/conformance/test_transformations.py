@@ -17,7 +17,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate import check, with_faults
-from quorate.search.along import Along
+from quorate.search.scenario_search import Along
 
 NODES = (0, 1)
 COMPARISONS = {"<": operator.lt, "!=": operator.ne, ">=": operator.ge}

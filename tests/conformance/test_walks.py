@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from quorate.language.finder import variants
+from quorate.language.loading.finder import variants
 from quorate_models.gossip import Gossip
 from quorate_models.paxos import Paxos
 from quorate_models.raft import Membership, PreVote, Raft, Reads

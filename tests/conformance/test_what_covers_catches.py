@@ -9,9 +9,9 @@ import sys
 import pytest
 
 from quorate import Adapter, covers
-from quorate.data.plain import plain
+from quorate.analyses.mutation.mutants import mutants
+from quorate.data.trace_values import plain
 from quorate.language.state import data_of
-from quorate.questions.mutate.mutants import mutants
 from quorate_models.two_phase_commit import TwoPhaseCommit
 
 

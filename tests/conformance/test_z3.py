@@ -11,9 +11,7 @@ from hypothesis import strategies as st
 
 from quorate.compiler.ops import OPERATORS
 from quorate.data.errors import LoadError
-from quorate.formulas.kinds import Unknowns, terms_of
-from quorate.formulas.terms import not_, operate, truth
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -25,6 +23,8 @@ from quorate.language.types import (
     SeqType,
     SetType,
 )
+from quorate.smt.terms import not_, operate, truth
+from quorate.smt.type_encodings import Unknowns, terms_of
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 

@@ -7,7 +7,7 @@ from importlib.resources import files
 
 import pytest
 
-from quorate.language.finder import shipped_models, variants
+from quorate.language.loading.finder import shipped_models, variants
 from quorate_models.gossip import Convergence
 
 SHIPPED = dict(shipped_models())

@@ -11,14 +11,14 @@ import z3
 
 import quorate
 from quorate import Model, Node, Param, Set, action, invariant, require
+from quorate.analyses.prove.parameterized.prover import prove_for_any
+from quorate.analyses.prove.parameterized.query_solver import AnyAsker
+from quorate.analyses.prove.parameterized.small_instance_check import smallest
+from quorate.analyses.prove.parameterized.symbolic_parameters import numbers_of_nodes
+from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import Build
 from quorate.data.verdict import Proved, Violated
-from quorate.language.finder import find_model
-from quorate.questions.prove.any_number.any_number import prove_for_any
-from quorate.questions.prove.any_number.asker import AnyAsker
-from quorate.questions.prove.any_number.sizes import numbers_of_nodes
-from quorate.questions.prove.any_number.smallest import smallest
-from quorate.questions.prove.queries import Query
+from quorate.language.loading.finder import find_model
 from quorate_invariants.raft import election_safety
 from quorate_models.raft_election import RaftElection
 

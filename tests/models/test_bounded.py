@@ -3,7 +3,7 @@
 import pytest
 
 from quorate import bounded_check, check
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 FAST = [
     "two-phase-commit:EagerCommit",

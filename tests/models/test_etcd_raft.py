@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from quorate import check
-from quorate.language.finder import find_model
-from quorate.questions.real_code.event import Diverges
-from quorate.questions.real_code.logs.follow import Conforms, follow
-from quorate.questions.real_code.logs.reader import LogReader
+from quorate.analyses.conformance.event import Diverges
+from quorate.analyses.conformance.logs.reader import LogReader
+from quorate.analyses.conformance.logs.trace_validation import Conforms, follow
+from quorate.language.loading.finder import find_model
 from quorate_models.etcd_log import EtcdLog
 
 Server = namedtuple("Server", "term vote role votes log commit applied config match")

@@ -27,10 +27,10 @@ from quorate import (
     invariant,
     require,
 )
+from quorate.analyses.prove.cti import holds
+from quorate.analyses.prove.parameterized.prover import prove_for_any
+from quorate.analyses.prove.parameterized.small_instance_check import smallest
 from quorate.compiler.build import Build
-from quorate.questions.prove.any_number.any_number import prove_for_any
-from quorate.questions.prove.any_number.smallest import smallest
-from quorate.questions.prove.cti import holds
 
 
 class DependsOnNode(Model):

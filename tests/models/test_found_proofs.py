@@ -8,8 +8,8 @@ import pytest
 
 import quorate
 from quorate.data.verdict import Proved
-from quorate.language.finder import find_model
-from quorate_reports.questions.prove.command import free_numbers
+from quorate.language.loading.finder import find_model
+from quorate_reports.commands.prove.command import free_numbers
 
 # the most facts that a proof may rest on
 FACTS = {

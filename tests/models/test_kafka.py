@@ -9,7 +9,7 @@ from itertools import combinations
 import pytest
 
 from quorate import check
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 Broker = namedtuple("Broker", "sessions follows epoch log known mark seen")
 """A broker: how often it was started anew, whom it follows since when, its log, the ISR and high watermark that it

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from quorate.compiler.compile import compile_model
-from quorate.language.finder import shipped_models, variants
+from quorate.language.loading.finder import shipped_models, variants
 
 MODELS = {}
 for shipped, base in shipped_models():

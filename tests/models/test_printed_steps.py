@@ -2,10 +2,10 @@
 
 import pytest
 
-from quorate.language.finder import shipped_models
+from quorate.execution.partial_state_match import mismatches
+from quorate.execution.step_patterns import read_steps, step_meant
+from quorate.language.loading.finder import shipped_models
 from quorate.language.state import data_of
-from quorate.runs.asked import read_steps, step_meant
-from quorate.runs.observed import mismatches
 from quorate_reports.text.values import show_brief_call, show_call
 
 

@@ -8,7 +8,7 @@ import pytest
 import quorate
 from quorate import Model
 from quorate.data.verdict import Proved, Violated
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 # The properties proved of each model, with the parameters, the bounds that are lifted, and the lemmas they need.
 PROOFS = [

@@ -8,7 +8,7 @@ acknowledged, calls), with the calls on their way in order.
 import pytest
 
 from quorate import check, require
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 from quorate_models.raft import Raft
 
 F, C, L = "follower", "candidate", "leader"

@@ -5,10 +5,10 @@ import inspect
 import pytest
 
 from quorate import check
-from quorate.language.finder import find_model, shipped_names
-from quorate.language.properties import Violates
-from quorate.questions.mutate.mutate import Setting
-from quorate.questions.receipt.receipt import receipt
+from quorate.analyses.mutation.mutation_testing import Setting
+from quorate.analyses.receipt.receipt import receipt
+from quorate.language.loading.finder import find_model, shipped_names
+from quorate.language.properties.base import Violates
 
 DOUBTS = {
     # the leader never falls silent, and so nobody stands against it

@@ -1,6 +1,6 @@
 """What the page *Why a small model finds big bugs* says of the shipped bugs: few nodes are enough for them."""
 
-from quorate.language.finder import shipped_models, variants
+from quorate.language.loading.finder import shipped_models, variants
 from quorate.language.types import NodeType
 
 

@@ -6,7 +6,7 @@ from importlib.resources import files
 import pytest
 
 from quorate import check
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 from quorate_models.raft import Figure2, Raft
 
 

@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 import quorate_models
-from quorate.language.finder import split_spec
-from quorate.questions.check.vacuity.vacuity import INVARIANTS, vacuous_invariants
+from quorate.analyses.check.vacuity.vacuity import INVARIANTS, vacuous_invariants
+from quorate.language.loading.finder import split_spec
 from quorate_reports.cli.faults import find_faulty
-from quorate_reports.cli.points import parse_points
-from quorate_reports.questions.suite.entries import read_suite
+from quorate_reports.cli.parameter_sweeps import parse_points
+from quorate_reports.commands.suite.config import read_suite
 
 FOLDER = Path(quorate_models.__file__).parent
 THEOREMS = {

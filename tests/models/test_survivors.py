@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.language.finder import find_model, shipped_names
-from quorate.questions.mutate.mutants import mutants
-from quorate_reports.questions.mutate.survivors import change_of, read_survivors
+from quorate.analyses.mutation.mutants import mutants
+from quorate.language.loading.finder import find_model, shipped_names
+from quorate_reports.commands.mutation.survivors import change_of, read_survivors
 
 ROOT = Path(__file__).parents[2]
 FILES = sorted((ROOT / "benchmarks" / "survivors").glob("*.toml"))

@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate import check, prove
-from quorate.language.finder import find_model, shipped_models, variants
+from quorate.language.loading.finder import find_model, shipped_models, variants
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.svg import sequence_svg
 

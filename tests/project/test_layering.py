@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.machine_code.kernel import EMITTERS
+from quorate.codegen.kernel import EMITTERS
 
 # Each source root holds one package.
 ROOTS = {
@@ -37,16 +37,16 @@ PACKAGES = (
 
 # The folders of a package: each may import those before it. Those on one line do not know each other.
 FLOORS = {
-    "quorate": ["data", "host", "language", "compiler", "machine_code, formulas, runs", "search", "questions"],
-    "quorate_reports": ["text", "diagrams, formats", "pages, cli", "questions", "agents"],
+    "quorate": ["data", "host", "language", "compiler", "codegen, smt, execution", "search", "analyses"],
+    "quorate_reports": ["text", "diagrams, formats", "html, cli", "commands", "agents"],
 }
 
 # The only places that may import a library: nobody else waits until it is loaded, or needs it to be installed.
 CONFINED = {
-    "z3": ("quorate.formulas", "quorate.questions", "quorate.search.symmetry"),
-    "llvmlite": ("quorate.machine_code",),
-    "numba": ("quorate.machine_code", "quorate.search"),
-    "scipy": ("quorate.questions.chance",),
+    "z3": ("quorate.smt", "quorate.analyses", "quorate.search.symmetry"),
+    "llvmlite": ("quorate.codegen",),
+    "numba": ("quorate.codegen", "quorate.search"),
+    "scipy": ("quorate.analyses.probabilistic",),
     "mcp": ("quorate_reports.agents",),
 }
 
@@ -208,7 +208,7 @@ def test_no_modules_import_each_other(repository):
     imports = modules_imported(repository, for_types=True)
     assert list(cycles(imports)) == []
     packages = {name.rpartition(".")[0] for name in imports} - {""}
-    assert {"quorate.questions", "quorate.search"} <= packages
+    assert {"quorate.analyses", "quorate.search"} <= packages
     assert {package: tied for package in packages if (tied := [*cycles(between_folders(imports, package))])} == {}
 
 
@@ -224,7 +224,7 @@ def test_a_question_has_one_name(repository):
     own."""
     answered, worded = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
-        for root in ("checker/quorate/questions", "reports/quorate_reports/questions")
+        for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
     assert worded - answered == {"explore", "new"}
     assert answered <= worded
@@ -254,8 +254,8 @@ def test_kept_code_is_not_used_when_what_it_was_made_by_has_changed(repository):
             if isinstance(node, ast.Call) and ast.unparse(node.func) == "emitter_digest":
                 module = ".".join(path.relative_to(repository / "checker").with_suffix("").parts)
                 makers[module] = {*EMITTERS, *(ast.literal_eval(argument) for argument in node.args)}
-    assert makers.keys() >= {name for name in imports if "quorate.machine_code.jit" in imports[name]} - {
-        "quorate.machine_code.tables"  # it has the name of a function from there
+    assert makers.keys() >= {name for name in imports if "quorate.codegen.llvm.jit" in imports[name]} - {
+        "quorate.codegen.llvm.lookup_tables"  # it has the name of a function from there
     }
     for maker, folders in makers.items():
         needed, todo = {maker}, [maker]
@@ -318,9 +318,9 @@ def plant(tree: Path, path: str, text: str) -> None:
         ("reports/quorate_reports/bad.py", "from z3 import Solver"),
         ("checker/quorate/compiler/bad.py", "if TYPE_CHECKING:\n    from llvmlite import ir"),
         ("checker/quorate/search/bad.py", "import os, llvmlite.ir"),
-        ("checker/quorate/formulas/bad.py", "import numba"),
-        ("checker/quorate/search/bad.py", "from quorate.questions.check.check import check"),
-        ("checker/quorate/runs/bad.py", "from quorate.formulas import terms"),
+        ("checker/quorate/smt/bad.py", "import numba"),
+        ("checker/quorate/search/bad.py", "from quorate.analyses.check.check import check"),
+        ("checker/quorate/execution/bad.py", "from quorate.smt import terms"),
         ("checker/quorate/data/bad.py", "if TYPE_CHECKING:\n    from quorate.language.model import Model"),
         ("checker/quorate/compiler/bad.py", "import quorate"),
         ("reports/quorate_reports/text/bad.py", "from quorate_reports.renderer import draw"),
@@ -339,9 +339,9 @@ def test_a_planted_violation_is_caught(tree, path, text):
         ("models/quorate_models/good.py", "from quorate import Model"),
         ("invariants/quorate_invariants/good.py", "from quorate import invariant"),
         ("reports/quorate_reports/good.py", "from quorate.data.verdict import Verdict"),
-        ("checker/quorate/formulas/good.py", "import z3"),
-        ("checker/quorate/formulas.py", "import z3"),
-        ("checker/quorate/machine_code/deep/good.py", "from llvmlite import binding, ir"),
+        ("checker/quorate/smt/good.py", "import z3"),
+        ("checker/quorate/smt.py", "import z3"),
+        ("checker/quorate/codegen/deep/good.py", "from llvmlite import binding, ir"),
         ("checker/quorate/search/__init__.py", "import numba"),
         ("checker/quorate/search/good.py", "from . import store\nfrom .store import Store"),
         ("checker/quorate/good.py", "import quorate_models_of_someone_else"),
@@ -361,7 +361,7 @@ def test_a_missing_package_is_no_success(tree):
 def test_an_undeclared_dependency_is_caught(tree):
     plant(
         tree,
-        "checker/quorate/machine_code/emit.py",
+        "checker/quorate/codegen/emit.py",
         "import llvmlite.ir\nimport os\nimport hypothesis, not_to_be_found",
     )
     assert undeclared(tree) == {"hypothesis", "not_to_be_found"}

@@ -16,8 +16,8 @@ import pytest
 import quorate
 import quorate_invariants
 import quorate_models
-from quorate.data.reasons import doubts
-from quorate_reports.cli.commands import COMMANDS
+from quorate.data.reasons import receipt_findings
+from quorate_reports.cli.command_table import COMMANDS
 
 # Callers receive instances of these modules' classes without importing them, so their paths are not public.
 RESULT_MODULES = (
@@ -25,12 +25,12 @@ RESULT_MODULES = (
     "quorate.data.results",
     "quorate.data.trace",
     "quorate.data.verdict",
-    "quorate.questions.chance.data",
-    "quorate.questions.diff.difference",
-    "quorate.questions.mend.data",
-    "quorate.questions.show.data",
-    "quorate.runs.attempt",
-    "quorate.runs.rerun_outcome",
+    "quorate.analyses.probabilistic.results",
+    "quorate.analyses.diff.results",
+    "quorate.analyses.repair.results",
+    "quorate.analyses.show.results",
+    "quorate.execution.explain_step",
+    "quorate.execution.rerun_outcome",
 )
 
 
@@ -96,7 +96,7 @@ def command_api():
         yield f"command {name}"
         for option in dataclasses.fields(command.load()[1]):
             yield from (f"command {name} {flag}" for flag in option.metadata.get("flags", ()))
-    yield from (f"receipt kind {kind}" for kind in doubts.KINDS.values())
+    yield from (f"receipt kind {kind}" for kind in receipt_findings.KINDS.values())
 
 
 def public_api():
@@ -121,7 +121,7 @@ def test_nothing_public_is_removed_or_renamed():
 
 
 def test_every_receipt_finding_has_a_stored_kind():
-    assert set(doubts.KINDS) == set(typing.get_args(doubts.Doubt))
+    assert set(receipt_findings.KINDS) == set(typing.get_args(receipt_findings.Doubt))
 
 
 if __name__ == "__main__":

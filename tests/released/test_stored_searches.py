@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 import quorate
+from quorate.analyses.disk_search.format_1 import FirstFormat
+from quorate.analyses.disk_search.format_2 import Format2Fingerprints
+from quorate.analyses.disk_search.resume_key import difference, identity
+from quorate.analyses.disk_search.search_directory import FORMAT
 from quorate.compiler.compile import compile_model
 from quorate.compiler.fingerprint import Fingerprints
-from quorate.language.finder import find_model
-from quorate.questions.store.folder import FORMAT
-from quorate.questions.store.format_1 import FirstFormat
-from quorate.questions.store.format_2 import Format2Fingerprints
-from quorate.questions.store.identity import difference, identity
+from quorate.language.loading.finder import find_model
 
 SEARCHES = Path(__file__).with_name("searches")
 FORMATS = sorted(SEARCHES.glob("format_*"), key=lambda folder: int(folder.name.removeprefix("format_")))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate import Int, Model, check
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 TAKEN = {
     "actions",

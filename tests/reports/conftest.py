@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Span
-from quorate.data.reasons.suspicious import NeverHappened
-from quorate.data.reasons.unknown import LimitReached
+from quorate.data.reasons.coverage_warnings import NeverHappened
+from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.reasons.unproved import FalseNearStart, NotInductive, QueryTimedOut
 from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import (

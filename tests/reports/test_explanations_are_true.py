@@ -28,8 +28,8 @@ from quorate import (
     require,
     step_invariant,
 )
-from quorate.runs.expression import StateExpression
-from quorate.runs.reason import explain_expression
+from quorate.execution.explain_property import explain_expression
+from quorate.execution.state_expression import StateExpression
 from quorate_reports.text.trace import trace_to_text
 
 

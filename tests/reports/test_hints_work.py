@@ -5,7 +5,7 @@ import re
 import pytest
 
 from quorate import LoadError, check
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 HEADER = "from quorate import *\nfrom quorate import table, transaction\n\n\nclass Sample(Model):"
 

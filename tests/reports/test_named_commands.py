@@ -6,7 +6,7 @@ import shlex
 import pytest
 
 from quorate.data.errors import UsageError
-from quorate_reports.cli.commands import COMMANDS
+from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.options import parse
 
 NAMED = re.compile(r"(?:`|^ +|^\$ )quorate ([a-z][^`\n]*)", re.MULTILINE)

@@ -12,7 +12,7 @@ import pytest
 from in_browser import variant_text
 from playwright.sync_api import expect
 
-from quorate.language.finder import find_model, shipped_models, variants
+from quorate.language.loading.finder import find_model, shipped_models, variants
 from quorate_reports.cli.starter_models import starter
 from quorate_reports.playground import Playground
 

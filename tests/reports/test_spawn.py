@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from quorate.host import processes, spawn
-from quorate.language.finder import find_model
-from quorate_reports.pages.choices import ModelExplorer
-from quorate_reports.questions.explore.bounded_answers import BoundedAnswers
-from quorate_reports.questions.explore.page import PageRequest, answered
+from quorate.language.loading.finder import find_model
+from quorate_reports.commands.explore.limited_worker import BoundedAnswers
+from quorate_reports.commands.explore.page import PageRequest, answered
+from quorate_reports.html.interactive_walk import ModelExplorer
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the reference answers need fork")
 

@@ -67,7 +67,7 @@ def as_shown(body: str, quorate) -> str:
 @pytest.mark.parametrize("name", PAGES)
 def test_a_page_does_what_it_says(name, quorate, repository, monkeypatch):
     # z3 may take longer on a busy machine, and then says less
-    monkeypatch.setattr("quorate_reports.questions.check.one_check.Z3_TIME", "60s")
+    monkeypatch.setattr("quorate_reports.commands.check.run_check.Z3_TIME", "60s")
     # pytest cuts its lines, unless it runs in CI
     monkeypatch.delenv("CI", raising=False)
     # and a search tells of its progress

@@ -11,7 +11,7 @@ from quorate.compiler import ir
 from quorate.compiler.compile import Compilation
 from quorate.host.cache import default_cache_dir
 from quorate.language.model import Model, instance
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
 
 T = TypeVar("T")
 
@@ -34,7 +34,7 @@ class Build:
         """The search that found all states, a `quorate.search.exploration.Exploration`; None if none is kept."""
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """A spawned process compiles the model again: see `quorate.host.transfer`."""
+        """A spawned process compiles the model again: see `quorate.host.pickler`."""
         return (self.model, self.cache_dir), {}
 
     def __enter__(self) -> Self:

@@ -9,16 +9,16 @@ from functools import partial
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.bodies import BodyLowerer, packed_variables
-from quorate.compiler.declaration_mistakes import declaration_mistakes, forgotten_init, left_out
-from quorate.compiler.images import mapping_mistakes
-from quorate.compiler.scope import SharedScope
+from quorate.compiler.check_declarations import declaration_mistakes, forgotten_init, left_out
+from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
+from quorate.compiler.lowering.scope import SharedScope
+from quorate.compiler.refinement_mapping import mapping_mistakes
 from quorate.compiler.source import Sources
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.language.actions import Action
 from quorate.language.model import Model
-from quorate.language.promises import Promise
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
+from quorate.language.property_templates import Promise
 from quorate.language.refinement import Refinement
 from quorate.language.types import MessageType, NetworkType, losses
 

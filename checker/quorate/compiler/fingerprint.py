@@ -23,7 +23,7 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.params import Expression
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
 from quorate.language.types import Compound, EnumType, NodeValue, Type
 
 _SILENT = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}

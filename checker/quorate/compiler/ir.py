@@ -308,7 +308,7 @@ class ActionIR:
 
 @dataclass(frozen=True)
 class PropertyIR:
-    """A property as a boolean expression. `kind` as in `quorate.language.properties.Property`."""
+    """A property as a boolean expression. `kind` as in `quorate.language.properties.base.Property`."""
 
     name: str
     kind: str

@@ -11,18 +11,18 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from quorate.compiler import ir
+from quorate.compiler.check_declarations import forgotten_init
 from quorate.compiler.compile import compile_model
-from quorate.compiler.declaration_mistakes import forgotten_init
-from quorate.compiler.ir_parts import asserts, read, written
+from quorate.compiler.ir_walk import asserts, read, written
 from quorate.compiler.never_enabled import impossible
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.language.actions import ActionDeclaration
-from quorate.language.finder import find_models
+from quorate.language.loading.finder import find_models
 from quorate.language.model import Model, own_classes
 from quorate.language.params import Constant
-from quorate.language.places import declaration, tested_names
-from quorate.language.reserved import is_special
-from quorate.language.source_text import names_in, text_of
+from quorate.language.reserved_names import is_special
+from quorate.language.source.locations import declaration, tested_names
+from quorate.language.source.parse_cache import names_in, text_of
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import losses
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.compiler import ir
-from quorate.compiler.ir_parts import nodes, read
+from quorate.compiler.ir_walk import nodes, read
 from quorate.language import declarations
 from quorate.language.model import Model
 from quorate.language.params import Expression

@@ -1,8 +1,8 @@
 """The operator table: one row for each operator of the language, its meaning in every engine side by side.
 
 `python` is the reference. `llvm` emits machine code for operands in register form (bool: i1, anything else: i64), given
-a builder with the methods of `quorate.machine_code.builder.Builder`. `z3` builds a term, given z3 operands of one sort
-and what differs between sorts: `quorate.formulas.terms.BitVectors` (wide enough for the result) or `Integers`; the two
+a builder with the methods of `quorate.codegen.llvm.builder.Builder`. `z3` builds a term, given z3 operands of one sort
+and what differs between sorts: `quorate.smt.terms.BitVectors` (wide enough for the result) or `Integers`; the two
 engines' emissions share nothing, so that each can confirm the other. `bitwise` operators have no meaning over unbounded
 integers. `partial` names the kind of fault where the operator is not defined and `defined` emits the condition under
 which it is. `interval` gives the range of an integer result.
@@ -298,7 +298,7 @@ _ROWS = (
 OPERATORS = {row.name: row for row in _ROWS}
 
 # Operators on values with parts work on the packed layout, which is the kernel's: their emission stands in
-# `quorate.machine_code.collections`, their meaning here.
+# `quorate.codegen.collections`, their meaning here.
 COLLECTION_OPERATORS: dict[str, Callable[..., Any]] = {
     "eq": operator.eq,
     "contains": lambda container, item: item in container,

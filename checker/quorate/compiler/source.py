@@ -13,10 +13,10 @@ from importlib.machinery import SourceFileLoader
 from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError, Span
-from quorate.language.loading import RECORD
-from quorate.language.made_functions import tree_of
-from quorate.language.places import name_span, span_of
-from quorate.language.source_text import SourceText, text_of
+from quorate.language.loading.importer import RECORD
+from quorate.language.source.locations import name_span, span_of
+from quorate.language.source.parse_cache import SourceText, text_of
+from quorate.language.transform.generated_functions import tree_of
 
 COMPREHENSIONS = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp)
 

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from typing import Self, SupportsIndex, overload
 
 from quorate.data.errors import Diagnostic, Exit, Span, listed
-from quorate.data.reasons import proofs, runs, suspicious, symmetry
-from quorate.data.reasons.proofs import Gap, WhyNoLemmas
-from quorate.data.reasons.runs import TrueInTime
-from quorate.data.reasons.suspicious import Suspicion
+from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
+from quorate.data.reasons.coverage_warnings import Suspicion
+from quorate.data.reasons.parameterized import Gap, WhyNoLemmas
 from quorate.data.reasons.symmetry import WhyEveryState
-from quorate.data.shown import Shown
+from quorate.data.reasons.trace_notes import TrueInTime
+from quorate.data.renderer_hook import Shown
 from quorate.data.trace import Data, Trace
 from quorate.data.verdict import Cut, FairAction, HoldsWithinBounds, Inconclusive, Proof, Verdict, Violated, exit_code
 
@@ -53,7 +53,7 @@ class PropertyResult:
         """Why it is violated, or holds though the search did not see everything, for a reader."""
         if isinstance(self.verdict, Violated):
             return "\n".join(self.verdict.trace.reasons) or None
-        return None if self.in_time is None else runs.in_words(self.in_time)
+        return None if self.in_time is None else trace_notes.in_words(self.in_time)
 
 
 class PropertyResults(tuple[PropertyResult, ...]):
@@ -131,7 +131,7 @@ class Covered:
     @property
     def suspicion(self) -> str | None:
         """What is strange about it, in words, or None."""
-        return suspicious.met(self.kind, was_true=self.was_true, was_false=self.was_false)
+        return coverage_warnings.met(self.kind, was_true=self.was_true, was_false=self.was_false)
 
 
 @dataclass(frozen=True)
@@ -248,7 +248,7 @@ class CheckResult(Shown):
     @property
     def warnings(self) -> tuple[str, ...]:
         """What makes a success suspicious, for a reader."""
-        return tuple(map(suspicious.in_words, self.suspicions))
+        return tuple(map(coverage_warnings.in_words, self.suspicions))
 
     @property
     def exit_code(self) -> Exit:
@@ -383,7 +383,7 @@ class ProofResult(Shown):
     @property
     def missing(self) -> tuple[str, ...]:
         """Where z3 has no proof for any number, for a reader."""
-        return tuple(map(proofs.gap_in_words, self.gaps))
+        return tuple(map(parameterized.gap_in_words, self.gaps))
 
     @property
     def exit_code(self) -> Exit:

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any, TypeAlias, overload
 
 from quorate.data.errors import Span
-from quorate.data.plain import Fields
-from quorate.data.shown import Shown, renderer
+from quorate.data.renderer_hook import Shown, renderer
+from quorate.data.trace_values import Fields
 
 Data: TypeAlias = Any
 Place: TypeAlias = tuple[str, ...]

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from quorate.data.errors import Exit, Span
-from quorate.data.reasons import induction, unknown, vacuous
-from quorate.data.reasons.unknown import Cause, WhyUnknown
+from quorate.data.reasons import inconclusive, induction, vacuous
+from quorate.data.reasons.inconclusive import Cause, WhyUnknown
 from quorate.data.reasons.vacuous import NothingAsked, WhyVacuous
 from quorate.data.trace import TEMPORAL, Trace
 
@@ -83,12 +83,12 @@ class Inconclusive:
     @property
     def reason(self) -> str:
         """Why nothing is known, for a reader."""
-        return unknown.in_words(self.why)
+        return inconclusive.in_words(self.why)
 
     @property
     def cause(self) -> Cause:
         """What ended the search, for a program."""
-        return unknown.cause_of(self.why)
+        return inconclusive.cause_of(self.why)
 
 
 Verdict: TypeAlias = Holds | HoldsWithinBounds | Proved | Violated | Vacuous | Inconclusive
@@ -128,7 +128,7 @@ class Preservation:
     @property
     def reason(self) -> str:
         """Why nothing is known, for a reader."""
-        return "" if self.why is None else unknown.in_words(self.why)
+        return "" if self.why is None else inconclusive.in_words(self.why)
 
 
 @dataclass(frozen=True)
@@ -160,7 +160,7 @@ class Proof:
     def reason(self) -> str:
         """Why it is not proved, for a reader; empty if it is."""
         if self.why is not None:
-            return unknown.in_words(self.why)
+            return inconclusive.in_words(self.why)
         return "" if self.cti is None or self.status != "not inductive" else self.cti.finding
 
 

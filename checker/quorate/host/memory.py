@@ -9,7 +9,7 @@ import weakref
 from contextlib import suppress
 from typing import Any
 
-from quorate.host import container
+from quorate.host import cgroups
 
 HUGE_PAGE = 1 << 21
 IN_BROWSER = 1 << 27
@@ -33,7 +33,7 @@ def _system_memory() -> Any:
 def available_memory() -> int | None:
     """Return the bytes that this process can still take without swapping or exceeding its container's limit."""
     system = _system_memory()
-    limits = (None if system is None else system.available, container.free_memory())
+    limits = (None if system is None else system.available, cgroups.free_memory())
     return min((limit for limit in limits if limit is not None), default=None)
 
 

@@ -14,8 +14,8 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Protocol
 
 from quorate.data.errors import REPORT, InternalError, QuorateError, UsageError
-from quorate.host import container
-from quorate.host.patience import without_patience
+from quorate.host import cgroups
+from quorate.host.deadline import without_patience
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -50,7 +50,7 @@ def default_workers() -> int:
     except (AttributeError, OSError, psutil.Error):
         # macOS has no affinity
         count = psutil.cpu_count() or 1
-    quota = container.processors()
+    quota = cgroups.processors()
     return count if quota is None else max(1, min(count, math.ceil(quota)))
 
 
@@ -86,10 +86,10 @@ def start(task: Callable[..., None], *arguments: Any, may_fork: bool = True) -> 
 
 
 def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child, Any]:
-    from quorate.host import spawn, transfer
+    from quorate.host import pickler, spawn
 
     try:
-        serialized = transfer.dumps((task, arguments))
+        serialized = pickler.dumps((task, arguments))
     except Exception as error:
         raise _not_transferable(f"{type(error).__name__}: {error}") from error
     try:
@@ -213,14 +213,14 @@ def _run_forked(task: Callable[..., None], arguments: tuple[Any, ...], pipe: Con
 
 def run_spawned(serialized: bytes, pipe: Connection, lifeline: Connection) -> None:
     """Restore and run the task of a spawned child."""
-    from quorate.host import restore
+    from quorate.host import unpickler
 
     _follow_parent(lifeline)
     with _errors_sent_to(pipe):
         try:
-            task, arguments = restore.loads(serialized)
+            task, arguments = unpickler.loads(serialized)
             task(*arguments, pipe)
-        except restore.NotTransferred as error:
+        except unpickler.NotTransferred as error:
             raise _not_transferable(str(error)) from None
 
 

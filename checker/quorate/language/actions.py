@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate.data.errors import DeclarationError
-from quorate.language.contents import Constants, Contents, contents_meant
+from quorate.language.collection_arguments import Constants, Contents, contents_meant
 from quorate.language.declarations import Declaration, Message, Resolver, Union, declared
 from quorate.language.random_arguments import ChanceError, Random, number
 from quorate.language.types import MessageType, Type, UnionType

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.language.actions import Action
-from quorate.language.contents import Contents
+from quorate.language.collection_arguments import Contents
 
 
 def with_intended_ranges(model: Any, action: Action, compiles: Callable[[Any, Action], bool]) -> Action:

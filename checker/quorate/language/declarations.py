@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.language.misdeclared import Explained, no_type
+from quorate.language.declaration_hints import Explained, no_type
 from quorate.language.params import Constant, Expression, NodeCount, resolve
 from quorate.language.types import (
     UNSET,

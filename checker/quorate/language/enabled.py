@@ -15,13 +15,13 @@ from typing import Any, assert_never
 
 from quorate.data.errors import UsageError
 from quorate.language.actions import Action, ActionDeclaration, require, within
-from quorate.language.contents import Constants, Contents
-from quorate.language.made_functions import made_function, tree_of
-from quorate.language.properties import Property
-from quorate.language.source_text import names_in, tree_in_text
-from quorate.language.titles import in_sql, title
+from quorate.language.collection_arguments import Constants, Contents
+from quorate.language.display_hints import in_sql, title
+from quorate.language.properties.base import Property
+from quorate.language.source.parse_cache import names_in, tree_in_text
+from quorate.language.transform.generated_functions import made_function, tree_of
+from quorate.language.transform.text_templates import expression, statements
 from quorate.language.types import NetworkType, versions_in
-from quorate.language.written import expression, statements
 
 WRITES = ("add", "discard", "remove", "append", "extend", "insert", "clear", "send", "pop", "new")
 """The methods of collections, networks and version types that change the state."""

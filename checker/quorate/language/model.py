@@ -17,23 +17,23 @@ from quorate.data.errors import DeclarationError, LoadError, ParameterError, Usa
 from quorate.data.trace import Fault
 from quorate.language.actions import Action, ActionDeclaration, CutOff, Disabled
 from quorate.language.argument_ranges import with_intended_ranges
-from quorate.language.beginnings import with_first_value
-from quorate.language.chances import Question
-from quorate.language.contents import Constants, Contents
+from quorate.language.collection_arguments import Constants, Contents
+from quorate.language.declaration_hints import variable_for
 from quorate.language.declarations import Declaration, Resolver, constant
+from quorate.language.display_hints import title_of
 from quorate.language.enabled import bound_guard
-from quorate.language.exceptions import fault_of, place_of
-from quorate.language.fairness import with_fairness
-from quorate.language.misdeclared import variable_for
+from quorate.language.initial_value_hints import with_first_value
 from quorate.language.overrides import bound_fairness, bound_property
 from quorate.language.params import Constant, NodeCount, Param, constant_data, growth, unknown_parameter
-from quorate.language.promises import refuse_reshaped_variables
-from quorate.language.properties import Property, Violates
+from quorate.language.properties.base import Property, Violates
+from quorate.language.properties.fairness import with_fairness
+from quorate.language.properties.probabilistic import Question
+from quorate.language.property_templates import refuse_reshaped_variables
 from quorate.language.random_arguments import ChanceError
-from quorate.language.reserved import is_special, refuse_reserved_names, refused
+from quorate.language.reserved_names import is_special, refuse_reserved_names, refused
+from quorate.language.runtime_errors import fault_of, place_of
 from quorate.language.state import State, Transition, data_of
 from quorate.language.timers import provide_tick, stands_still
-from quorate.language.titles import title_of
 from quorate.language.types import (
     UNSET,
     Compound,
@@ -151,7 +151,7 @@ class Model:
         return functools.partial(type(self), **self.parameters_in_use), ()
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """Return the arguments that recreate the model in a spawned process: see `quorate.host.transfer`."""
+        """Return the arguments that recreate the model in a spawned process: see `quorate.host.pickler`."""
         return (), dict(self.parameters_in_use)
 
     def _resolve(self, resolver: Resolver) -> None:

@@ -11,9 +11,9 @@ from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
-from quorate.language.fairness import FairTogether
-from quorate.language.properties import Property
-from quorate.language.reserved import refused
+from quorate.language.properties.base import Property
+from quorate.language.properties.fairness import FairTogether
+from quorate.language.reserved_names import refused
 
 LISTS = ("properties", "lemmas", "fairness")
 """The class attributes that list declarations."""

@@ -8,8 +8,8 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, nearest
-from quorate.data.spelling import member_meant, number_meant, truth_meant
-from quorate.language.misdeclared import Explained
+from quorate.data.lenient_parsing import member_meant, number_meant, truth_meant
+from quorate.language.declaration_hints import Explained
 
 if TYPE_CHECKING:
     from fractions import Fraction

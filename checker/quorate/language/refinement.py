@@ -11,9 +11,9 @@ from typing import Any
 from quorate.data.errors import DeclarationError, UsageError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.model import Model
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Condition
 from quorate.language.state import State, data_of
-from quorate.language.temporal import Condition
 from quorate.language.types import Compound, NodeValue, Type
 
 

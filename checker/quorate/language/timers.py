@@ -10,7 +10,7 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression
-from quorate.language.reserved import refused
+from quorate.language.reserved_names import refused
 from quorate.language.transform import timer_templates as templates
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.syntax import attribute, call, disjunction, generator, item, load, parenthesized

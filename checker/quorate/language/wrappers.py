@@ -16,11 +16,11 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
-from quorate.language.made_functions import tree_of
 from quorate.language.model import Model
-from quorate.language.properties import Property
-from quorate.language.reserved import refused
-from quorate.language.source_text import names_in, tree_in_text
+from quorate.language.properties.base import Property
+from quorate.language.reserved_names import refused
+from quorate.language.source.parse_cache import names_in, tree_in_text
+from quorate.language.transform.generated_functions import tree_of
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.templates import Block, template
 

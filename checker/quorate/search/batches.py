@@ -7,10 +7,10 @@ from collections.abc import Callable, Generator, Sequence
 from itertools import accumulate, islice
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
+from quorate.codegen.kernel import Kernel
+from quorate.codegen.kernel_abi import STRIP, Finding, Job
 from quorate.host.memory import zeros
-from quorate.machine_code.job import STRIP, Finding, Job
-from quorate.machine_code.kernel import Kernel
-from quorate.search.recent import RecentStates
+from quorate.search.recent_state_cache import RecentStates
 
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import CanonicalForm
@@ -47,7 +47,7 @@ class Counters:
 
 class StateSource(Protocol):
     """Packed states that can be expanded, such as those of a store. The members are those of
-    `quorate.search.visited.VisitedStates`."""
+    `quorate.search.visited_set.VisitedStates`."""
 
     @property
     def count(self) -> int: ...
@@ -61,7 +61,7 @@ class Batch:
     """Successors, in a buffer of `room` and one more, and what was `counted` until they were found.
 
     There are `pending` of them, sifted, with their `origins` and `tags`, from states `first` .. `end` - 1. In the last
-    batch of those, which `ends_block`, `live` has a byte of `quorate.machine_code.job.Live` for each, and `sizes` how
+    batch of those, which `ends_block`, `live` has a byte of `quorate.codegen.kernel_abi.Live` for each, and `sizes` how
     many states each stands for, if that is not one. With a `finding` the expansion stopped in `state`, at a step of
     `action` to `successor`; `detail` as in `Job.DETAIL`.
     """

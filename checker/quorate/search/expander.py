@@ -12,14 +12,14 @@ from functools import reduce
 from operator import add, or_
 from typing import TYPE_CHECKING
 
+from quorate.codegen.kernel import Kernel
+from quorate.codegen.kernel_abi import Finding, Job
 from quorate.data.errors import UsageError
-from quorate.machine_code.job import Finding, Job
-from quorate.machine_code.kernel import Kernel
 from quorate.search import batches
 from quorate.search.batches import Batch, Batches, ExpanderThread, StateSource
 
 if TYPE_CHECKING:
-    from quorate.search.ahead import Ahead
+    from quorate.search.parallel_expansion import Ahead
     from quorate.search.symmetry.canonical import CanonicalForm
 
 BATCHES = 4
@@ -104,7 +104,7 @@ class Expander:
         A batch is good until the next is asked for. With several threads, they have to `rest` in the end."""
         if self.ahead is None and end - first >= LEAST_AHEAD * batches.BLOCK:
             # it is of no use to a small check, which ought not to wait for its import
-            from quorate.search.ahead import Ahead
+            from quorate.search.parallel_expansion import Ahead
 
             count = BATCHES if self.threads > 1 else 1
             for _ in range(self.threads):

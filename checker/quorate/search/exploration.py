@@ -7,21 +7,21 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Self
 
+from quorate.codegen.kernel import kernel_of
 from quorate.compiler.build import Build
+from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory
 from quorate.data.reasons.symmetry import WhyEveryState
-from quorate.data.reasons.unknown import Interrupted, OutOfMemory
 from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
-from quorate.language.properties import Property
-from quorate.machine_code.kernel import kernel_of
-from quorate.search.growth import busiest, widest
-from quorate.search.initial import initial
+from quorate.language.properties.base import Property
+from quorate.search.bfs import Search
+from quorate.search.explosion_diagnosis import busiest, widest
+from quorate.search.initial_states import initial
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.results import Explored
-from quorate.search.search import Search
-from quorate.search.summary import Summary
-from quorate.search.symmetry.symmetry import Look, SymmetryFinder
+from quorate.search.symmetry.reduction import Look, SymmetryFinder
+from quorate.search.verdicts import Summary
 
 
 class Exploration:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from quorate.data.errors import UsageError
-from quorate.data.reasons.unknown import LimitReached, TooManyToCount
+from quorate.data.reasons.inconclusive import LimitReached, TooManyToCount
 from quorate.host.memory import available_memory
 
 MOST_COUNTED = 10**16

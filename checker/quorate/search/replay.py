@@ -10,20 +10,20 @@ import dataclasses
 from collections.abc import Sequence
 from itertools import pairwise
 
+from quorate.codegen.kernel import Kernel
 from quorate.data.errors import REPORT, InternalError
 from quorate.data.trace import Fault, Trace
-from quorate.language.exceptions import fault_of
+from quorate.execution.explain_property import Reason, explain_property
+from quorate.execution.explain_step import attempt, values_at
+from quorate.execution.native_run import Run
+from quorate.execution.participants import Participants
+from quorate.execution.state_estimation import step_between
 from quorate.language.model import Model
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
+from quorate.language.runtime_errors import fault_of
 from quorate.language.state import State, Transition
-from quorate.machine_code.kernel import Kernel
-from quorate.runs.attempt import attempt, values_at
-from quorate.runs.follow import step_between
-from quorate.runs.participants import Participants
-from quorate.runs.reason import Reason, explain_property
-from quorate.runs.run import Run
+from quorate.search.bfs import Violation
 from quorate.search.results import Explored
-from quorate.search.search import Violation
 
 
 def step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:

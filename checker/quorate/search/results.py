@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Protocol
 
+from quorate.codegen.kernel import Kernel
 from quorate.data.results import Symmetry
-from quorate.machine_code.kernel import Kernel
+from quorate.search.bfs import Tally
 from quorate.search.expander import Expander
-from quorate.search.search import Tally
 
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import CanonicalForm
 
 
 class Explored(Protocol):
-    """A search that has ended. Its members are those of `quorate.search.search.Search`."""
+    """A search that has ended. Its members are those of `quorate.search.bfs.Search`."""
 
     kernel: Kernel
     initial: list[tuple[int, ...]]

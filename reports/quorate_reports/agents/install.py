@@ -8,8 +8,8 @@ from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
 from quorate_reports.cli.options import argument
-from quorate_reports.cli.saving import write_file
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.cli.save_trace import write_file
+from quorate_reports.text.console import TextPage
 
 SKILL = Path(__file__).parent / "skill" / "SKILL.md"
 FOLDERS = (".claude/skills/quorate", ".agents/skills/quorate")

@@ -12,7 +12,7 @@ from quorate.data.errors import Exit, UsageError
 from quorate.host import shell
 from quorate_reports.cli.options import LIMITS, argument, max_time, option
 from quorate_reports.cli.quantities import parse_bytes, parse_seconds
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.text.console import TextPage
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ class McpOptions:
 
 def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Serve until the agent hangs up. Raises UsageError if the SDK is not installed."""
-    from quorate_reports.agents.process import ToolLimits
+    from quorate_reports.agents.limited_process import ToolLimits
 
     folder = options.project or Path()
     if not folder.is_dir():

@@ -11,9 +11,9 @@ from mcp.server.mcpserver import MCPServer
 
 from quorate.data.errors import QuorateError
 from quorate_reports import cli
-from quorate_reports.agents.answers import ToolAnswer, answer
-from quorate_reports.agents.process import ToolLimits, run
-from quorate_reports.agents.project import Project
+from quorate_reports.agents.limited_process import ToolLimits, run
+from quorate_reports.agents.project_root import Project
+from quorate_reports.agents.tool_results import ToolAnswer, answer
 
 INSTRUCTIONS = """\
 Quorate tries every order of events in a design, written as a small Python class, and shows the shortest way to break a

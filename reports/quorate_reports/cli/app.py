@@ -13,11 +13,11 @@ from unicodedata import normalize
 from quorate.data.errors import QuorateError, UsageError, nearest
 from quorate.host import shell
 from quorate.host.console import use_utf8_when_redirected
-from quorate_reports.cli.commands import COMMANDS
-from quorate_reports.cli.earlier_words import WHOLE, in_todays_words
+from quorate_reports.cli.command_table import COMMANDS
+from quorate_reports.cli.deprecated_aliases import WHOLE, in_todays_words
+from quorate_reports.cli.error_handling import guarded
 from quorate_reports.cli.options import parse
-from quorate_reports.cli.problems import guarded
-from quorate_reports.text.text_page import WARN, TextPage
+from quorate_reports.text.console import WARN, TextPage
 
 HELP = ("-h", "--help")
 
@@ -96,7 +96,7 @@ def _run(
         return 0
     folder = getattr(options, "folder", None)
     if folder is not None:
-        from quorate_reports.cli.saving import refuse_unwritable
+        from quorate_reports.cli.save_trace import refuse_unwritable
 
         refuse_unwritable(folder, "--out")
     _note_local_copies(options, errors)
@@ -105,7 +105,7 @@ def _run(
 
 def _note_local_copies(options: object, errors: TextPage) -> None:
     """Warn where a name means a shipped protocol although the current folder has a module of that name."""
-    from quorate.language.finder import local_module, shipped_names, split_spec
+    from quorate.language.loading.finder import local_module, shipped_names, split_spec
 
     for spec in filter(None, [getattr(options, "model", None), *getattr(options, "suites", ())]):
         name = split_spec(spec)[0]
@@ -117,7 +117,7 @@ def _note_local_copies(options: object, errors: TextPage) -> None:
 
 def _meant(words: Sequence[str]) -> str:
     """What somebody meant who began with a word that is no command: perhaps a model, or a trace."""
-    from quorate.language.finder import names_a_model
+    from quorate.language.loading.finder import names_a_model
 
     if words[0].endswith(".json") or names_a_model(words[0]):
         command = "show" if words[0].endswith(".json") else "check"

@@ -8,13 +8,13 @@ from dataclasses import Field, dataclass, fields
 from pathlib import Path
 from typing import Any
 
-from quorate.language.fault_mixins import FAULTS
-from quorate.language.finder import shipped_names
-from quorate_reports.cli.commands import COMMANDS
+from quorate.language.faults.injection import FAULTS
+from quorate.language.loading.finder import shipped_names
+from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.declared_names import declared, variants
 from quorate_reports.cli.options import argument
 from quorate_reports.cli.starter_models import STARTERS
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.text.console import TextPage
 
 SHELLS = ("bash", "zsh", "fish")
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from quorate.language.finder import file_meant, shipped_place, split_spec
+from quorate.language.loading.finder import file_meant, shipped_place, split_spec
 
 PARAMETERS = {"Param", "Bound"}
 PROPERTIES = {

@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import QuorateError
-from quorate.language.finder import find_model, shipped_names, split_spec, variants
+from quorate.language.loading.finder import find_model, shipped_names, split_spec, variants
 from quorate_reports.cli.options import TextOrJson, argument, is_json, report_format
+from quorate_reports.text.console import NEW, QUIET, WARN, TextPage, write_prose
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import NEW, QUIET, WARN, TextPage, write_prose
 from quorate_reports.text.values import printable, show_parameters
 from quorate_reports.text.wording import count
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 from quorate_reports.cli.quantities import parse_count
 
 if TYPE_CHECKING:

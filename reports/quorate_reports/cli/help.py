@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import UsageError, nearest
-from quorate_reports.cli.commands import COMMANDS, JOBS, Command
+from quorate_reports.cli.command_table import COMMANDS, JOBS, Command
 from quorate_reports.cli.options import ENGINE, LIMITS, OUTPUT, argument
-from quorate_reports.text.text_page import NEW, TextPage, write_prose
+from quorate_reports.text.console import NEW, TextPage, write_prose
 
 LAST = (LIMITS, OUTPUT, ENGINE)
 """The groups that stand at the end, in this order."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from quorate.data.trace import Trace
-from quorate.runs.rerun import rerun
-from quorate.runs.rerun_outcome import Rerun
+from quorate.execution.rerun import rerun
+from quorate.execution.rerun_outcome import Rerun
 from quorate_reports.cli.faults import Faults
-from quorate_reports.cli.revisions import model_at
+from quorate_reports.cli.git_revisions import model_at
 
 
 @dataclass(frozen=True)

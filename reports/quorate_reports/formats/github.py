@@ -17,15 +17,15 @@ from quorate.compiler.source import Sources
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated
-from quorate.language.places import class_span, declaration
-from quorate.language.promises import Promise
-from quorate_reports.text.text_page import TextPage
+from quorate.language.property_templates import Promise
+from quorate.language.source.locations import class_span, declaration
+from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable, show_parameters
 from quorate_reports.text.wording import claim, failing
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
-    from quorate.language.properties import Property
+    from quorate.language.properties.base import Property
 
 
 def check_annotations(result: CheckResult, places: Mapping[str, Span], reproduce: str) -> list[str]:

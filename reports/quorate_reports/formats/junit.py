@@ -13,7 +13,7 @@ from quorate.data.errors import LoadError, QuorateError
 from quorate.data.results import CheckResult
 from quorate.data.trace import Data
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Verdict, Violated, worst
-from quorate_reports.formats.unchecked import Unchecked
+from quorate_reports.formats.errored_check import Unchecked
 from quorate_reports.text.trace import trace_to_text
 from quorate_reports.text.values import printable, show, show_parameters
 from quorate_reports.text.wording import failing, worth

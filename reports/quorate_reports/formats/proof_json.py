@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.reasons.proofs import in_words
+from quorate.data.reasons.parameterized import in_words
 from quorate.data.results import FoundLemma, ProofResult, PropertyResult, SkippedProperty
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
 from quorate.host.files import portable

@@ -8,7 +8,7 @@ from quorate.data.errors import listed
 from quorate_reports.text.values import printable
 
 if TYPE_CHECKING:
-    from quorate.runs.sessions import SessionLine, Sessions
+    from quorate.execution.sql_sessions import SessionLine, Sessions
 
 MOST_WIDE = 100
 """A column is at most so wide; what is longer reaches into the next one."""

@@ -10,7 +10,7 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.data.trace import VIOLATED, Data, Fault, Place, Source, StepData, Trace
 from quorate.host.files import allowed_name, portable
-from quorate_reports.formats.first_traces import in_todays_keys
+from quorate_reports.formats.legacy_traces import in_todays_keys
 
 FORMAT = "quorate-trace"
 VERSION = 1

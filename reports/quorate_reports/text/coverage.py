@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from quorate.data.results import CheckResult, Covered
-from quorate.language.source_text import text_of
+from quorate.language.source.parse_cache import text_of
+from quorate_reports.text.console import QUIET, WARN, TextPage
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
 
 MOST = 8

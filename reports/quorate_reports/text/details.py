@@ -6,10 +6,10 @@ from quorate.data.reasons.advice import ProveTakesLonger, in_words
 from quorate.data.results import Audit, CheckResult, PropertyResult
 from quorate.data.trace import TEMPORAL
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
+from quorate_reports.text.console import QUIET, WARN, TextPage
 from quorate_reports.text.coverage import write_suspicious
 from quorate_reports.text.properties import grouped, vacuity_hint, verdict_word
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
     count,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from quorate.data.errors import Diagnostic
-from quorate_reports.text.text_page import BAD, GOOD, NEW, QUIET, WARN, TextPage
+from quorate_reports.text.console import BAD, GOOD, NEW, QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import count
 

@@ -9,7 +9,7 @@ from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.trace import TEMPORAL
 from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous
 from quorate_reports.text.columns import columns_of
-from quorate_reports.text.text_page import NEW, QUIET, WARN, TextPage
+from quorate_reports.text.console import NEW, QUIET, WARN, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import if_fair, style_of
 

@@ -10,9 +10,9 @@ from quorate.data.reasons.advice import CheckDecides, LargestVariable, NextStep,
 from quorate.data.results import CheckResult, PropertyResult, Walks
 from quorate.data.trace import TEMPORAL, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
+from quorate_reports.text.console import NEW, QUIET, TextPage
 from quorate_reports.text.properties import REACHABILITY, grouped, write_groups
 from quorate_reports.text.scope import scope_lines, statistics
-from quorate_reports.text.text_page import NEW, QUIET, TextPage
 from quorate_reports.text.trace import write_claim, write_failure
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from itertools import islice
 
 from quorate.data.trace import Data, Trace
+from quorate_reports.text.console import BAD, NEW, QUIET, TextPage
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import BAD, NEW, QUIET, TextPage
 from quorate_reports.text.values import Change, printable, show, show_brief_call, show_step
 from quorate_reports.text.view import TIME, View
 from quorate_reports.text.wording import count

@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeAlias
 from quorate_reports.text.columns import columns_of
 
 Part: TypeAlias = str | tuple[str, str]
-"""A piece of text, or one with a style of `quorate_reports.text.text_page`."""
+"""A piece of text, or one with a style of `quorate_reports.text.console`."""
 WORD = re.compile(r"\s*\S+\s*")
 UNSEEN = dict.fromkeys(map(ord, "\a\b\v\f\r"))
 """Characters that would move the cursor of a terminal."""

@@ -7,9 +7,9 @@ from collections.abc import Callable, Mapping, Sequence
 
 from quorate.data.errors import Span
 from quorate.data.trace import Data, Trace
+from quorate_reports.text.console import BAD, GOOD, NEW, QUIET, TextPage
 from quorate_reports.text.steps import write_steps
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import BAD, GOOD, NEW, QUIET, TextPage
 from quorate_reports.text.values import Change, printable, show_parameters
 from quorate_reports.text.view import View
 from quorate_reports.text.wording import GOOD_KINDS, MARKS, claim, has_false_condition, setting

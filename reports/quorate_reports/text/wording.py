@@ -20,7 +20,7 @@ from quorate.data.verdict import (
     Verdict,
     Violated,
 )
-from quorate_reports.text.text_page import BAD, GOOD, QUIET, WARN
+from quorate_reports.text.console import BAD, GOOD, QUIET, WARN
 from quorate_reports.text.values import printable, show_call, show_parameters
 
 GOOD_KINDS = ("reachable", "run")

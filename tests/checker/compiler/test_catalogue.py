@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from quorate.compiler.catalogue import ENTRIES
+from quorate.analyses.prove.parameterized.symbolic_parameters import without_sizes
+from quorate.compiler.diagnostics import ENTRIES
 from quorate.compiler.lint import lint
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
-from quorate.questions.prove.any_number.sizes import without_sizes
+from quorate.language.loading.finder import find_model
 
 MARK = re.compile(r"^ *#( *)(\^+)$")
 
@@ -62,6 +62,6 @@ def test_codes_are_many_and_distinct():
 
 
 def test_the_page_of_mistakes_is_up_to_date(repository):
-    from quorate.compiler.catalogue.errors_page import page
+    from quorate.compiler.diagnostics.errors_page import page
 
     assert (repository / "docs" / "reference" / "errors.md").read_text() == page(), "run `make docs`"

@@ -7,7 +7,7 @@ import pytest
 
 from quorate.compiler.compile import compile_model
 from quorate.compiler.fingerprint import Fingerprints
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 TEXT = '''
 from enum import Enum

@@ -9,7 +9,7 @@ import quorate
 from quorate import Bool, Int, Param, Seq
 from quorate.compiler.lint import lint
 from quorate.data.errors import DeclarationError, Diagnostic
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 TOP = """\
 import enum

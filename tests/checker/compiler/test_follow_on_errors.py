@@ -4,7 +4,7 @@ import pytest
 
 from quorate import LoadError
 from quorate.compiler.compile import compile_model
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODEL = """
 from quorate import *

@@ -6,7 +6,7 @@ import pytest
 import quorate
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODEL = """
 from quorate import *

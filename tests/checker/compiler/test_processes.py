@@ -4,7 +4,7 @@ import pytest
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_models
+from quorate.language.loading.finder import find_models
 
 MODEL = """
 from quorate import *

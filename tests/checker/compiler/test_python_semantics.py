@@ -7,7 +7,7 @@ import pytest
 from quorate import check
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODEL = """
 from enum import IntEnum

@@ -4,7 +4,7 @@ import enum
 import pickle
 
 from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, Record, Seq, Set, Var, action, init
-from quorate.data.plain import Fields, plain
+from quorate.data.trace_values import Fields, plain
 
 
 class Job(enum.Enum):

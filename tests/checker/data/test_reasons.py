@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.analyses.prove.proof_cache import Kept, read, write
 from quorate.data.reasons.unproved import QueryTimedOut, SolverSaid
 from quorate.data.verdict import Preservation, Proof
-from quorate.questions.prove.kept_proofs import Kept, read, write
 
 REASONS = "checker/quorate/data/reasons"
 

@@ -4,7 +4,7 @@ killed."""
 
 import pytest
 
-from quorate.host import container
+from quorate.host import cgroups
 from quorate.host.processes import default_workers
 from quorate.search.limits import memory_to_use
 
@@ -82,12 +82,12 @@ def machine(request, tmp_path, monkeypatch):
         folder.mkdir(parents=True, exist_ok=True)
         for file, content in files.items():
             (folder / file).write_text(f"{content}\n")
-    monkeypatch.setattr(container, "ROOT", tmp_path)
+    monkeypatch.setattr(cgroups, "ROOT", tmp_path)
     return right
 
 
 def test_the_limits_of_a_container(machine):
-    assert [container.processors(), container.free_memory()] == machine
+    assert [cgroups.processors(), cgroups.free_memory()] == machine
 
 
 def test_no_more_is_used_by_default(machine):

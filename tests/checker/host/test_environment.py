@@ -70,7 +70,7 @@ def test_an_unsupported_platform_gets_one_message(llvmlite, tmp_path):
 def test_asserts_are_a_part_of_the_model_whatever_python_leaves_out(level, tmp_path):
     """Native Python took the step at which the compiled model fails: an internal error."""
     (tmp_path / "counter.py").write_text(ASSERTS)
-    found = "from quorate.language.finder import find_model; print(quorate.check(find_model('counter.py')).exit_code)"
+    found = "from quorate.language.loading.finder import find_model; print(quorate.check(find_model('counter.py')).exit_code)"
     imported = "import counter; quorate.check(counter.Counter)"
     runs = [
         subprocess.run(

@@ -8,7 +8,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from quorate.host import container, files, memory, shell
+from quorate.host import cgroups, files, memory, shell
 
 
 @pytest.mark.parametrize(
@@ -85,7 +85,7 @@ def test_the_limit_of_a_container_holds_where_psutil_knows_nothing(monkeypatch):
         raise FileNotFoundError
 
     monkeypatch.setattr(psutil, "virtual_memory", without_proc)
-    monkeypatch.setattr(container, "free_memory", lambda: 1000)
+    monkeypatch.setattr(cgroups, "free_memory", lambda: 1000)
     assert memory.available_memory() == 1000
     assert memory.reservable_memory() > 0
 

@@ -14,10 +14,10 @@ from quorate import Int, Model, Var, action, invariant, require
 from quorate.compiler.build import Build
 from quorate.data.errors import UsageError
 from quorate.host.processes import start, stop
-from quorate.language.fault_mixins import with_faults
-from quorate.language.finder import find_model
-from quorate.language.source_text import run_text
-from quorate_reports.cli.revisions import model_at
+from quorate.language.faults.injection import with_faults
+from quorate.language.loading.finder import find_model
+from quorate.language.source.parse_cache import run_text
+from quorate_reports.cli.git_revisions import model_at
 
 COUNTER = """
 import threading

@@ -8,7 +8,7 @@ import pytest
 from quorate import check
 from quorate.data.errors import LoadError
 from quorate.data.verdict import Holds
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 LETTERS = """\
 from quorate import *

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import LoadError, ParameterError
-from quorate.language.finder import (
+from quorate.language.loading.finder import (
     find_function,
     find_invariant,
     find_model,

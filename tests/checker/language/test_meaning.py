@@ -9,13 +9,13 @@ from enum import Enum
 import pytest
 
 from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, Record, Seq, Set, action
-from quorate.data.plain import plain
-from quorate.data.spelling import composed, name_meant, number_meant, truth_meant
-from quorate.language.meaning import MeansNothingError, meaning
-from quorate.language.printed import steps_printed
-from quorate.runs.attempt import why
-from quorate.runs.observed import fits
-from quorate.runs.reason import show as shown
+from quorate.data.lenient_parsing import composed, name_meant, number_meant, truth_meant
+from quorate.data.trace_values import plain
+from quorate.execution.explain_property import show as shown
+from quorate.execution.explain_step import why
+from quorate.execution.partial_state_match import fits
+from quorate.language.parsing.steps import steps_printed
+from quorate.language.parsing.values import MeansNothingError, meaning
 from quorate_reports.text.values import show
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODEL = """\
 from quorate import Int, Model

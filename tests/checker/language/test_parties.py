@@ -24,7 +24,7 @@ from quorate import (
 )
 from quorate.data.errors import ParameterError
 from quorate.data.verdict import Holds, Proved, Violated
-from quorate.runs.rerun_outcome import Still
+from quorate.execution.rerun_outcome import Still
 
 
 class Shop(Model):

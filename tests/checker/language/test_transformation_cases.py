@@ -27,7 +27,7 @@ from quorate import (
     with_faults,
 )
 from quorate.data.errors import LoadError, UsageError
-from quorate.search.along import Along
+from quorate.search.scenario_search import Along
 from quorate_invariants import mutual_exclusion
 
 

@@ -26,7 +26,7 @@ from quorate import (
 from quorate.compiler.lint import lint
 from quorate.data.errors import DeclarationError, LoadError
 from quorate.data.verdict import Holds, Proved, Violated
-from quorate.runs.rerun_outcome import Still
+from quorate.execution.rerun_outcome import Still
 
 
 class Desk(Model):

@@ -25,12 +25,12 @@ from quorate import (
     rerun,
     step_invariant,
 )
+from quorate.analyses.conformance.event import Event
+from quorate.analyses.conformance.monitor import Rules
 from quorate.compiler.lint import lint
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
-from quorate.questions.real_code.event import Event
-from quorate.questions.real_code.judge import Rules
-from quorate.runs.rerun_outcome import Still
+from quorate.execution.rerun_outcome import Still
 
 
 class Register(Model):

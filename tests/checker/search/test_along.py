@@ -28,7 +28,7 @@ from quorate import (
     within,
 )
 from quorate.data.errors import Exit, ParameterError
-from quorate.runs.reason import show
+from quorate.execution.explain_property import show
 
 
 class Colour(Enum):

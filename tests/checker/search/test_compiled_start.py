@@ -3,12 +3,12 @@
 import pytest
 
 from quorate import Bool, Int, Map, Model, Node, Param, Set, Var, init, require, within
+from quorate.codegen.kernel import kernel_of
 from quorate.compiler.build import Build
-from quorate.language.finder import find_model, shipped_names
-from quorate.machine_code.kernel import kernel_of
-from quorate.search.compiled_start import compiled_start
+from quorate.language.loading.finder import find_model, shipped_names
+from quorate.search.compiled_initial_states import compiled_start
 from quorate.search.exploration import Exploration
-from quorate.search.initial import MANY_CHOICES
+from quorate.search.initial_states import MANY_CHOICES
 from quorate.search.limits import Limits
 
 SHIPPED = [name for name in shipped_names() if any(one.kind == "init" for one in find_model(name)().actions)]

@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from quorate import Int, Message, Model, Network, Node, action, check, invariant, receive, require
-from quorate.search.symmetry import symmetry
+from quorate.search.symmetry import reduction
 
 
 class Mail(Model):
@@ -52,7 +52,7 @@ def expected():
 @pytest.mark.parametrize("mode", ["plain", "threads", "symmetry", "store"])
 def test_a_state_is_counted_once(mode, expected, tmp_path, monkeypatch):
     if mode == "symmetry":
-        monkeypatch.setattr(symmetry, "LARGE", 1)
-        monkeypatch.setattr(symmetry, "HUGE", 1)
+        monkeypatch.setattr(reduction, "LARGE", 1)
+        monkeypatch.setattr(reduction, "HUGE", 1)
     options = {"threads": {"threads": 2}, "store": {"store": tmp_path / "levels"}}.get(mode, {})
     assert {action.name: action.enabled for action in check(Mail(), **options).actions} == expected

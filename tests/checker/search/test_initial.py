@@ -4,7 +4,7 @@ all limits."""
 import pytest
 
 from quorate import Int, Model, action, check, init, require
-from quorate.search import initial
+from quorate.search import initial_states
 
 
 class Pair(Model):
@@ -25,7 +25,7 @@ class Pair(Model):
 
 
 def test_it_says_how_far_it_is(monkeypatch):
-    monkeypatch.setattr(initial, "PROGRESS_SECONDS", 0.0)
+    monkeypatch.setattr(initial_states, "PROGRESS_SECONDS", 0.0)
     told = []
     result = check(Pair, properties=[], on_progress=told.append)
     at_start = [one for one in told if one.choices is not None]

@@ -25,7 +25,7 @@ from quorate import (
 )
 from quorate.data.errors import DeclarationError, Exit, LoadError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
-from quorate.runs.rerun_outcome import Gone, Still
+from quorate.execution.rerun_outcome import Gone, Still
 from quorate_models.paxos import ForgetfulAcceptor, Paxos
 from quorate_models.voting import Consensus, Voting
 

@@ -18,18 +18,18 @@ from quorate import (
     step_invariant,
 )
 from quorate.compiler.build import Build
-from quorate.formulas.encoding import Encoding
-from quorate.host.patience import OutOfPatience, Patience, go_on
-from quorate.language.finder import find_model
-from quorate.search.symmetry import by_z3, symmetry
+from quorate.host.deadline import OutOfPatience, Patience, go_on
+from quorate.language.loading.finder import find_model
+from quorate.search.symmetry import reduction, smt_check
+from quorate.smt.encoding import Encoding
 
 
 @pytest.fixture(autouse=True)
 def from_the_first_state_on(monkeypatch):
-    monkeypatch.setattr(symmetry, "LARGE", 1)
+    monkeypatch.setattr(reduction, "LARGE", 1)
     # z3 is asked at once, too
-    monkeypatch.setattr(symmetry, "HUGE", 1)
-    monkeypatch.setattr(symmetry, "ASKING_SHARE", float("inf"))
+    monkeypatch.setattr(reduction, "HUGE", 1)
+    monkeypatch.setattr(reduction, "ASKING_SHARE", float("inf"))
 
 
 class Relay(Model):
@@ -145,7 +145,7 @@ def test_z3_sees_that_the_order_of_a_loop_does_not_matter():
 def test_what_z3_has_found_out_before_changes_nothing(monkeypatch):
     """A check showed another trace once a search in a folder had asked z3 about the same model."""
     assert check(Votes, properties=[]).symmetry.nodes
-    monkeypatch.setattr(symmetry, "HUGE", 1_000)
+    monkeypatch.setattr(reduction, "HUGE", 1_000)
     assert not check(Votes, properties=[]).symmetry.nodes
 
 
@@ -159,10 +159,10 @@ def test_asking_z3_comes_to_an_end(what, monkeypatch, tmp_path):
         while True:
             go_on()
 
-    monkeypatch.setattr(by_z3, "execute", without_an_end)
+    monkeypatch.setattr(smt_check, "execute", without_an_end)
     by_share = what != "Ctrl-C"
-    monkeypatch.setattr(symmetry, "ASKING_SHARE", 0.001 if by_share else float("inf"))
-    monkeypatch.setattr(symmetry, "ASKING_LEAST", 0.05)
+    monkeypatch.setattr(reduction, "ASKING_SHARE", 0.001 if by_share else float("inf"))
+    monkeypatch.setattr(reduction, "ASKING_LEAST", 0.05)
     result = check(Votes, cache_dir=tmp_path, interrupted=lambda: not by_share and bool(made))
     assert made
     assert result.states.distinct == 13 if by_share else result.verdict.cause == "interrupted"

@@ -29,10 +29,10 @@ from quorate import (
     within,
 )
 from quorate.data.errors import DeclarationError, Exit, UsageError
-from quorate.data.reasons.unknown import FormulaTooLong
+from quorate.data.reasons.inconclusive import FormulaTooLong
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
-from quorate.language.source_text import run_text
-from quorate.runs.rerun_outcome import Gone, Still
+from quorate.execution.rerun_outcome import Gone, Still
+from quorate.language.source.parse_cache import run_text
 
 
 class Shop(Model):

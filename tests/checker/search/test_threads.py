@@ -10,12 +10,12 @@ from types import SimpleNamespace
 import pytest
 
 import quorate
+from quorate.codegen import kernel
+from quorate.codegen.kernel import Kernel, build_kernel
+from quorate.codegen.packing.layout import state_layout
 from quorate.data.errors import UsageError
 from quorate.data.results import Seconds
-from quorate.machine_code import kernel
-from quorate.machine_code.kernel import Kernel, build_kernel
-from quorate.machine_code.layout import state_layout
-from quorate.search import batches, expander, search
+from quorate.search import batches, bfs, expander
 from quorate_models.two_phase_commit import TwoPhaseCommit
 
 
@@ -92,7 +92,7 @@ class Switching:
         self.code, self.kernel = {}, None
         monkeypatch.setattr(kernel, "build_kernel", self.build)
         clock = SimpleNamespace(perf_counter=time.perf_counter, process_time=self.look)
-        monkeypatch.setattr(search, "time", clock)
+        monkeypatch.setattr(bfs, "time", clock)
 
     def look(self):
         self.now += 1
@@ -107,7 +107,7 @@ class Switching:
     def found(self, model, options, threads=1, *, long=float("inf")):
         """The result when a search is `long` after so much time."""
         self.now = 0
-        self.monkeypatch.setattr(search, "LONG_SECONDS", long)
+        self.monkeypatch.setattr(bfs, "LONG_SECONDS", long)
         result = found(model, options, threads)
         assert self.kernel.code.quick == (long == float("inf"))
         return result
@@ -144,8 +144,8 @@ def test_an_interrupt_behind_the_switch(in_small_batches, monkeypatch, searched)
 def test_time_that_is_spent_compiling_is_no_time_of_the_search(searched, tmp_path, monkeypatch):
     seconds = [0.0]
     clock = SimpleNamespace(perf_counter=lambda: seconds[0], process_time=time.process_time)
-    monkeypatch.setattr(search, "time", clock)
-    monkeypatch.setattr(search, "LONG_SECONDS", 0.0)
+    monkeypatch.setattr(bfs, "time", clock)
+    monkeypatch.setattr(bfs, "LONG_SECONDS", 0.0)
     optimise = Kernel.optimise
 
     def slowly(kernel):

@@ -10,14 +10,14 @@ from functools import partial
 
 import pytest
 
+from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.codegen.llvm.module import Module
+from quorate.codegen.property_memo import multiplier
 from quorate.data.errors import QuorateError
-from quorate.machine_code.jit import Compiled, compile_module
-from quorate.machine_code.lately import multiplier
-from quorate.machine_code.module import Module
-from quorate.search import visited as store_module
-from quorate.search.recent import RecentStates, recent_states
-from quorate.search.visited import SIFT_ARGUMENTS, VisitedStates
-from quorate.search.visited_code import emit_search
+from quorate.search import visited_set as store_module
+from quorate.search.recent_state_cache import RecentStates, recent_states
+from quorate.search.visited_set import SIFT_ARGUMENTS, VisitedStates
+from quorate.search.visited_set_codegen import emit_search
 
 State = tuple[int, ...]
 ACTIONS = 3

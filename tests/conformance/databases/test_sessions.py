@@ -7,8 +7,8 @@ from contextlib import ExitStack, closing, suppress
 import pytest
 
 from quorate import F, Int, IntegrityError, Model, MySQL, Node, Postgres, Record, Var, autocommit, table, transaction
+from quorate.execution.sql_sessions import sessions_of
 from quorate.language.database.sql import literal
-from quorate.runs.sessions import sessions_of
 
 psycopg = pytest.importorskip("psycopg")
 pymysql = pytest.importorskip("pymysql")

@@ -6,7 +6,7 @@ import pytest
 
 from quorate.data.errors import Exit
 from quorate_reports.agents.install import FOLDERS, SKILL
-from quorate_reports.cli.commands import COMMANDS
+from quorate_reports.cli.command_table import COMMANDS
 
 
 def test_the_skill_is_put_where_agents_look_for_it(quorate, tmp_path):

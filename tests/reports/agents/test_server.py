@@ -9,9 +9,9 @@ pytest.importorskip("mcp", reason="the extra mcp is not installed")
 
 from mcp import Client, StdioServerParameters
 
-from quorate_reports.agents.answers import MOST_LINES
-from quorate_reports.agents.process import ToolLimits
+from quorate_reports.agents.limited_process import ToolLimits
 from quorate_reports.agents.server import server
+from quorate_reports.agents.tool_results import MOST_LINES
 
 TOOLS = {"check", "prove", "diff", "mutate", "explain", "check_log", "language_help", "new_model", "mend", "receipt"}
 

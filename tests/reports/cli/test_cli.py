@@ -11,14 +11,14 @@ import pytest
 
 import quorate as library
 from quorate.data.errors import Exit, InternalError, LoadError, UsageError
-from quorate.data.reasons.unknown import Interrupted
+from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, Inconclusive
-from quorate.language.finder import shipped_names
-from quorate_reports.cli.commands import COMMANDS
-from quorate_reports.cli.problems import guarded
-from quorate_reports.cli.reading import read_trace
-from quorate_reports.text.text_page import TextPage
+from quorate.language.loading.finder import shipped_names
+from quorate_reports.cli.command_table import COMMANDS
+from quorate_reports.cli.error_handling import guarded
+from quorate_reports.cli.load_trace import read_trace
+from quorate_reports.text.console import TextPage
 
 SHIPPED = set(shipped_names())
 

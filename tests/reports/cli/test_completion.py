@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
-from quorate.language.finder import shipped_models
-from quorate_reports.cli.commands import COMMANDS
+from quorate.language.loading.finder import shipped_models
+from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.completion import SHELLS, candidates
 from quorate_reports.cli.declared_names import declared
 

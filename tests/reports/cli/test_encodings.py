@@ -15,13 +15,13 @@ from unicodedata import normalize
 import pytest
 
 from quorate.data.errors import Exit
-from quorate_reports.cli.reading import read_trace
+from quorate_reports.cli.load_trace import read_trace
+from quorate_reports.commands.mutation.survivors import read_survivors
+from quorate_reports.commands.suite.baseline import baseline_text, read_baseline
+from quorate_reports.commands.suite.config import read_suite
+from quorate_reports.commands.suite.runner import BaselineCounts
 from quorate_reports.formats.itf import trace_to_itf_json
 from quorate_reports.formats.trace_file import trace_to_json
-from quorate_reports.questions.mutate.survivors import read_survivors
-from quorate_reports.questions.suite.baseline import baseline_text, read_baseline
-from quorate_reports.questions.suite.entries import read_suite
-from quorate_reports.questions.suite.running import BaselineCounts
 
 SAVED = {
     "utf-8": str.encode,

@@ -9,7 +9,7 @@ import pytest
 from quorate import check
 from quorate.data.errors import NOTHING, Exit
 from quorate.data.verdict import worst
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 MODELS = """\
 from quorate import Bound, Int, Model, action, init, invariant, require, within

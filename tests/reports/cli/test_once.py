@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.compiler.bodies import BodyLowerer
+from quorate.compiler.lowering.bodies import BodyLowerer
 from quorate.search.exploration import Exploration
 
 TICKETS = '''\

@@ -6,7 +6,7 @@ import dataclasses
 import pytest
 
 from quorate.data.errors import UsageError
-from quorate_reports.cli.commands import COMMANDS
+from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.options import parse
 
 TEXTS = ("1", "crash=1", "text")

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from quorate import check
+from quorate.analyses.show.state_graph import MOST_AROUND, failure_graph
 from quorate.data.errors import Exit
-from quorate.language.finder import find_model
-from quorate.questions.show.state_graph import MOST_AROUND, failure_graph
-from quorate_reports.cli.saving import save_traces
+from quorate.language.loading.finder import find_model
+from quorate_reports.cli.save_trace import save_traces
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.svg import sequence_svg
 from quorate_reports.formats.trace_file import stem_of

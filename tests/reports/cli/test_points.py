@@ -6,7 +6,7 @@ import pytest
 
 from quorate import Bound, Int, Model, Param
 from quorate.data.errors import ParameterError, UsageError
-from quorate_reports.cli.points import MOST_POINTS, parse_points
+from quorate_reports.cli.parameter_sweeps import MOST_POINTS, parse_points
 from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
 
 

@@ -150,7 +150,7 @@ def test_an_interrupted_search_ends_with_its_counts(start, as_published):
 def test_the_screen_stays_free_of_what_is_not_needed():
     """Importing these takes longer than checking a small model."""
     heavy = ["graphviz", "llvmlite", "numpy", "z3", "jinja2", "hypothesis"]
-    names = ("cli.app", "questions.check.command", "questions.prove.command")
+    names = ("cli.app", "commands.check.command", "commands.prove.command")
     modules = ", ".join(f"quorate_reports.{name}" for name in names)
     code = f"import sys, {modules}; print(sorted({{*{heavy}}} & {{*sys.modules}}))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
@@ -171,9 +171,9 @@ def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(models
         "importlib.metadata",
         "rich.console",
         "html",
-        "quorate.compiler.catalogue",
+        "quorate.compiler.diagnostics",
         "quorate.language.database",
-        "quorate.machine_code.entry_points",
+        "quorate.codegen.entry_points",
     ]
     code = f"""
 import atexit, sys

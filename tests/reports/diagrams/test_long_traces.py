@@ -10,18 +10,18 @@ import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, action, receive, require
 from quorate.data.trace import StepData, Trace
-from quorate.runs.participants import Participants
-from quorate.runs.rerun import rerun
-from quorate.runs.run import Run
-from quorate_reports.diagrams.sequence import positions
+from quorate.execution.native_run import Run
+from quorate.execution.participants import Participants
+from quorate.execution.rerun import rerun
+from quorate_reports.diagrams.sequence import layout
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.svg import sequence_svg
 from quorate_reports.diagrams.sequence.text import write_sequence_report
 from quorate_reports.formats.itf import trace_to_itf
-from quorate_reports.formats.itf_reading import trace_from_itf
+from quorate_reports.formats.itf_reader import trace_from_itf
 from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.text.console import TextPage
 from quorate_reports.text.trace import write_trace_report
 
 LENGTH = 120
@@ -116,7 +116,7 @@ def runs():
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("way", WAYS)
 def test_twice_the_steps_take_twice_the_work(runs, way, monkeypatch):
-    monkeypatch.setattr(positions, "FAR", 20)
+    monkeypatch.setattr(layout, "FAR", 20)
     one, two = (lines(WAYS[way], run) for run in runs)
     assert one > LENGTH
     assert two < 2.2 * one

@@ -10,15 +10,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from quorate.data.trace import Fault, StepData, Trace
-from quorate_reports.cli.saving import save_traces
+from quorate_reports.cli.save_trace import save_traces
+from quorate_reports.diagrams.sequence.arrow_routing import crosses, way_past
 from quorate_reports.diagrams.sequence.diagram import MOST_LANES, sequence
-from quorate_reports.diagrams.sequence.flights import flights
 from quorate_reports.diagrams.sequence.labels import CHARACTER, SMALL
+from quorate_reports.diagrams.sequence.layout import layout
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
-from quorate_reports.diagrams.sequence.positions import layout
+from quorate_reports.diagrams.sequence.message_matching import flights
 from quorate_reports.diagrams.sequence.svg import CLAIM, DOC, sequence_svg
 from quorate_reports.diagrams.sequence.text import sequence_to_text
-from quorate_reports.diagrams.sequence.ways import crosses, way_past
 
 SVG = "{http://www.w3.org/2000/svg}"
 NASTY = ["a;b", "a#b", "end", '"q"', "<b>x</b>", "%%c", "wrap:y", "x\ny", "->>", "]]>", "\x00\x1b", "漢字" * 9, ""]

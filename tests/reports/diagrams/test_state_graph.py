@@ -10,16 +10,16 @@ from pathlib import Path
 import networkx
 import pytest
 
+from quorate.analyses.show.results import FLAGS, StateEdge, StateGraph, StateNode
 from quorate.data.errors import Exit, Span, UsageError
 from quorate.data.trace import Fault
-from quorate.questions.show.data import FLAGS, StateEdge, StateGraph, StateNode
 from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph import graphviz
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.json import graph_to_data, graph_to_graphml
 from quorate_reports.diagrams.state_graph.labels import MOST_LABELS, MOST_LINES, WIDEST, drawing
 from quorate_reports.diagrams.state_graph.text import write_graph
-from quorate_reports.text.text_page import TextPage
+from quorate_reports.text.console import TextPage
 
 SVG = "{http://www.w3.org/2000/svg}"
 PNG_SIGNATURE = b"\x89PNG\r\n\x1a\n"

@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Diagnostic, Exit, LoadError, ParameterError, Span
-from quorate.data.reasons.unknown import StoppedAtViolation
+from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.unproved import NoTimeLeft
 from quorate.data.reasons.vacuous import NoInvariant
 from quorate.data.trace import StepData
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
+from quorate_reports.formats.errored_check import Unchecked
 from quorate_reports.formats.github import check_annotations, command, diagnostic_annotations, error_annotations
 from quorate_reports.formats.junit import checks_to_junit, error_to_junit
-from quorate_reports.formats.unchecked import Unchecked
 
 RESULTS = ["holding", "bounded", "stopped", "violated"]
 AGAIN = "quorate check raft -p servers=3"

@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 
 from quorate.data.errors import Exit, UsageError
 from quorate.data.trace import Source, StepData, Trace
-from quorate_reports.cli.reading import read_trace
+from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.formats.itf import trace_to_itf, trace_to_itf_json
-from quorate_reports.formats.itf_reading import trace_from_itf
+from quorate_reports.formats.itf_reader import trace_from_itf
 from quorate_reports.formats.trace_file import DEEPEST, trace_to_json
 
 TRACES = ["trace", "fault_trace", "lasso", "cti_trace"]

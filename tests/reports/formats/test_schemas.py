@@ -9,7 +9,7 @@ import pytest
 from jsonschema import Draft202012Validator, ValidationError
 
 from quorate.data.errors import Exit
-from quorate_reports.cli.commands import COMMANDS
+from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.formats.proof_json import proof_result_to_data
 from quorate_reports.formats.schemas import names, schema
 from quorate_reports.formats.trace_file import trace_to_data

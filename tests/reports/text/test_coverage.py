@@ -8,9 +8,9 @@ import pytest
 
 from quorate.data.results import ActionCoverage
 from quorate.data.verdict import Violated
-from quorate_reports.questions.check.notes import never_happened
+from quorate_reports.commands.check.notes import never_happened
+from quorate_reports.text.console import TextPage
 from quorate_reports.text.details import write_details
-from quorate_reports.text.text_page import TextPage
 
 WATCHED = '''\
 from quorate import Int, Model, Node, Set, action, invariant, require

@@ -8,11 +8,11 @@ import pytest
 
 from quorate.data.reasons.advice import NextStep
 from quorate.data.verdict import Violated
-from quorate_reports.questions.check.notes import never_happened
-from quorate_reports.questions.check.sweep import write_sweep
+from quorate_reports.commands.check.notes import never_happened
+from quorate_reports.commands.check.sweep import write_sweep
+from quorate_reports.text.console import COLOURS, SHADES, TextPage
 from quorate_reports.text.details import write_details
 from quorate_reports.text.result import check_to_text
-from quorate_reports.text.text_page import COLOURS, SHADES, TextPage
 from quorate_reports.text.trace import trace_to_text, write_trace_report
 
 WIDTHS = [40, 80, 120]

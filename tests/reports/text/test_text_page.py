@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 from rich.console import Console
 from rich.text import Text
 
+from quorate_reports.text.console import BAD, COLOURS, GOOD, QUIET, PatientStream, TextPage
 from quorate_reports.text.styled import StyledText
-from quorate_reports.text.text_page import BAD, COLOURS, GOOD, QUIET, PatientStream, TextPage
 
 
 def test_a_page_may_go_after_the_stream_behind_it():

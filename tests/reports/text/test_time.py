@@ -1,11 +1,11 @@
 """How a trace shows time: each tick once, not as a change of every timer."""
 
 from quorate import Int, Map, Model, Node, Timer, action, check, invariant, require
+from quorate_reports.commands.show.view_options import view_of
 from quorate_reports.diagrams.sequence.diagram import sequence
 from quorate_reports.formats.itf import trace_to_itf
-from quorate_reports.formats.itf_reading import trace_from_itf
+from quorate_reports.formats.itf_reader import trace_from_itf
 from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
-from quorate_reports.questions.show.chosen_view import view_of
 from quorate_reports.text.view import View
 
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_reports.diagrams.pieces import named_pieces
+from quorate_reports.diagrams.text_spans import named_pieces
 from quorate_reports.text.values import changes, in_full, in_lines, printable, show
 
 names = st.from_regex(r"[a-z][a-z0-9_]{0,5}", fullmatch=True)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
-from quorate.data.reasons import real_code
+from quorate.data.reasons import conformance
 
 # -- a step cannot be taken
 
@@ -23,7 +23,11 @@ class DroppedByConstraint:
 
 
 WhyBlocked: TypeAlias = (
-    NoStepThere | DroppedByConstraint | real_code.StepBlocked | real_code.NoSuchMessage | real_code.NoSuchArguments
+    NoStepThere
+    | DroppedByConstraint
+    | conformance.StepBlocked
+    | conformance.NoSuchMessage
+    | conformance.NoSuchArguments
 )
 
 
@@ -35,7 +39,7 @@ def blocked_in_words(why: WhyBlocked) -> str:
         case DroppedByConstraint(constraint):
             return f"the constraint {constraint} drops the state it leads to"
         case _:
-            return real_code.in_words(why)
+            return conformance.in_words(why)
 
 
 # -- it runs to its end

@@ -8,24 +8,24 @@ from typing import Any
 
 from quorate.data.errors import DeclarationError, Diagnostic, LoadError
 from quorate.language.actions import action, require, within
-from quorate.language.database.blocks import CutStep
 from quorate.language.database.clients import Clients
-from quorate.language.database.cutting import MethodCutter
-from quorate.language.database.declared import Database, DatabaseTable, Postgres, Transaction
-from quorate.language.database.outside import statements_outside
+from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
+from quorate.language.database.foreign_keys import References
+from quorate.language.database.non_transactional_access import statements_outside
+from quorate.language.database.program_points import CutStep
 from quorate.language.database.properties import with_queries
-from quorate.language.database.reading import ADVISORY
-from quorate.language.database.references import References
+from quorate.language.database.query_parser import ADVISORY
+from quorate.language.database.split_transaction import MethodCutter
 from quorate.language.database.steps import steps_of
 from quorate.language.database.transactions import DatabaseTraits, helpers
 from quorate.language.database.variables import DatabaseVariables, put, put_table
 from quorate.language.declarations import Bool, Int, Record
-from quorate.language.made_functions import made_function
-from quorate.language.method_mistakes import StatementMistake
-from quorate.language.properties import Property
-from quorate.language.reserved import refused
-from quorate.language.titles import in_sql, title
-from quorate.language.written import statements
+from quorate.language.display_hints import in_sql, title
+from quorate.language.properties.base import Property
+from quorate.language.reserved_names import refused
+from quorate.language.transform.errors import StatementMistake
+from quorate.language.transform.generated_functions import made_function
+from quorate.language.transform.text_templates import statements
 
 NAMES = {"require_": require, "within_": within, "title_": title, "in_sql_": in_sql}
 """What the steps call, under names that no author's text has."""

@@ -6,10 +6,10 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from quorate.language.database.declared import Transaction
+from quorate.language.database.declarations import Transaction
 from quorate.language.database.variables import put
 from quorate.language.declarations import Declaration, Int, Node
-from quorate.language.reserved import refused
+from quorate.language.reserved_names import refused
 
 WAITS = re.compile(r'title_\(self, "waits for", (.+)\)')
 

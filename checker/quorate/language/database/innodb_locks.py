@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from quorate.language.database.indexes import TableIndex
+from quorate.language.database.innodb_indexes import TableIndex
 
 IN_THE_WAY = """
 v = self._TABLE_lock[r]

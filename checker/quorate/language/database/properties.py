@@ -8,12 +8,12 @@ from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any
 
-from quorate.language.database.declared import DatabaseTable
-from quorate.language.database.reading import QueryReader
-from quorate.language.made_functions import made_function
-from quorate.language.properties import Property
-from quorate.language.source_text import tree_in_text
-from quorate.language.written import expression
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.query_parser import QueryReader
+from quorate.language.properties.base import Property
+from quorate.language.source.parse_cache import tree_in_text
+from quorate.language.transform.generated_functions import made_function
+from quorate.language.transform.text_templates import expression
 
 ROWS = "for r_, row_ in TABLE.items() if row_ is not None and WHERE"
 FORMS = {"count": f"sum(1 {ROWS})", "len": f"sum(1 {ROWS})", "exists": f"any(True {ROWS})"}

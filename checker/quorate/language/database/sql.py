@@ -7,8 +7,8 @@ import enum
 from collections.abc import Iterable, Mapping
 from typing import Any, TypeAlias
 
-from quorate.language.database.declared import DatabaseTable
-from quorate.language.database.reading import ADVISORY, TableQuery
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.query_parser import ADVISORY, TableQuery
 from quorate.language.types import NodeValue
 
 SqlPart: TypeAlias = "str | ast.expr"

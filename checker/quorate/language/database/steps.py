@@ -5,13 +5,13 @@ from __future__ import annotations
 import ast
 import textwrap
 
-from quorate.language.blocks import BlockLeft
-from quorate.language.database.blocks import IDLE, CutStep, StepPlace
-from quorate.language.database.cutting import MethodCutter
-from quorate.language.database.innodb_statements import InnodbStatement
-from quorate.language.database.names import LearntLocal
-from quorate.language.database.reading import TableQuery
-from quorate.language.database.statements import StatementWriter
+from quorate.language.database.live_locals import LearntLocal
+from quorate.language.database.program_points import IDLE, CutStep, StepPlace
+from quorate.language.database.query_parser import TableQuery
+from quorate.language.database.split_transaction import MethodCutter
+from quorate.language.database.statements.innodb import InnodbStatement
+from quorate.language.database.statements.writer import StatementWriter
+from quorate.language.transform.continuations import BlockLeft
 
 LOST = """
 require_(self._lost < self._may_be_lost)

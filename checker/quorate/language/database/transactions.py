@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.language.database import innodb_locks, serializable, sqlite
-from quorate.language.database.declared import DatabaseTable
-from quorate.language.database.indexes import indexes_of
-from quorate.language.database.references import References
-from quorate.language.written import with_lines
+from quorate.language.database import innodb_locks
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.dialects import serializable, sqlite
+from quorate.language.database.foreign_keys import References
+from quorate.language.database.innodb_indexes import indexes_of
+from quorate.language.transform.text_templates import with_lines
 
 OLD = "self._TABLE_old[w][r].row if self._TABLE_old[w][r] is not None else "
 COMMIT = """

@@ -7,14 +7,14 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from quorate.language.collections import Map, Set
-from quorate.language.database.blocks import IDLE
-from quorate.language.database.declared import DatabaseTable
-from quorate.language.database.indexes import indexes_of
-from quorate.language.database.reading import ADVISORY, LastingName
-from quorate.language.database.references import References
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.foreign_keys import References
+from quorate.language.database.innodb_indexes import indexes_of
+from quorate.language.database.program_points import IDLE
+from quorate.language.database.query_parser import ADVISORY, LastingName
 from quorate.language.database.transactions import DatabaseTraits
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record
-from quorate.language.reserved import refused
+from quorate.language.reserved_names import refused
 
 
 class DatabaseVariables:

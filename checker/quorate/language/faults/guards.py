@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping, Sequence
 from quorate.data.errors import ParameterError, UsageError, listed, nearest
 from quorate.language.actions import Action
 from quorate.language.model import Model
-from quorate.language.processes.declared import Process
+from quorate.language.processes.declarations import Process
 from quorate.language.transform import fault_templates as templates
 from quorate.language.transform.syntax import conjunction, load, same_code
 from quorate.language.types import MapType, NetworkType, NodeType, OptionType, Type, node_types

@@ -12,17 +12,17 @@ from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.language.actions import ActionDeclaration, action, receive, require
-from quorate.language.contents import Contents, contents_meant
+from quorate.language.collection_arguments import Contents, contents_meant
 from quorate.language.declarations import Declaration, Message, Union
-from quorate.language.made_functions import made_function
-from quorate.language.method_mistakes import StatementMistake
-from quorate.language.processes.cutting import GeneratorCutter, place_name
-from quorate.language.processes.declared import DONE, Process, places_named
-from quorate.language.processes.places import YieldPlace
+from quorate.language.processes.declarations import DONE, Process, places_named
+from quorate.language.processes.split_generator import GeneratorCutter, place_name
+from quorate.language.processes.yield_points import YieldPlace
 from quorate.language.random_arguments import Random
-from quorate.language.reserved import refused
-from quorate.language.source_text import tree_in_text
+from quorate.language.reserved_names import refused
+from quorate.language.source.parse_cache import tree_in_text
 from quorate.language.transform import process_templates as templates
+from quorate.language.transform.errors import StatementMistake
+from quorate.language.transform.generated_functions import made_function
 
 
 def build_processes(model: type) -> None:

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from quorate.host.digest import digest
-from quorate.language.source_text import run_text
+from quorate.language.source.parse_cache import run_text
 from quorate.language.transform.substitution import substitute
 
 

@@ -11,7 +11,7 @@ import dataclasses
 from abc import ABC, abstractmethod
 from typing import ClassVar, NamedTuple, TypeVar
 
-from quorate.language.blocks import BlockLeft
+from quorate.language.transform.continuations import BlockLeft
 
 Node = TypeVar("Node", bound=ast.AST)
 Jump = ast.Return | ast.Break | ast.Continue

@@ -18,7 +18,7 @@ import functools
 from collections.abc import Callable
 from typing import Any, TypeAlias
 
-from quorate.language.source_text import tree_in_text
+from quorate.language.source.parse_cache import tree_in_text
 from quorate.language.transform.substitution import Part, TemplateError, identifiers, substitute
 
 Block: TypeAlias = Callable[[], None]

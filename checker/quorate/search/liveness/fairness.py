@@ -12,7 +12,7 @@ from quorate.compiler import ir
 from quorate.language.actions import Action
 from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
-from quorate.search.liveness.edges_code import Label
+from quorate.search.liveness.edges_codegen import Label
 from quorate.search.liveness.graph import Fairness
 
 MOST_VISITS = 200_000_000

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from quorate.language.actions import Fairness as Strength
-from quorate.language.fairness import FairTogether
 from quorate.language.model import Model
-from quorate.language.processes.declared import Process
+from quorate.language.processes.declarations import Process
+from quorate.language.properties.fairness import FairTogether
 from quorate.language.timers import lets_time_pass
 from quorate.search.liveness.fairness import Demand, Demands, Trials
 

@@ -11,14 +11,14 @@ from typing import Any, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
+from quorate.codegen.kernel_abi import Finding, Job, Live
 from quorate.data.errors import REPORT, InternalError
-from quorate.data.reasons.unknown import LimitReached
-from quorate.machine_code.job import Finding, Job, Live
+from quorate.data.reasons.inconclusive import LimitReached
 from quorate.search.batches import BLOCK
+from quorate.search.bfs import ROOT, Search
 from quorate.search.limits import StopAtLimit
-from quorate.search.liveness.edges_code import NOWHERE, Edges, labelling
-from quorate.search.liveness.graph_code import NO_EDGE, OUTSIDE, GraphCode, Mark, Pending
-from quorate.search.search import ROOT, Search
+from quorate.search.liveness.edges_codegen import NOWHERE, Edges, labelling
+from quorate.search.liveness.graph_codegen import NO_EDGE, OUTSIDE, GraphCode, Mark, Pending
 
 Bytes: TypeAlias = NDArray[np.uint8]
 Ids: TypeAlias = NDArray[np.uint32]

@@ -9,8 +9,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.data.errors import REPORT, InternalError
+from quorate.search.bfs import ROOT
 from quorate.search.liveness.graph import Earned, Fairness, Graph, GraphSearch, Subset
-from quorate.search.search import ROOT
 
 MOST_ENTRIES = 16
 """How many states of the loop's component, all equally near, are tried as the place where the loop begins."""

@@ -7,21 +7,21 @@ import dataclasses
 from collections.abc import Callable
 from typing import Any
 
-from quorate.data.reasons.runs import MOST_NAMED, LostForEver, NeverTaken, RunIsStuck, in_words
+from quorate.data.reasons.trace_notes import MOST_NAMED, LostForEver, NeverTaken, RunIsStuck, in_words
 from quorate.data.trace import Trace
-from quorate.language.exceptions import fault_of
+from quorate.execution.explain_property import Reason, because, explain_property, show
+from quorate.execution.explain_step import values_at
+from quorate.execution.lasso_evaluation import LassoTruth, may_change, unfair_to
+from quorate.execution.refinement_check import not_refined
 from quorate.language.model import Model
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
+from quorate.language.runtime_errors import fault_of
 from quorate.language.state import State, Transition
-from quorate.runs.attempt import values_at
-from quorate.runs.lassos import LassoTruth, may_change, unfair_to
-from quorate.runs.reason import Reason, because, explain_property, show
-from quorate.runs.refinements import not_refined
+from quorate.search.bfs import Search
 from quorate.search.liveness.fairness import Groups
 from quorate.search.liveness.lasso import Lasso
 from quorate.search.replay import Replay
-from quorate.search.search import Search
 
 """How many of the steps that never happen are named."""
 

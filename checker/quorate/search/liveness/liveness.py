@@ -14,17 +14,19 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.data.reasons.runs import FairnessHelps, NoFairnessHelps, Remark, in_words
-from quorate.data.reasons.unknown import BoundsMet, FormulaTooLong, RunsGoOn
+from quorate.codegen.batch_predicates import Bulk
+from quorate.data.reasons.inconclusive import BoundsMet, FormulaTooLong, RunsGoOn
+from quorate.data.reasons.trace_notes import FairnessHelps, NoFairnessHelps, Remark, in_words
 from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.language.model import Model
-from quorate.language.properties import Property
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Condition, premise_of
 from quorate.language.refinement import Refinement
-from quorate.language.temporal import Condition, premise_of
-from quorate.machine_code.bulk import Bulk
-from quorate.search.liveness.automaton import TooManyWays
+from quorate.search.bfs import Search
+from quorate.search.liveness.buchi import TooManyWays
+from quorate.search.liveness.fair_cycles import LoopFinder, LoopQuestion, of_states
 from quorate.search.liveness.fairness import (
     Demands,
     Groups,
@@ -36,12 +38,10 @@ from quorate.search.liveness.fairness import (
 )
 from quorate.search.liveness.fairness_advice import declarations
 from quorate.search.liveness.graph import Graph, Subset
-from quorate.search.liveness.images import MappingFails
 from quorate.search.liveness.lasso import Lasso, closed, from_the_start, path_to, shortest
 from quorate.search.liveness.lasso_replay import LassoReplay
-from quorate.search.liveness.loops import LoopFinder, LoopQuestion, of_states
+from quorate.search.liveness.mapped_states import MappingFails
 from quorate.search.liveness.refinement import RefinementSearch
-from quorate.search.search import Search
 
 
 class Liveness:

@@ -9,12 +9,12 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.data.reasons.unknown import LimitReached
-from quorate.language.temporal import Formula
+from quorate.data.reasons.inconclusive import LimitReached
+from quorate.language.properties.ltl import Formula
 from quorate.search.limits import StopAtLimit
-from quorate.search.liveness.automaton import Automaton, Move
+from quorate.search.liveness.buchi import Automaton, Move
 from quorate.search.liveness.graph import Earned, Graph, Subset, addresses
-from quorate.search.liveness.product_code import ProductCell, ProductCode
+from quorate.search.liveness.product_codegen import ProductCell, ProductCode
 
 FEW = 8
 """So many formulas about one state have a letter for each choice of their values; of more, those that occur have."""

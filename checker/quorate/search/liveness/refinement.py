@@ -12,21 +12,21 @@ from pathlib import Path
 
 import numpy as np
 
+from quorate.codegen.kernel import Kernel, kernel_of
+from quorate.codegen.kernel_abi import Live
 from quorate.compiler.build import Build
 from quorate.language.model import Model
-from quorate.language.places import declaration
 from quorate.language.refinement import Refinement
-from quorate.machine_code.job import Live
-from quorate.machine_code.kernel import Kernel, kernel_of
-from quorate.search.initial import initial
+from quorate.language.source.locations import declaration
+from quorate.search.bfs import ROOT, Search
+from quorate.search.initial_states import initial
 from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.liveness.fair_cycles import LoopQuestion
 from quorate.search.liveness.fairness import Groups, declared, told_apart
 from quorate.search.liveness.graph import Graph, Subset, addresses, packed_states
-from quorate.search.liveness.images import ImageMaker, Words
 from quorate.search.liveness.lasso import path_to
-from quorate.search.liveness.loops import LoopQuestion
-from quorate.search.liveness.refinement_code import RefinementCode
-from quorate.search.search import ROOT, Search
+from quorate.search.liveness.mapped_states import ImageMaker, Words
+from quorate.search.liveness.refinement_codegen import RefinementCode
 
 ONE_STEP = 2
 """The depth of a search that goes one step from where it begins."""

@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from quorate.codegen.kernel import ADDRESS, emitter_digest
+from quorate.codegen.kernel_abi import TooManyOrders
+from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.module import Module
+from quorate.codegen.packing.layout import state_layout
 from quorate.language.types import NodeType, Type
-from quorate.machine_code.jit import compile_module
-from quorate.machine_code.job import TooManyOrders
-from quorate.machine_code.kernel import ADDRESS, emitter_digest
-from quorate.machine_code.layout import state_layout
-from quorate.machine_code.module import Module
-from quorate.search.symmetry.renamings import renamings, starts
+from quorate.search.symmetry.permutations import renamings, starts
 
 BLOCK = 4096
 """How many states are weighed at a time."""
@@ -38,7 +38,7 @@ class CanonicalForm:
 
         def emit() -> Module:
             # what emits code is only loaded when something is compiled
-            from quorate.search.symmetry.canonical_code import emit_canonical
+            from quorate.search.symmetry.canonical_codegen import emit_canonical
 
             module = Module()
             emit_canonical(module, variables, nodes)

@@ -10,8 +10,15 @@ from functools import cached_property
 from typing import Literal
 
 from quorate.data.trace import Data, StepData, Trace
-from quorate_reports.diagrams.sequence.flights import IN_NETWORK, Fate, Flight, failing_step, flights, is_message
-from quorate_reports.diagrams.sequence.followed import FollowedVariable, following, messages_in
+from quorate_reports.diagrams.sequence.message_matching import (
+    IN_NETWORK,
+    Fate,
+    Flight,
+    failing_step,
+    flights,
+    is_message,
+)
+from quorate_reports.diagrams.sequence.tracked_variables import FollowedVariable, following, messages_in
 from quorate_reports.text.values import (
     Change,
     Labelled,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from quorate_reports.diagrams.pieces import folded
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
+from quorate_reports.diagrams.text_spans import folded
 from quorate_reports.text.columns import columns_of
 
 CHARACTER, SMALL = 7.85, 7.25

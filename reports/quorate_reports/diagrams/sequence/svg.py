@@ -7,10 +7,9 @@ from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise
 
-from quorate_reports.diagrams.pieces import Line, escape
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
 from quorate_reports.diagrams.sequence.labels import CHARACTER, SMALL, box_width, chip, chip_width, short_action
-from quorate_reports.diagrams.sequence.positions import (
+from quorate_reports.diagrams.sequence.layout import (
     BOX,
     GAP,
     LINE,
@@ -21,6 +20,7 @@ from quorate_reports.diagrams.sequence.positions import (
     layout,
 )
 from quorate_reports.diagrams.sequence.style import STYLE
+from quorate_reports.diagrams.text_spans import Line, escape
 
 HEAD = 38
 """The height of the names above the lanes."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.pieces import Line, Piece, change_pieces, named_pieces, wrapped
 from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow, Stretch, sequence
+from quorate_reports.diagrams.text_spans import Line, Piece, change_pieces, named_pieces, wrapped
+from quorate_reports.text.console import BAD, NEW, QUIET, TextPage
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import BAD, NEW, QUIET, TextPage
 from quorate_reports.text.trace import write_reasons, write_report
 from quorate_reports.text.view import View
 

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+from quorate.analyses.show.results import StateGraph
 from quorate.data.trace import Trace
-from quorate.questions.show.data import StateGraph
 from quorate_reports.diagrams.palette import LIGHT
-from quorate_reports.diagrams.pieces import escape, folded
 from quorate_reports.diagrams.state_graph.labels import (
     LEGEND,
     WIDEST,
@@ -15,6 +14,7 @@ from quorate_reports.diagrams.state_graph.labels import (
     Look,
     drawing,
 )
+from quorate_reports.diagrams.text_spans import escape, folded
 from quorate_reports.text.wording import GOOD_KINDS, claim
 
 FACE, MONO_FACE = "DejaVu Sans,Helvetica,Arial,sans-serif", "DejaVu Sans Mono,Menlo,Consolas,monospace"

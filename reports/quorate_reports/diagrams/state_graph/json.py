@@ -6,7 +6,7 @@ import json
 from typing import Any
 from xml.etree import ElementTree
 
-from quorate.questions.show.data import StateEdge, StateGraph, StateNode
+from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate_reports.text.values import printable, show, show_call
 
 FORMAT = "quorate-graph"

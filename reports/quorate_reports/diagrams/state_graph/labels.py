@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate.data.trace import Data
-from quorate.questions.show.data import StateEdge, StateGraph, StateNode
-from quorate_reports.diagrams.pieces import folded
+from quorate_reports.diagrams.text_spans import folded
 from quorate_reports.text.steps import assigned
 from quorate_reports.text.values import changes, printable, show, show_brief_call, show_parameters
 from quorate_reports.text.wording import count

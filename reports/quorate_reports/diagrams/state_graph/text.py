@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 
-from quorate.questions.show.data import StateGraph, StateNode
+from quorate.analyses.show.results import StateGraph, StateNode
+from quorate_reports.text.console import BAD, QUIET, WARN, TextPage
 from quorate_reports.text.styled import Part
-from quorate_reports.text.text_page import BAD, QUIET, WARN, TextPage
 from quorate_reports.text.trace import write_subject
 from quorate_reports.text.values import printable, show
 from quorate_reports.text.wording import count

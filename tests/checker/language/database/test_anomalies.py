@@ -9,7 +9,7 @@ import pytest
 
 from quorate import Bool, Int, MariaDB, Model, MySQL, Node, Postgres, Record, check, invariant, table, transaction
 from quorate.compiler.build import build_of
-from quorate.search.symmetry.by_text import told_apart
+from quorate.search.symmetry.static_check import told_apart
 
 
 class Stock(Model):

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.data.errors import LoadError
-from quorate.language.finder import find_model
+from quorate.language.loading.finder import find_model
 
 HEAD = """\
 from enum import Enum

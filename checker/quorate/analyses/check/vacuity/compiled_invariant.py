@@ -1,0 +1,29 @@
+"""An invariant together with its IR: the unit whose validity is decided."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from quorate.compiler import ir
+from quorate.compiler.compile import compile_conditions
+from quorate.language.model import Model
+from quorate.language.properties.base import Property
+
+
+@dataclass(frozen=True)
+class CompiledInvariant:
+    """An invariant or step invariant of a model instance; `compiled` is its IR, whose sites are in `system`."""
+
+    model: Model
+    invariant: Property
+    system: ir.System
+    compiled: ir.PropertyIR
+
+
+def conditions_of(model: Model, invariants: Sequence[Property]) -> list[CompiledInvariant]:
+    """Compile invariants of a model without its actions. Raises LoadError."""
+    system = compile_conditions(model, invariants)
+    return [
+        CompiledInvariant(model, prop, system, one) for prop, one in zip(invariants, system.properties, strict=True)
+    ]

@@ -1,0 +1,1 @@
+"""Lowering of Python syntax trees to the IR."""

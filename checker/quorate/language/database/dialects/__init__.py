@@ -1,0 +1,1 @@
+"""Isolation rules of each database."""

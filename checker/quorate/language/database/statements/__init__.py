@@ -1,0 +1,1 @@
+"""Generation of the step for each SQL statement."""

@@ -1,1 +1,0 @@
-"""What one can ask of a model: a folder for each question. `quorate_reports.questions` has the same ones."""

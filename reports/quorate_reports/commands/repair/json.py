@@ -1,0 +1,72 @@
+"""The answer of `mend` as JSON, and the changes in it as they are read again."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from quorate.data.errors import Exit
+from quorate.host.files import relative
+from quorate.language.source.edits import FileText, TextEdit
+from quorate_reports.commands.repair.code_advice import in_code
+
+if TYPE_CHECKING:
+    from quorate.analyses.repair.results import FileChange, Mend, MendResult
+
+
+def mend_to_data(result: MendResult, code: Exit, reproduce: str) -> dict[str, Any]:
+    """The answer as plain data."""
+    return {
+        "model": result.model,
+        "parameters": dict(result.parameters),
+        "broken": result.broken,
+        "tried": result.tried,
+        "shared": list(result.shared),
+        "stopped": result.stopped or None,
+        "changes": [_change_to_data(change) for change in result.changes],
+        "exit_code": int(code),
+        "reproduce": reproduce,
+    }
+
+
+def _change_to_data(change: Mend) -> dict[str, Any]:
+    return {
+        "places": [vars(place) for place in change.places],
+        "in_code": in_code(change),
+        "states": change.states,
+        "is_whole": change.is_whole,
+        "kinds_of_runs": change.runs,
+        "lost": [{"action": later, "after": first} for first, later in change.lost],
+        "never": [{"variable": name, "value": value} for name, value in change.never],
+        "cost": change.cost or None,
+        "files": [_file_to_data(file) for file in change.files],
+    }
+
+
+def _file_to_data(file: FileChange) -> dict[str, Any]:
+    return {
+        "file": relative(file.path),
+        "digest": FileText(file.path).digest,
+        "diff": file.diff(),
+        "edits": [vars(edit) for edit in file.edits],
+    }
+
+
+def known_change(report: Path, reproduce: str, number: int) -> list[FileChange] | None:
+    """A change in a report of the same command, if the files are still what they were."""
+    from quorate.analyses.repair.results import FileChange
+
+    try:
+        data = json.loads(report.read_text(encoding="utf-8"))
+        if data["reproduce"] != reproduce:
+            return None
+        found = []
+        for file in data["changes"][number - 1]["files"]:
+            path = Path(file["file"])
+            if FileText(path).digest != file["digest"]:
+                return None
+            found.append(FileChange(path, tuple(TextEdit(**edit) for edit in file["edits"])))
+        return found
+    except (OSError, ValueError, TypeError, KeyError, IndexError):
+        return None

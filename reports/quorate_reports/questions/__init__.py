@@ -1,1 +1,0 @@
-"""What one can ask, as a command: its options, its words and its pages. `quorate.questions` answers."""

@@ -1,0 +1,361 @@
+"""A proof states its bounds, and either excludes step failures, says that it assumes none, or reports one."""
+
+import pytest
+
+from quorate import (
+    Bag,
+    Bool,
+    Bound,
+    Int,
+    Map,
+    Model,
+    Node,
+    Option,
+    Param,
+    Seq,
+    Set,
+    Var,
+    Version,
+    action,
+    bounded_check,
+    check,
+    constraint,
+    eventually,
+    init,
+    invariant,
+    prove,
+    reachable,
+    require,
+    within,
+)
+from quorate.analyses.prove.lemmas.source_atoms import phrases_of
+from quorate.data.errors import Exit, LoadError
+from quorate_reports.formats.proof_json import proof_result_to_data
+
+
+class Lock(Model):
+    workers = Param(1, minimum=1)
+    Worker = Node(workers)
+    inside = Set(Worker, init=set())
+
+    def admit(self):
+        require(len(self.inside) == 0)
+
+    @action(w=Worker)
+    def enter(self, w):
+        require(w not in self.inside)
+        self.admit()
+        assert len(self.inside) == 0
+        self.inside.add(w)
+
+    @action(w=Worker)
+    def leave(self, w):
+        require(w in self.inside)
+        self.inside.discard(w)
+
+    @invariant
+    def alone(self):
+        return len(self.inside) <= 1
+
+
+class Asserts(Lock):
+    def admit(self):
+        pass
+
+
+class AssertsInLoop(Lock):
+    @action
+    def audit(self):
+        for a in self.Worker:
+            assert all(b == a or b not in self.inside for b in self.Worker)
+
+
+class Overflows(Lock):
+    count = Int(0, 1, init=0)
+    counted = Map(Lock.Worker, Bool(), init=False)
+
+    @action(w=Lock.Worker)
+    def note(self, w):
+        require(not self.counted[w])
+        self.counted[w] = True
+        self.count += 1
+
+
+class CountOverflows(Lock):
+    most = Param(1, minimum=1)
+    count = Int(0, most, init=0)
+    seen = Set(Lock.Worker, init=set())
+
+    @action(w=Lock.Worker)
+    def note(self, w):
+        self.seen.add(w)
+        self.count = len(self.seen)
+
+
+class CopyOverflows(Lock):
+    small = Param(1, minimum=1)
+    large = Param(1, minimum=1)
+    source = Set(Int(0, large), init=set())
+    target = Set(Int(0, small), init=set())
+
+    @action(value=Int(0, large))
+    def put(self, value):
+        self.source.add(value)
+
+    @action
+    def copy(self):
+        self.target = self.source
+
+
+class QueueOverflows(Lock):
+    queue = Seq(Lock.Worker, max_len=1, init=[])
+
+    @action(w=Lock.Worker)
+    def wait(self, w):
+        require(w not in self.queue)
+        self.queue.append(w)
+
+
+class BagOverflows(Lock):
+    waiting = Bag(Lock.Worker, capacity=1, init=[])
+
+    @action(w=Lock.Worker)
+    def wait(self, w):
+        require(w not in self.waiting)
+        self.waiting.add(w)
+
+
+class FailsWithMany(Lock):
+    @action
+    def audit(self):
+        assert self.workers < 20
+
+
+def proved(model, **options):
+    return prove(model, workers=1, **options)
+
+
+def test_a_proof_excludes_a_failing_assert():
+    result = proved(Lock, for_any=["workers"])
+    assert (result.unbounded, result.possible_failures, result.bounds) == (("workers",), (), ())
+    assert str(result).splitlines()[0] == "✓ alone is proved for any number of workers"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("model", "code"),
+    [
+        (Asserts, Exit.ASSERTION),
+        (AssertsInLoop, Exit.ASSERTION),
+        (Overflows, Exit.MODEL_FAULT),
+        (QueueOverflows, Exit.MODEL_FAULT),
+        (BagOverflows, Exit.MODEL_FAULT),
+    ],
+)
+def test_a_failure_with_one_more_worker_is_a_violation(model, code):
+    result = proved(model, for_any=["workers"])
+    assert (result.exit_code, result.parameters, result.unbounded) == (code, {"workers": 2}, ())
+    assert "proved" not in str(result)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("model", "free"), [(CountOverflows, ["workers", "most"]), (CopyOverflows, ["small", "large"])]
+)
+def test_a_range_that_depends_on_a_parameter_is_an_obligation(model, free):
+    assert proved(model, for_any=free).exit_code is Exit.MODEL_FAULT
+
+
+@pytest.mark.slow
+def test_a_constraint_that_fails_initially_is_a_load_error():
+    class Divides(Lock):
+        @constraint
+        def ratio(self):
+            return 1 // len(self.inside) > 0
+
+    for free in ([], ["workers"]):
+        with pytest.raises(LoadError, match="ratio fails in an initial state"):
+            proved(Divides, for_any=free)
+
+
+def test_a_failure_at_fixed_sizes_is_a_violation():
+    assert proved(Asserts(workers=2)).exit_code is Exit.ASSERTION
+    assert proved(Asserts(workers=1)).assert_proved().possible_failures == ()
+    assert "proved" not in str(check(Asserts(workers=2))).lower()
+
+
+@pytest.mark.slow
+def test_a_failure_beyond_the_search_qualifies_the_verdict():
+    result = proved(FailsWithMany, for_any=["workers"]).assert_proved()
+    assert [(one.action, one.kind) for one in result.possible_failures] == [("audit", "assert")]
+    assert "alone is proved for any number of workers, assuming no step fails" in str(result)
+    assert proof_result_to_data(result, reproduce="")["properties"][0]["proof"]["possible_failures"] == ["assert"]
+
+
+@pytest.mark.slow
+def test_a_lemma_is_proved_if_only_an_assert_needs_it():
+    @invariant
+    def equal(m):
+        return m.a == m.b
+
+    class Pair(Lock):
+        a = Bool(init=False)
+        b = Bool(init=False)
+
+        @action
+        def flip(self):
+            assert self.a == self.b
+            self.a = not self.a
+            self.b = not self.b
+
+    result = proved(Pair, for_any=["workers"], lemmas=[equal])
+    assert (result.possible_failures, [lemma.name for lemma in result.lemmas]) == ((), ["equal"])
+    assert proved(Pair, for_any=["workers"]).possible_failures
+
+
+class Ticks(Model):
+    most = Bound(3, minimum=1)
+    tick = Int(0, most, init=0)
+    started = Bool(init=False)
+
+    @action
+    def advance(self):
+        within(self.tick < self.most)
+        self.tick += 1
+        self.started = True
+
+    @invariant
+    def ticks_after_start(self):
+        return self.started or self.tick == 0
+
+
+class ExpiresAtBound(Ticks):
+    @action
+    def expire(self):
+        require(self.tick > self.most)
+        self.started = False
+
+
+class BoundedStart(Ticks):
+    other = Int(0, 3, init=0)
+
+    @init(value=Int(0, 3))
+    def begin(self, value):
+        within(value < 2)
+        self.other = value
+
+
+class Constrained(Model):
+    n = Int(0, 9, init=0)
+
+    @constraint
+    def near(self):
+        return self.n < 3
+
+    @action
+    def grow(self):
+        self.n += 1
+
+    @invariant
+    def small(self):
+        return self.n < 5
+
+    @eventually
+    def grows(self):
+        return self.n > 0
+
+    @reachable
+    def two(self):
+        return self.n == 2
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    ("model", "free", "restricting"),
+    [
+        (Ticks, ["most"], ()),
+        (Ticks, [], ("self.tick < self.most",)),
+        (BoundedStart, ["most"], ("value < 2",)),
+        (ExpiresAtBound, ["most"], ("self.tick < self.most",)),
+        (Constrained, [], ("near",)),
+    ],
+)
+def test_a_bound_restricts_a_proof_unless_its_parameter_is_free_and_only_a_limit(model, free, restricting):
+    result = proved(model, for_any=free)
+    assert result.properties[0].proof.bounds == restricting
+    assert tuple(bound.condition for bound in result.bounds if not bound.lifted_by) == restricting
+    assert all(bound.condition in str(result) for bound in result.bounds)
+    if result:
+        assert ("within the bounds" in str(result).splitlines()[0]) == bool(restricting)
+
+
+def test_a_bounded_search_states_the_bounds_of_its_proofs():
+    assert bounded_check(Constrained, max_depth=2).properties["small"].proof.bounds == ("near",)
+
+
+def test_a_bounded_search_reports_a_constraint_that_fails():
+    class Divides(Constrained):
+        def near(self):
+            return 6 // (2 - self.n) > 0
+
+    assert bounded_check(Divides, max_depth=4).exit_code is Exit.MODEL_FAULT
+
+
+def test_the_lemma_search_tries_a_helper_that_only_guards_a_branch():
+    class Tally(Lock):
+        acks = Set(Lock.Worker, init=set())
+        denials = Set(Lock.Worker, init=set())
+
+        def majority(self, some):
+            return 2 * len(some) > len(self.Worker)
+
+        @action(w=Lock.Worker)
+        def ack(self, w):
+            if not self.majority(self.acks):
+                self.acks.add(w)
+
+    texts = {phrase.text for phrase in phrases_of(Tally())}
+    assert {f"2 * len(m.{name}) > len(m.Worker)" for name in ("acks", "denials")} <= texts
+
+
+@pytest.mark.parametrize(("extreme", "is_true"), [("least", True), ("greatest", False)])
+def test_an_extreme_with_the_default_none_has_a_formula(extreme, is_true):
+    class Smallest(Model):
+        seen = Set(Int(0, 3), init=set())
+        best = Var(Option(Int(0, 3)), init=None)
+
+        @action(value=Int(0, 3))
+        def add(self, value):
+            self.seen.add(value)
+            if self.best is None or value < self.best:
+                self.best = value
+
+        @invariant
+        def least(self):
+            return self.best == min(self.seen, default=None)
+
+        @invariant
+        def greatest(self):
+            return self.best == max(self.seen, default=None)
+
+    assert proved(Smallest, properties=[extreme]).exit_code is (Exit.HOLDS if is_true else Exit.SAFETY)
+
+
+def test_skipped_properties_are_named():
+    assert "Skipped, use `quorate check`: grows (liveness); two (reachability)" in str(proved(Constrained))
+    assert proved(Constrained, properties=["small"]).skipped == ()
+
+
+class Terms(Lock):
+    Term = Version(3)
+    term = Map(Lock.Worker, Term, init=0)
+
+    @action(w=Lock.Worker)
+    def begin(self, w):
+        self.term[w] = self.Term.new()
+
+
+def test_a_version_is_refused_at_its_declaration():
+    with pytest.raises(LoadError) as refusal:
+        proved(Terms, for_any=["workers"])
+    assert [one.span.source_line().split()[0] for one in refusal.value.diagnostics] == ["term"]

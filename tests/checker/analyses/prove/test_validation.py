@@ -1,0 +1,313 @@
+"""The parameterized encoder proves no false claim, and validation catches it if it does."""
+
+from enum import Enum
+
+import pytest
+
+import quorate
+from quorate import (
+    Bag,
+    Bool,
+    Int,
+    Map,
+    Model,
+    Node,
+    Option,
+    Param,
+    Record,
+    Seq,
+    Set,
+    action,
+    init,
+    invariant,
+    require,
+    step_invariant,
+)
+from quorate.analyses.prove.parameterized import (
+    cardinality,
+    loops,
+    prover,
+    scalar_encodings,
+    statements,
+    sum_abstraction,
+)
+from quorate.analyses.prove.parameterized.query_solver import AnyAsker
+from quorate.analyses.prove.parameterized.validation.validate import validate
+from quorate.compiler.build import Build
+from quorate.data.errors import InternalError
+from quorate.data.verdict import Proved
+from quorate.language.types import SeqType
+from quorate.smt.terms import less
+
+
+def attempt(model):
+    return prover.prove_for_any(
+        Build(model), model.model_properties(), (), ["nodes"],
+        query_time=2, workers=1, stopped=lambda: False, told=lambda line: None,
+    )  # fmt: skip
+
+
+def validated(model):
+    asker = AnyAsker(Build(model), model.model_properties(), ["nodes"])
+    assert not any(asker.without_formula())
+    goals = range(len(asker.properties))
+    assert not any(map(asker.refused, goals))
+    return validate(asker, model(), goals)
+
+
+class Nodes(Model):
+    nodes = Param(3, minimum=1)
+    N = Node(nodes)
+
+
+class Rounds(Nodes):
+    """Violated with 5 nodes."""
+
+    asked = Seq(Set(Nodes.N), 1, init=[set()])
+
+    @action
+    def ask_everybody(self):
+        for n in self.N:
+            self.asked[0].add(n)
+
+    @invariant
+    def at_most_four(self):
+        return all(len(group) <= 4 for group in self.asked)
+
+
+class Switches(Nodes):
+    on = Map(Nodes.N, Bool(), init=False)
+
+    @action(n=Nodes.N)
+    def switch(self, n):
+        self.on[n] = not self.on[n]
+
+
+class Power(Switches):
+    """Violated with 5 nodes."""
+
+    @invariant
+    def fits(self):
+        return sum(2 * int(self.on[n]) for n in self.N) <= self.nodes + 4
+
+
+class Coin(Enum):
+    PENNY = 1
+    DIME = 2
+
+
+class Purse(Nodes):
+    """Violated by three equal coins."""
+
+    coins = Bag(Coin, 3, init=())
+    counted = Int(0, 3, init=0)
+
+    @action(coin=Coin)
+    def earn(self, coin):
+        self.coins.add(coin)
+
+    @action
+    def count(self):
+        self.counted = 0
+        for _ in self.coins:
+            self.counted += 1
+
+    @invariant
+    def at_most_two(self):
+        return self.counted <= 2
+
+
+class Widened(Nodes):
+    """Violated at once: 3 is not in Small."""
+
+    Small = Int(0, 1)
+    numbers = Set(Int(0, 3), init={3})
+
+    @action
+    def reset(self):
+        self.numbers = set(self.Small)
+
+    @invariant
+    def has_three(self):
+        return 3 in self.numbers
+
+
+class NamedLikeALabel(Nodes):
+    """Violated at once."""
+
+    hypothesis0 = Bool(init=False)
+    done = Bool(init=False)
+
+    @action
+    def finish(self):
+        require(not self.hypothesis0)
+        self.done = True
+
+    @invariant
+    def never_done(self):
+        return not self.done
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", [Rounds, Power, Purse, Widened, NamedLikeALabel])
+def test_a_false_claim_is_not_proved(model):
+    assert not attempt(model).goals
+
+
+def drop_factor(monkeypatch):
+    summed_over = cardinality.Count.summed_over
+    monkeypatch.setattr(
+        cardinality.Count,
+        "summed_over",
+        lambda self, *domain: summed_over(cardinality.Count(self.groups, self.more), *domain),
+    )
+
+
+def skip_sequences(monkeypatch):
+    def gathered(variables, kind, before, turn):
+        return before if isinstance(kind, SeqType) else loops.gathered(variables, kind, before, turn)
+
+    monkeypatch.setattr(statements, "gathered", gathered)
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    ("model", "plant", "message"),
+    [
+        (Power, drop_factor, "fits is False, but its formula is True"),
+        (Rounds, skip_sequences, "gives asked a different"),
+    ],
+)
+def test_validation_alone_catches_a_planted_bug(model, plant, message, monkeypatch):
+    plant(monkeypatch)
+    with pytest.raises(InternalError, match=message):
+        attempt(model)
+    monkeypatch.setattr(prover, "validate", lambda *_: None)
+    assert attempt(model).goals
+
+
+def test_validation_catches_a_false_axiom(monkeypatch):
+    def describe(self, total):
+        self.world.note(less(total.number, 3), total.number.decl())
+
+    monkeypatch.setattr(sum_abstraction.Totals, "_describe", describe)
+    with pytest.raises(InternalError, match="the axiom"):
+        validated(Power)
+
+
+def test_validation_catches_a_wrong_initial_value(monkeypatch):
+    monkeypatch.setattr(scalar_encodings.AnyBool, "initial", lambda self, value: True)
+    with pytest.raises(InternalError, match="the initial condition gives on a different value"):
+        validated(Power)
+
+
+class Overflows(Nodes):
+    count = Int(0, 1, init=0)
+
+    @action
+    def increment(self):
+        self.count += 1
+
+
+def test_validation_catches_a_lost_failure(monkeypatch):
+    assert validated(Overflows)["failures"]
+    monkeypatch.setattr(statements.AnyExecutor, "fail_if", lambda self, condition, site: None)
+    with pytest.raises(InternalError, match="fails, but not in its formula"):
+        validated(Overflows)
+
+
+class Safe(Nodes):
+    code = Map(Nodes.N, Int(0, 999), init=...)
+    is_open = Bool(init=False)
+
+    @init(first=Int(0, 3))
+    def begin(self, first):
+        self.code = {n: first for n in self.N}  # noqa: C420 - the modelling language has no dict.fromkeys
+
+    @action(n=Nodes.N, guess=Int(0, 999))
+    def unlock(self, n, guess):
+        require(guess == 271 and self.code[n] == guess + 43)
+        self.is_open = True
+
+    @step_invariant
+    def stays_open(old, new):  # noqa: N805 - a step invariant takes two states
+        return new.is_open or not old.is_open
+
+
+def test_validation_reaches_an_action_that_random_states_do_not_enable():
+    checked = validated(Safe)
+    assert min(checked["action unlock"], checked["initial states"], checked["property stays_open"]) >= 1
+
+
+class Leaders(Switches):
+    def switch(self, n):
+        require(not any(self.on[k] for k in self.N))
+        self.on[n] = True
+
+    @invariant
+    def one_leader(self):
+        leaders = [n for n in self.N if self.on[n]]
+        return all(a == b for a in leaders for b in leaders) and len(leaders) <= 1
+
+
+class FirstLeader(Leaders):
+    def one_leader(self):
+        leaders = [n for n in self.N if self.on[n]]
+        return len(leaders) == 0 or self.on[leaders[0]]
+
+
+def test_a_filtered_list_supports_iteration_but_not_indexing():
+    assert [goal.name for goal in attempt(Leaders).goals] == ["one_leader"]
+    [refusal] = attempt(FirstLeader).refused
+    assert "use a set comprehension" in refusal.message
+
+
+class Highest(Nodes):
+    level = Map(Nodes.N, Int(0, 2), init=0)
+    top = Option(Int(0, 2), init=None)
+
+    @action(n=Nodes.N)
+    def rise(self, n):
+        self.level[n] = 2
+        self.top = max((self.level[k] for k in self.N if self.level[k] > 0), default=None)
+
+    @invariant
+    def top_is_two(self):
+        return self.top is None or self.top == 2
+
+
+@pytest.mark.parametrize("for_any", [(), ("nodes",)])
+def test_a_maximum_may_default_to_none(for_any):
+    assert isinstance(quorate.prove(Highest, for_any=for_any, workers=1).verdict, Proved)
+
+
+class Levels(Nodes):
+    Level = Int(0, Nodes.nodes)
+    levels = Set(Level, init=set())
+
+    @action
+    def fill(self):
+        self.levels = set(self.Level)
+
+    @invariant
+    def all_or_nothing(self):
+        return all(0 in self.levels for _ in self.levels)
+
+
+class CountsPairs(Levels):
+    Pair = Record(node=Nodes.N, level=Levels.Level)
+
+    def all_or_nothing(self):
+        return len(self.levels) <= len(self.Pair)
+
+
+def test_a_model_that_compiles_only_with_values_is_refused_and_not_an_error():
+    assert attempt(Levels).goals
+    [refusal] = attempt(CountsPairs).refused
+    assert "how many values Pair has" in refusal.message
+
+
+@pytest.mark.slow
+def test_a_claim_that_is_false_only_from_five_nodes_on_is_found_violated():
+    result = quorate.prove(Power, for_any=["nodes"])
+    assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)

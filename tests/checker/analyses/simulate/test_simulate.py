@@ -1,0 +1,345 @@
+"""Random walks: the same for a seed however many threads take them, fair, and never a proof. What they find is shorter
+afterwards, and true natively."""
+
+import itertools
+from dataclasses import replace
+
+import pytest
+
+import quorate
+from quorate import Int, Map, Model, Node, action, constraint, eventually, init, invariant, reachable, require, within
+from quorate import step_invariant as of_steps
+from quorate.analyses.simulate import walks
+from quorate.analyses.simulate.walks import Walker
+from quorate.codegen.kernel import build_kernel
+from quorate.compiler.compile import compile_model
+from quorate.data.errors import Exit, ParameterError, UsageError
+from quorate.data.results import Seconds
+from quorate.language.loading.finder import find_model
+
+
+class Locks(Model):
+    """A combination lock: four wheels, and one way to open it. Everything else that is turned is noise."""
+
+    Wheel = Node(4, symmetric=False)
+    dial = Map(Wheel, Int(0, 5), init=0)
+    noise = Int(0, 50, init=0)
+    quiet = Int(0, 1, init=0)
+
+    @action(w=Wheel)
+    def turn(self, w):
+        require(self.dial[w] < 5)
+        self.dial[w] += 1
+
+    @action(by=Int(1, 3))
+    def hum(self, by):
+        within(self.noise < 45)
+        self.noise += by
+
+    @action()
+    def rest(self):
+        require(self.noise > 50)
+        self.quiet = 1
+
+    @reachable
+    def half_open(self):
+        return any(self.dial[w] == 2 for w in self.Wheel)
+
+    @reachable
+    def deafening(self):
+        return self.noise > 49
+
+
+class Opened(Locks):
+    """One that should stay closed."""
+
+    @invariant
+    def closed(self):
+        return not all(self.dial[w] == w.index + 1 for w in self.Wheel)
+
+
+class Jumps(Locks):
+    """A rule about steps, which the last turn of a wheel breaks."""
+
+    @of_steps
+    def no_last_turn(self, new):
+        return all(self.dial[w] < 4 or new.dial[w] == self.dial[w] for w in self.Wheel)
+
+
+class Bursts(Locks):
+    """A wheel that can be turned too far."""
+
+    @action(w=Locks.Wheel)
+    def turn(self, w):
+        self.dial[w] += 1
+
+
+class Corner(Model):
+    """Steps to the right and down, to a corner where nothing goes on."""
+
+    x = Int(0, 3, init=0)
+    y = Int(0, 3, init=0)
+
+    @action()
+    def right(self):
+        require(self.x < 3)
+        self.x += 1
+
+    @action()
+    def down(self):
+        require(self.y < 3)
+        self.y += 1
+
+    @invariant
+    def inside(self):
+        return self.x + self.y <= 6
+
+
+def without_time(result):
+    return replace(result, seconds=Seconds(0, 0, 0, 0), memory_bytes=0, walks=replace(result.walks, seconds=0))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", [Opened, Jumps, Bursts, Locks, Corner])
+def test_a_seed_gives_the_same_whatever_the_threads(model):
+    alone, *others = [quorate.simulate(model, seed=3, walks=5_000, depth=30, threads=threads) for threads in (1, 2, 3)]
+    assert [without_time(other) for other in others] == [without_time(alone)] * 2
+    assert alone.walks.steps > 1_000
+
+
+def test_another_seed_gives_other_walks_and_none_gives_new_ones():
+    one, other = (quorate.simulate(Locks, seed=seed, walks=100) for seed in (1, 2))
+    assert one.actions != other.actions
+    seeds = {quorate.simulate(Locks, walks=1).walks.seed for _ in range(5)}
+    assert len(seeds) > 1
+
+
+@pytest.mark.parametrize(
+    ("model", "options", "steps", "code"),
+    [
+        # by hand: the turns that are needed, and no noise
+        (Opened, {}, 1 + 2 + 3 + 4, Exit.SAFETY),
+        (Jumps, {}, 5, Exit.SAFETY),
+        (Bursts, {}, 5, Exit.MODEL_FAULT),
+        (Corner, {"deadlock": True}, 6, Exit.DEADLOCK),
+    ],
+)
+def test_what_is_found_is_as_short_as_can_be(model, options, steps, code):
+    result = quorate.simulate(model, seed=1, walks=100_000, **options)
+    assert result.exit_code == code
+    assert len(result.trace) == 1 + steps
+
+
+def test_that_nothing_is_found_proves_nothing():
+    result = quorate.simulate(Corner, seed=1, walks=2_000)
+    assert (result.exit_code, result.verdict.name) == (Exit.INCONCLUSIVE, "inconclusive")
+    assert not result
+    assert (result.walks.count, result.walks.longest, result.walks.steps) == (2_000, 6, 12_000)
+    assert result.states.terminal == 2_000
+
+
+def test_what_was_never_seen():
+    result = quorate.simulate(Locks, seed=1, walks=3_000, depth=40)
+    assert [one.name for one in result.actions if not one.generated] == ["rest"]
+    assert result.unchanged == ("quiet",)
+    assert [(item.name, item.verdict.name) for item in result.properties] == [
+        ("half_open", "holds"),
+        ("deafening", "inconclusive"),
+    ]
+    assert 2 in result.properties["half_open"].witness[-1].state.dial.values()
+    assert {point.condition: point.suspicion for point in result.coverage}["self.noise > 50"] == "never true"
+    assert result.cuts
+
+
+class Draws(Model):
+    """One step, of one of two actions, one of which has four choices."""
+
+    drawn = Int(0, 5, init=0)
+
+    @action()
+    def one(self):
+        require(self.drawn == 0)
+        self.drawn = 1
+
+    @action(which=Int(2, 5))
+    def another(self, which):
+        require(self.drawn == 0)
+        self.drawn = which
+
+
+def walker(model, depth):
+    kernel = build_kernel(compile_model(model), None)
+    return Walker(kernel, 7, depth), kernel, [kernel.codec.encode(state) for state in model.initial_states()]
+
+
+def test_an_action_is_drawn_first_and_then_its_arguments(monkeypatch):
+    """However many choices of arguments an action has, the others are taken too."""
+    taker, _, starts = walker(Draws(), 1)
+    block = walks.WalkBlock(0, 1, starts)
+    ends = [taker.path(block, number, 1)[-1][0] for number in range(8_000)]
+    shares = [ends.count(value) / len(ends) for value in range(1, 6)]
+    # the weights are powers of two, drawn alike for both actions
+    assert shares == pytest.approx([1 / 2, *[1 / 8] * 4], abs=0.02)
+
+
+class Starts(Corner):
+    @init(x=Int(0, 3), y=Int(0, 3))
+    def anywhere(self, x, y):
+        require(x != y)
+        self.x, self.y = x, y
+
+
+def test_each_walk_is_a_run_of_the_model_and_the_same_by_itself(monkeypatch):
+    model = Starts()
+    taker, kernel, initial = walker(model, 4)
+    beside = {}
+    block = walks.WalkBlock(0, 50, initial)
+    for steps, left in taker._steps(block):
+        for place in range(left):
+            number = taker.walks[place * walks.WalkCell.CELLS]
+            beside[number, steps] = tuple(taker.states[place * taker.words : (place + 1) * taker.words])
+    starts = set()
+    for number in range(50):
+        path = taker.path(block, number, 4)
+        assert path == [beside[number, steps] for steps in range(len(path))]
+        states = [kernel.codec.decode(words, model.variables) for words in path]
+        starts.add(states[0])
+        assert states[0] in model.initial_states()
+        for old, new in itertools.pairwise(states):
+            assert new in [step.state for step in model.successors(old)]
+    assert len(starts) == 12
+
+
+class Anywhere(Model):
+    """It begins in any of nearly 16 million states."""
+
+    Lamp = Node(6)
+    hue = Map(Lamp, Int(0, 15), init=...)
+
+    @init(hue=Map(Lamp, Int(0, 15)))
+    def shone(self, hue):
+        require(sum(hue[lamp] for lamp in self.Lamp) > 20)
+        self.hue = hue
+
+    @action(lamp=Lamp)
+    def dim(self, lamp):
+        require(self.hue[lamp] > 0)
+        self.hue[lamp] -= 1
+
+    @invariant
+    def some_light(self):
+        return sum(self.hue[lamp] for lamp in self.Lamp) > 20 or any(self.hue[lamp] == 0 for lamp in self.Lamp)
+
+
+@pytest.mark.slow
+def test_walks_begin_anywhere_where_nobody_could_list_the_beginnings():
+    one, again, other = (quorate.simulate(Anywhere, seed=seed, walks=2_000) for seed in (1, 1, 2))
+    assert one.trace == again.trace != other.trace
+    assert one.exit_code == Exit.SAFETY
+
+
+class Crowded(Locks):
+    @constraint
+    def calm(self):
+        return self.noise < 4
+
+
+@pytest.mark.slow
+def test_walks_stay_within_constraints(monkeypatch):
+    monkeypatch.setattr(walks, "ROOM", 2)
+    result = quorate.simulate(Crowded, seed=1, walks=2_000, properties=["half_open"])
+    assert result.cuts[0].condition == "calm"
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("bug", ["paxos:HalfIsEnough", "two-phase-commit:EagerCommit", "raft-election:ForgetfulVoter"])
+def test_known_bugs_are_found(bug):
+    model = find_model(bug)
+    result = quorate.simulate(model(**model.expected.found_at), seed=1, walks=50_000)
+    shortest = quorate.check(model(**model.expected.found_at), properties=[result.trace.property])
+    assert len(shortest.trace) <= len(result.trace) <= len(shortest.trace) + 2
+
+
+class Arrives(Model):
+    """Asks about runs only."""
+
+    x = Int(0, 3, init=0)
+
+    @action()
+    def go(self):
+        require(self.x < 3)
+        self.x += 1
+
+    @eventually
+    def arrives(self):
+        return self.x == 3
+
+
+def test_properties_of_runs_are_left_to_a_search():
+    result = quorate.simulate(Arrives, seed=1, walks=10)
+    assert (result.exit_code, result.properties) == (Exit.VACUOUS, ())
+    with pytest.raises(ParameterError, match="arrives"):
+        quorate.simulate(Arrives, seed=1, walks=10, properties=["arrives"])
+
+
+class Stuck(Corner):
+    """Nothing can ever happen."""
+
+    x = Int(0, 3, init=3)
+    y = Int(0, 3, init=3)
+
+
+class Unborn(Starts):
+    """No state is an initial one."""
+
+    @init(x=Int(0, 3), y=Int(0, 3))
+    def anywhere(self, x, y):
+        require(x > y and y > x)
+
+
+@pytest.mark.parametrize("model", [Stuck, Unborn])
+def test_a_model_in_which_nothing_happens_is_vacuous(model):
+    assert quorate.simulate(model, seed=1, walks=10).exit_code == Exit.VACUOUS
+
+
+def test_bad_input_is_refused():
+    for wrong in ({"depth": 0}, {"threads": 0}, {"max_time": 0.0}, {"walks": 0}):
+        with pytest.raises(UsageError):
+            quorate.simulate(Corner, **wrong)
+
+
+def test_an_interrupt_ends_it_with_what_there_is():
+    asked = itertools.count()
+    result = quorate.simulate(Locks, seed=1, interrupted=lambda: next(asked) > 20, threads=1)
+    assert result.exit_code == Exit.INCONCLUSIVE
+    assert result.walks.count > 0
+
+
+class Waiting(Model):
+    """One property of states, and one of runs, which walks cannot decide: they once said nothing of it."""
+
+    n = Int(0, 2, init=0)
+
+    @action(fair="weak")
+    def step(self):
+        require(self.n < 1)
+        self.n += 1
+
+    @invariant
+    def small(self):
+        return self.n <= 2
+
+    @eventually
+    def gets_there(self):
+        return self.n == 2
+
+
+def test_what_walks_do_not_look_at_is_named():
+    result = quorate.simulate(Waiting, seed=1, walks=10)
+    assert {item.name: item.verdict.name for item in result.properties} == {
+        "small": "inconclusive", "gets_there": "inconclusive",
+    }  # fmt: skip
+    assert "gets_there" in str(result)
+    assert [item.name for item in quorate.simulate(Waiting, seed=1, walks=10, properties=["small"]).properties] == [
+        "small"
+    ]

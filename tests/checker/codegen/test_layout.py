@@ -1,0 +1,228 @@
+"""The packed form of random types: each value has one encoding, no two share one, and it comes back as it was."""
+
+import pickle
+
+import pytest
+from hypothesis import assume, given, settings
+from hypothesis import strategies as st
+
+import quorate as declare
+from quorate.analyses.conformance.observation_masks import UnlikeAll, known
+from quorate.codegen.packing.codec import StateCodec, decode, encode
+from quorate.codegen.packing.layout import narrow, state_layout, width, words
+from quorate.data.errors import LoadError, ParameterError
+from quorate.execution.partial_state_match import fits
+from quorate.language.collections import must_be_ordered
+from quorate.language.declarations import Resolver
+from quorate.language.state import State
+from quorate.language.types import (
+    BagType,
+    IntType,
+    MapType,
+    NetworkType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    UnionType,
+)
+
+FEW = settings(max_examples=15)
+
+
+def named(kind, name):
+    kind.name = name
+    return kind
+
+
+def node(n):
+    return named(declare.Node(n, prefix="n"), f"Node{n}")
+
+
+@st.composite
+def ints(draw):
+    low = draw(st.integers(-(2**61), 2**61) | st.integers(-5, 5))
+    high = draw(st.integers(low, 2**61) | st.integers(low, min(low + 9, 2**61)))
+    return declare.Int(low, high)
+
+
+bools = st.builds(declare.Bool)
+scalars = bools | st.builds(node, st.integers(1, 64)) | ints()
+small = bools | st.builds(node, st.integers(1, 5)) | st.builds(declare.Int, st.integers(-3, 0), st.integers(0, 9))
+
+
+def deeper(inner):
+    few = st.integers(0, 3)
+    fields = st.dictionaries(st.sampled_from("abcd"), inner, max_size=4)
+    short = st.builds(declare.Seq, small, st.integers(0, 2))
+    return st.one_of(
+        inner.map(declare.Option),
+        st.builds(declare.Map, small, inner),
+        st.builds(declare.Set, small | small.map(declare.Option) | short | small.map(declare.Set)),
+        st.builds(lambda kind, n: declare.Set(kind, capacity=n), inner, few),
+        st.builds(declare.Seq, inner, few | st.just(9)),
+        st.builds(declare.Bag, inner, few),
+        fields.map(lambda given: named(declare.Record(**given), "R")),
+    )
+
+
+def networks(inner):
+    """Bags of messages of several kinds."""
+    fields = st.dictionaries(st.sampled_from("abcd"), inner, max_size=4)
+    messages = st.lists(fields, min_size=1, max_size=3).map(
+        lambda all_: [named(declare.Message(**given), f"M{n}") for n, given in enumerate(all_)]
+    )
+    return st.builds(lambda some, n: declare.Network(*some, duplicates=False, capacity=n), messages, st.integers(0, 3))
+
+
+@st.composite
+def types(draw, others=networks):
+    """Types that have a packed form."""
+    declared = st.recursive(scalars, deeper, max_leaves=6)
+    try:
+        kind = Resolver({}).type(draw(declared | others(declared)))
+        kind = kind.contents if isinstance(kind, NetworkType) else kind
+        words(kind)
+    except (LoadError, ParameterError):
+        assume(False)
+    return kind
+
+
+def values(draw, kind):
+    """A value of a type, canonical."""
+    match kind:
+        case OptionType():
+            return draw(st.none()) if draw(st.booleans()) else values(draw, kind.of)
+        case MapType():
+            return kind.check({key: values(draw, kind.value_type) for key in kind.key_type.values()})
+        case SetType() if kind.capacity is None:
+            return kind.check(set(draw(st.lists(st.sampled_from(list(kind.element.values()))))))
+        case SetType() | BagType() | SeqType():
+            most = kind.max_len if isinstance(kind, SeqType) else kind.capacity
+            items = [values(draw, kind.element) for _ in range(draw(st.integers(0, most)))]
+            return kind.check(set(items) if isinstance(kind, SetType) else items)
+        case UnionType():
+            return values(draw, draw(st.sampled_from(kind.options)))
+        case RecordType():
+            return kind(**{name: values(draw, field) for name, field in kind.fields.items()})
+    return kind.unrank(draw(st.integers(0, kind.cardinality - 1)))
+
+
+@pytest.mark.slow
+@FEW
+@given(types(), st.data())
+def test_round_trip(kind, data):
+    value = values(data.draw, kind)
+    number = encode(kind, value)
+    assert number.bit_length() <= (width(kind) if narrow(kind) else 64 * words(kind))
+    assert decode(kind, number) == value
+
+
+@pytest.mark.slow
+@FEW
+@given(types(), st.data())
+def test_equal_values_are_equal_bits(kind, data):
+    one, other = values(data.draw, kind), values(data.draw, kind)
+    assert (encode(kind, one) == encode(kind, other)) == (one == other)
+
+
+@pytest.mark.slow
+@FEW
+@given(types(others=lambda _: st.nothing()), st.data())
+def test_ranks_are_in_order(kind, data):
+    try:
+        must_be_ordered(kind, "it")
+    except ParameterError:
+        assume(False)  # bags, sets with a capacity, and what has them in it
+    ranks = [data.draw(st.integers(0, kind.cardinality - 1)) for _ in range(2)]
+    one, other = map(kind.unrank, ranks)
+    assert [kind.rank(one), kind.rank(other)] == ranks
+    assert kind.check(one) == one
+    if narrow(kind):
+        assert (encode(kind, one) < encode(kind, other)) == (ranks[0] < ranks[1])
+
+
+@pytest.mark.slow
+@FEW
+@given(st.lists(types(), min_size=1, max_size=4), st.data())
+def test_states(kinds, data):
+    variables = tuple((f"v{n}", kind) for n, kind in enumerate(kinds))
+    layout = state_layout(variables)
+    codec = StateCodec(variables, layout)
+    state = State(dict(variables), tuple(values(data.draw, kind) for kind in kinds))
+    packed = codec.encode(state)
+    assert len(packed) == layout.words
+    assert codec.decode(packed, dict(variables)) == state
+
+
+def seen_of(draw, data):
+    """A value as a log has it, or a part of it."""
+    match data:
+        case {"#map": pairs}:
+            return {str(key): seen_of(draw, item) for key, item in pairs if draw(st.booleans())}
+        case {"#set": items} | {"#bag": items}:
+            return [seen_of(draw, item) for item in reversed(items)]
+        case {"tag": tag, "value": fields}:
+            return ({"tag": tag} if draw(st.booleans()) else {}) | seen_of(draw, fields)
+        case dict():
+            return {name: seen_of(draw, item) for name, item in data.items() if draw(st.booleans())}
+        case list():
+            return [seen_of(draw, item) for item in data]
+    return data
+
+
+@pytest.mark.slow
+@given(types(), st.data())
+def test_what_is_seen_of_a_value_is_known_of_its_bits(kind, data):
+    """Machine code compares bits, where Python compares values."""
+    one, other = values(data.draw, kind), values(data.draw, kind)
+    # of the second it may be known already where to look
+    for seen in (seen_of(data.draw, kind.to_data(one)), seen_of(data.draw, kind.to_data(other))):
+        bits = known(kind, seen)
+        for value in (one, other):
+            is_like = encode(kind, value) & bits.mask == bits.value
+            assert is_like >= fits(kind.to_data(value), seen)
+            if bits.is_all:
+                assert is_like == fits(kind.to_data(value), seen)
+
+
+@pytest.mark.slow
+@FEW
+@given(types(), types(), st.data())
+def test_what_no_value_is_like_is_known_too(kind, elsewhere, data):
+    seen = seen_of(data.draw, elsewhere.to_data(values(data.draw, elsewhere)))
+    value = values(data.draw, kind)
+    try:
+        bits = known(kind, seen)
+    except UnlikeAll:
+        assert not fits(kind.to_data(value), seen)
+    else:
+        assert fits(kind.to_data(value), seen) <= (encode(kind, value) & bits.mask == bits.value)
+
+
+UNORDERED = [
+    declare.Bag(bool, 2),
+    declare.Set(bool, capacity=1),
+    declare.Option(declare.Seq(declare.Bag(bool, 1), 1)),
+]
+
+
+@pytest.mark.parametrize("kind", UNORDERED)
+def test_what_has_no_order_is_no_key(kind):
+    holders = [declare.Map(kind, bool), declare.Set(kind), declare.Set(kind, capacity=1), declare.Bag(kind, 1)]
+    for holder in holders:
+        with pytest.raises(ParameterError):
+            Resolver({}).type(holder)
+
+
+def test_a_type_that_was_hashed_is_the_same_as_one_that_was_not():
+    """Types keep their hash, and the name of a record or node type is part of it; in another process, text hashes
+    otherwise."""
+
+    def made(name):
+        return RecordType(n=IntType(0, 2)).named(name)
+
+    asked = made("One")
+    hash(asked)
+    assert {made("Other"), made("One")} == {asked.named("Other"), asked}
+    assert pickle.dumps(asked) == pickle.dumps(made("One"))

@@ -1,0 +1,90 @@
+"""WebAssembly of the kernel's LLVM text: nothing is translated by guessing.
+
+What the code does is tested where it runs, in Python for browsers: `make test-browser`.
+"""
+
+from types import SimpleNamespace
+
+import pytest
+
+from quorate import check
+from quorate.codegen.llvm import backend as llvm
+from quorate.codegen.llvm.wasm.shared_library import object_code
+from quorate.data.errors import InternalError
+from quorate_models.gossip import Gossip
+from quorate_models.raft import Raft
+from quorate_models.two_phase_commit import ManagerCrashes, TwoPhaseCommit
+
+MAGIC = b"\0asm\1\0\0\0"
+
+FUNCTION = """define i64 @f(i64 %a) nounwind {{
+entry.0:
+{}
+ret i64 %.1
+}}
+"""
+
+
+def test_a_function_becomes_a_library():
+    assert object_code(FUNCTION.format("%.1 = add i64 %a, 1")).startswith(MAGIC)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "%.1 = fadd double %a, 1.0",
+        "%.1 = freeze i64 %a",
+        "%.1 = add nuw i64 %a, 1",
+        "%.1 = add i64 %a, undef",
+        "%.1 = add i64 %a, %b",
+        "%.1 = call i64 @llvm.bswap.i64(i64 %a)",
+        "%.1 = getelementptr i64, ptr %a, i32 1",
+        "%.1 = load volatile i64, ptr %a",
+        "fence seq_cst",
+        # all its calls would share the array
+        "%.2 = alloca [2 x i64], align 8\n%.1 = call i64 @f(i64 %a)",
+        "store atomic i64 %a, ptr %a",
+        "switch i64 %a, label %entry.0 []",
+        # the upper bits of a small number are zero in its register, so that it has no sign
+        "%.2 = trunc i64 %a to i8\n%.3 = ashr i8 %.2, 1\n%.1 = zext i8 %.3 to i64",
+        "%.2 = trunc i64 %a to i8\n%.3 = icmp slt i8 %.2, 1\n%.1 = zext i1 %.3 to i64",
+    ],
+)
+def test_what_is_not_known_is_an_error(line):
+    with pytest.raises(InternalError, match="there is no WebAssembly"):
+        object_code(FUNCTION.format(line))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "model",
+    [TwoPhaseCommit(resource_managers=7), ManagerCrashes(resource_managers=2), Raft(servers=2, in_flight=1), Gossip()],
+    ids=lambda model: type(model).__name__,
+)
+def test_all_that_a_check_compiles_is_known(model, monkeypatch, tmp_path):
+    """Loops once got a hint for LLVM, and the browser refused half of the shipped models."""
+    texts = []
+
+    def translated(text, *, quick, unroll):
+        texts.append(text)
+        assert object_code(text).startswith(MAGIC)
+        return llvm.object_code(text, quick=True, unroll=False)
+
+    backend = SimpleNamespace(**{**vars(llvm), "object_code": translated})
+    monkeypatch.setattr("quorate.codegen.llvm.jit.backend", lambda: backend)
+    check(model, cache_dir=tmp_path, with_digest=True, threads=1)
+    assert len(texts) > 2
+
+
+def test_a_loop_with_two_ways_in_is_an_error():
+    text = """define i64 @f(i1 %a) nounwind {
+entry.0:
+br i1 %a, label %one.1, label %two.2
+one.1:
+br label %two.2
+two.2:
+br label %one.1
+}
+"""
+    with pytest.raises(InternalError, match="two ways in"):
+        object_code(text)

@@ -1,0 +1,69 @@
+"""`quorate new FOLDER --like PROTOCOL`: the copy is self-contained, and `quorate test` sees edits to it."""
+
+import json
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model, shipped_names
+from quorate_reports.commands.new.protocol_copy import protocol_files
+from quorate_reports.commands.suite.config import read_suite
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("name", shipped_names())
+def test_a_copy_of_each_protocol_takes_all_its_code_from_its_own_folder(name, tmp_path):
+    """A copy of Raft used to import the installed files, so that edits to it were ignored."""
+    files = protocol_files(name)
+    for path, text in files.items():
+        assert "quorate_models" not in text
+        assert "quorate_invariants" not in text
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text, encoding="utf-8")
+    specs = {entry.spec for entry in read_suite(tmp_path / "quorate.toml").entries}
+    assert specs
+    for spec in specs:
+        model = find_model(spec)
+        assert model.expected is None
+        assert not [base for base in model.__mro__ if base.__module__.startswith("quorate_models")]
+
+
+@pytest.mark.slow
+def test_an_edit_to_a_copy_is_noticed(quorate):
+    assert quorate("new", "mine", "--like", "lock-server").code == Exit.HOLDS
+    assert tomllib.loads(Path("mine/quorate.lock").read_text())["check"]
+    assert quorate("test", "mine", "--workers", "1").code == Exit.HOLDS
+    model = Path("mine/lock_server.py")
+    model.write_text(model.read_text().replace("import mutual_exclusion", "import mutual_exclusion  # harmless"))
+    assert quorate("test", "mine", "--workers", "1").code == Exit.HOLDS
+    model.write_text(model.read_text().replace("require(self.free)", "pass"))
+    result = quorate("test", "mine", "--workers", "1", "--format", "json")
+    assert result.code == Exit.SAFETY
+    assert "mutual_exclusion" in {check["property"] for check in json.loads(result.out)["checks"]}
+
+
+@pytest.mark.parametrize(
+    ("words", "hint"),
+    [
+        (["mine.py", "--like", "raft"], "quorate new mine --like raft"),
+        (["mine", "--like", "rafft"], "raft"),
+        (["taken", "--like", "gossip"], "another name"),
+        (["taken/notes.txt", "--like", "gossip"], "another name"),
+        (["taken/notes.txt/mine", "--like", "gossip"], "cannot write"),
+    ],
+)
+def test_a_bad_target_or_name_is_refused_and_nothing_is_written(words, hint, quorate):
+    Path("taken").mkdir()
+    Path("taken/notes.txt").write_text("mine")
+    result = quorate("new", *words)
+    assert result.code == Exit.USAGE
+    assert hint in result.err
+    assert [str(path) for path in Path().rglob("*.*")] == ["taken/notes.txt"]
+
+
+def test_a_shipped_name_beside_a_copy_says_which_one_is_checked(quorate):
+    assert "shipped" not in quorate("check", "gossip", "--only-read").err
+    Path("gossip.py").write_text("")
+    assert "gossip.py" in quorate("check", "gossip", "--only-read").err

@@ -1,0 +1,129 @@
+"""The command `mend`: what it proposes, and what it does to the file."""
+
+import json
+from html import escape
+from pathlib import Path
+
+import pytest
+
+from quorate import mend
+from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+
+TILL = '''\
+"""Two clerks sell one café ticket."""
+
+from quorate import Bool, Int, Map, Model, Node, action, invariant, require
+
+
+class Till(Model):
+    Clerk = Node(2)
+    left = Int(-2, 1, init=1)  # how many
+    sees = Map(Clerk, Bool(), init=False)
+
+    @action(c=Clerk)
+    def look(self, c):
+        require(self.left > 0   and not self.sees[c])  # spaces stay
+        self.sees[c] = True
+
+    @action(c=Clerk)
+    def sell(self, c):
+        require(self.sees[c])
+
+        self.left -= 1  # sold
+        self.sees[c] = False
+
+    @invariant
+    def enough(self):
+        return self.left >= 0
+'''
+ONCE = """\
+from quorate import Bool, Int, Map, Model, Node, action, invariant, require
+
+
+class Till(Model):
+    Clerk = Node(1)
+    paid = Int(0, 2, init=0)
+    done = Map(Clerk, Bool(), init=False)
+
+    @action(c=Clerk)
+    def charge(self, c):
+        require(not self.done[c])
+        self.done[c] = True
+        self.paid += 1
+
+    @invariant
+    def once(self):
+        return self.paid <= 1
+"""
+
+
+@pytest.fixture
+def till(tmp_path, monkeypatch):
+    """The model in the current folder."""
+    monkeypatch.chdir(tmp_path)
+    path = Path("till.py")
+    path.write_text(TILL)
+    return path
+
+
+@pytest.mark.slow
+def test_it_lists_changes_and_keeps_them_for_apply(till, quorate):
+    shown = quorate("mend", "till.py")
+    assert shown.code == Exit.HOLDS
+    report = json.loads(quorate("mend", "till.py", "--format", "json").out)
+    assert report["broken"] == "enough"
+    texts = [place["text"] for change in report["changes"] for place in change["places"]]
+    assert any("left > 0" in text or "left != 0" in text for text in texts), texts
+    assert till.read_text() == TILL
+    for number in range(1, len(texts) + 1):
+        till.write_text(TILL)
+        assert quorate("mend", "till.py", "--apply", number).code == Exit.HOLDS
+        assert quorate("check", "till.py").code == Exit.HOLDS, texts[number - 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("encoding", "newline"), [("utf-8-sig", "\r\n"), ("latin-1", "\n")])
+def test_the_rest_of_the_file_stays_as_it_is(till, quorate, encoding, newline):
+    # an editor on Windows writes both; a change that touched every line could not be reviewed
+    cookie = "# -*- coding: latin-1 -*-\n" if encoding == "latin-1" else ""
+    before = (cookie + TILL).replace("\n", newline).encode(encoding)
+    till.write_bytes(before)
+    assert quorate("mend", "till.py", "--apply", 1).code == Exit.HOLDS
+    old, new = before.splitlines(keepends=True), till.read_bytes().splitlines(keepends=True)
+    gone, made = [line for line in old if line not in new], [line for line in new if line not in old]
+    assert len(gone) <= 1
+    assert 1 <= len(made) <= 2
+    assert all(line.endswith(newline.encode()) for line in new)
+    assert quorate("check", "till.py").code == Exit.HOLDS
+
+
+def test_there_is_nothing_to_mend_in_a_model_that_holds(till, quorate):
+    till.write_text(TILL.replace("left >= 0", "left >= -2"))
+    assert quorate("mend", "till.py").code == Exit.USAGE
+
+
+@pytest.mark.slow
+def test_a_change_that_there_is_not_is_refused(till, quorate):
+    assert quorate("mend", "till.py", "--apply", 99).code == Exit.USAGE
+    assert till.read_text() == TILL
+
+
+@pytest.mark.slow
+def test_a_page_and_a_notebook_show_the_lines_that_change(till, quorate):
+    assert quorate("mend", "till.py", "--report", "mend.html").code == Exit.HOLDS
+    result = mend(find_model("till.py"))
+    for shown in (Path("mend.html").read_text(), result._repr_html_()):
+        for change in result.changes:
+            assert all(escape(line) in shown for line in change.files[0].diff().splitlines())
+
+
+@pytest.mark.slow
+def test_it_is_mended_under_the_faults_that_break_it(till, quorate):
+    # without a crash nobody forgets whom it has charged
+    till.write_text(ONCE)
+    assert quorate("mend", "till.py").code == Exit.USAGE
+    report = json.loads(quorate("mend", "till.py", "--faults", "crash=1", "--format", "json").out)
+    assert "durable=True" in report["changes"][0]["places"][0]["text"]
+    assert quorate("mend", "till.py", "--faults", "crash=1", "--apply", 1).code == Exit.HOLDS
+    assert quorate("check", "till.py", "--faults", "crash=1").code == Exit.HOLDS

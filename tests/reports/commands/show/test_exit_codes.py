@@ -1,0 +1,45 @@
+"""`show TRACE --model MODEL` tells by its exit code whether the failure still happens, however it is shown."""
+
+import pytest
+
+import quorate as package
+
+MODEL = """
+from quorate import Int, Model, Param, action, invariant, violates
+
+class Counter(Model):
+    most = Param(1, minimum=1, maximum=3)
+    n = Int(0, 3, init=0)
+
+    @action()
+    def count(self):
+        self.n = min(self.n + 1, 3)
+
+    @invariant
+    def small(m):
+        return m.n <= m.most
+
+class Later(Counter):
+    expected = violates("small", found_at={"most": 2})
+"""
+
+
+@pytest.fixture
+def trace(tmp_path, monkeypatch, quorate):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "counter.py").write_text(MODEL)
+    assert quorate("check", "counter.py:Later", "--no-z3", "--out", "saved").code == 12
+    return tmp_path / "saved" / "small.trace.json"
+
+
+def test_in_all_formats(trace, quorate):
+    for form in ("text", "json", "svg", "dot", "mermaid", "itf", "apalache"):
+        assert quorate("show", trace, "--model", "counter.py:Later", "--format", form).code == 12, form
+
+
+def test_a_variant_is_checked_where_its_bug_shows_also_in_python(trace):
+    from quorate.language.loading.finder import find_model
+    from quorate_reports.cli.load_trace import read_trace
+
+    found = package.check(find_model("counter.py:Later")).trace
+    assert found.parameters == read_trace(trace).parameters == {"most": 2}
