@@ -36,7 +36,7 @@ def reasons(repository: Path) -> dict[str, ast.Module]:
 
 def test_each_reason_has_a_sentence(reasons):
     """That each member of a union has one, mypy sees; a class that was left out of its union would not be missed."""
-    assert classes(reasons["unknown"])
+    assert classes(reasons["inconclusive"])
     assert {name: classes(tree) - worded(tree) for name, tree in reasons.items()} == {name: set() for name in reasons}
 
 
