@@ -79,7 +79,7 @@ test-browser: $(DEV) playground
 test-lowest:
 	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
 		TESTS="$(addprefix tests/checker/,smt codegen search $(addprefix analyses/,probabilistic prove disk_search)) \
-			tests/reports/commands/probabilistic tests/checker/analyses/conformance/test_real_code.py"
+			tests/reports/commands/probabilistic tests/checker/analyses/conformance/test_validation_and_stateful.py"
 
 test-newest:
 	@rm -rf .venv-newest

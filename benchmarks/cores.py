@@ -13,10 +13,10 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate.codegen.kernel import build_kernel
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
-from quorate.search.batches import Batch, Batches
-from quorate.search.bfs import Search
+from quorate.search.batches import Batches, SuccessorBatch
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits
 
 TURNS = 9
@@ -32,25 +32,27 @@ SEARCHES = (
 
 
 @cache
-def prepared(number: int) -> Callable[[int], Search]:
+def prepared(number: int) -> Callable[[int], BreadthFirstSearch]:
     """A maker of searches of every state with so many threads, with optimised code."""
     one = SEARCHES[number]
     model = find_model(one.model)(**one.parameters)
     asked = [prop for prop in model.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)]
-    build = Build(model)
+    build = ModelBuild(model)
     kernel = build_kernel(build.system(asked), build.cache_dir, quick=False)
     initial = [kernel.codec.encode(state) for state in model.initial_states()]
-    return lambda threads: Search(kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads)
+    return lambda threads: BreadthFirstSearch(
+        kernel, initial, [0] * len(model.constraints()), Limits(), threads=threads
+    )
 
 
 def searched(number: int, threads: int) -> tuple[float, float, float]:
     """Seconds of a search by the clock; of these the share that one thread spends neither on expanding nor on a larger
     index, which no other can take; and how many cores were at work."""
     search, shared = prepared(number)(threads), [0.0]
-    batches, grow = search.expander.batches, search.store.grow
+    batches, grow = search.expander.expand_level, search.store.grow
 
     def timed(first: int, end: int) -> Batches:
-        coming: Iterator[Batch] = batches(first, end)
+        coming: Iterator[SuccessorBatch] = batches(first, end)
         while True:
             shared[0] -= time.perf_counter()
             batch = next(coming, None)
@@ -64,7 +66,7 @@ def searched(number: int, threads: int) -> tuple[float, float, float]:
         grow(threads)
         shared[0] += time.perf_counter()
 
-    search.expander.batches, search.store.grow = timed, grown  # type: ignore[method-assign]
+    search.expander.expand_level, search.store.grow = timed, grown  # type: ignore[method-assign]
     began, computed = time.perf_counter(), time.process_time()
     search.run()
     seconds, computed = time.perf_counter() - began, time.process_time() - computed

@@ -12,10 +12,10 @@ from measuring import BY_HAND, command
 from rich.console import Console
 from rich.table import Table
 
-from quorate.codegen.coverage import Plan
+from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.kernel import build_kernel
 from quorate.compiler.compile import compile_model
-from quorate.search.bfs import Search
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.limits import Limits
 from quorate_models.paxos import Paxos
 from quorate_models.raft_tla import RaftTla
@@ -43,13 +43,13 @@ def observing(table: Table) -> None:
     for name, model in cases.items():
         system = compile_model(model)
         kernels = [build_kernel(system, None, quick=False)]
-        nothing = (Plan(0, ()),) * (len(system.actions) + len(system.properties))
-        with patch("quorate.codegen.entry_points.plans", lambda _, plans=nothing: plans):
+        nothing = (CoveragePlan(0, ()),) * (len(system.actions) + len(system.properties))
+        with patch("quorate.codegen.entry_points.plan_coverage", lambda _, plans=nothing: plans):
             kernels.append(build_kernel(system, None, quick=False))
         initial = [kernels[0].codec.encode(state) for state in model.initial_states()]
         seconds: list[list[float]] = [[], []]
         for turn in range(2 * TURNS):
-            search = Search(kernels[turn % 2], initial, [0] * len(model.constraints()), Limits())
+            search = BreadthFirstSearch(kernels[turn % 2], initial, [0] * len(model.constraints()), Limits())
             began = time.process_time()
             search.run()
             seconds[turn % 2].append(time.process_time() - began)

@@ -24,7 +24,7 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate.data.errors import Exit
-from quorate_reports.text.wording import memory
+from quorate_reports.text.wording import format_bytes
 
 QUORATE = Path(sys.executable).parent / "quorate"
 MEMORY = "2GB"
@@ -85,8 +85,8 @@ def search(participants: int, folder: Path, kill: float | None) -> list[str]:
         f"{states:,}",
         f"{wall:.0f}",
         f"{sum(use.ru_utime + use.ru_stime for use in uses):.0f}",
-        memory(max(use.ru_maxrss for use in uses) * 1024),
-        memory(max(sizes)),
+        format_bytes(max(use.ru_maxrss for use in uses) * 1024),
+        format_bytes(max(sizes)),
         f"{kept / states:.1f}",
         str(len(uses) - 1),
     ]

@@ -15,7 +15,7 @@ from rich.table import Table
 
 from quorate import prove
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.prove.command import free_numbers
+from quorate_reports.commands.prove.command import free_parameters
 
 FILES = {
     path.stem: path for folder in ("duoai", "textbook") for path in sorted(Path(__file__).parent.glob(f"{folder}/*.py"))
@@ -36,7 +36,7 @@ def main() -> None:
     for name in names:
         model = find_model(str(FILES.get(name, name)))()
         began = _seconds()
-        result = prove(model, lemmas=[], for_any=free_numbers(model, ()), lemma_time=120)
+        result = prove(model, lemmas=[], for_any=free_parameters(model, ()), lemma_time=120)
         proved = ", ".join(result.unbounded) if result and not result.tried else "-"
         table.add_row(name, proved, str(len(result.found)), f"{_seconds() - began:.1f}", str(ENDIVE.get(name, "-")))
     Console(width=120).print(table)

@@ -20,17 +20,17 @@ from typing import Any
 
 from quorate import check, compare
 from quorate.analyses.repair.repair import mend
-from quorate.analyses.repair.repair_target import Subject
+from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.data.errors import Exit, QuorateError
 from quorate.language.actions import ActionDeclaration
-from quorate.language.loading.finder import _varied_by, find_model, find_models, shipped_names
-from quorate.language.model import Model, own_classes, version_of
-from quorate.language.params import Computed, Param
+from quorate.language.loading.finder import _base_model, find_model, find_models, installed_model_names
+from quorate.language.model import Model, derive_model, user_classes
+from quorate.language.params import BinaryExpression, Param
 from quorate.language.processes.declarations import Process
-from quorate.language.referenced_names import names_in, names_of_steps
+from quorate.language.referenced_names import names_used_by_actions, referenced_names
 
 SECONDS = 60.0
-TEXT = (FunctionType, ActionDeclaration, Process, Computed, Param)
+TEXT = (FunctionType, ActionDeclaration, Process, BinaryExpression, Param)
 HEAD = f"""\
 # Mended variants
 
@@ -50,10 +50,10 @@ def alone(variant: type[Model]) -> type[Model]:
     one, so that nothing of a sound one helps."""
     if variant._has_database:
         return variant
-    functions = [getattr(variant.lookup(name), "body", variant.lookup(name)) for name in names_of_steps(variant)]
-    if any("super" in names_in(one.__code__) for one in functions if hasattr(one, "__code__")):
+    functions = [getattr(variant.lookup(name), "body", variant.lookup(name)) for name in names_used_by_actions(variant)]
+    if any("super" in referenced_names(one.__code__) for one in functions if hasattr(one, "__code__")):
         return variant
-    classes, made = own_classes(variant), Model
+    classes, made = user_classes(variant), Model
     for owner in reversed(classes):
         last = {name for name in vars(owner) if next(one for one in classes if name in vars(one)) is owner}
         own = {name: owner.lookup(name) for name in vars(owner) if name in last - {"__dict__", "__weakref__"}}
@@ -63,15 +63,15 @@ def alone(variant: type[Model]) -> type[Model]:
 
 def unbroken(variant: type[Model], model: type[Model], point: dict[str, Any]) -> Model:
     """A variant, given as the `model` that is mended, with what it overrides as the sound protocol has it."""
-    sound = _varied_by(variant)
+    sound = _base_model(variant)
     assert sound is not None
     if variant._has_database:
         return sound(**point)
-    overridden = {name for owner in own_classes(variant) if not issubclass(sound, owner) for name in vars(owner)}
+    overridden = {name for owner in user_classes(variant) if not issubclass(sound, owner) for name in vars(owner)}
     names = [name for name in overridden if isinstance(variant.lookup(name), TEXT) and not name.startswith("__")]
     old = {name: sound.lookup(name) for name in names if isinstance(sound.lookup(name), TEXT)}
     values = {name: value for name, value in point.items() if not isinstance(old.get(name), Param)}
-    return version_of(model, old)(**values)
+    return derive_model(model, old)(**values)
 
 
 def mended(spec: str) -> dict[str, Any]:
@@ -99,7 +99,7 @@ def mended(spec: str) -> dict[str, Any]:
         if row["keeps"] and one.states != known.states.distinct:
             continue
         try:
-            if compare(sound, Subject(model, point, {}).with_edits(one.edits), max_time=60).same:
+            if compare(sound, RepairTarget(model, point, {}).with_edits(one.edits), max_time=60).same:
                 return {**row, "place": place}
         except QuorateError as error:
             row["why_not"] = error.message
@@ -132,7 +132,7 @@ def main(results: str, *specs: str) -> None:
     file = Path(results)
     lines = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
     known = {one["spec"]: one for one in map(json.loads, lines)}
-    every = [f"{n}:{m.__name__}" for n in shipped_names() for m in find_models(n) if m.expected is not None]
+    every = [f"{n}:{m.__name__}" for n in installed_model_names() for m in find_models(n) if m.expected is not None]
     chosen = [] if specs == ("--table",) else specs or [spec for spec in every if spec not in known]
     with (
         multiprocessing.get_context("spawn").Pool(1, maxtasksperchild=1) as pool,

@@ -10,11 +10,11 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from quorate.analyses.mutation.mutation_testing import Score, Setting, mutation_score
+from quorate.analyses.mutation.mutation_testing import CheckSetup, MutationScore, run_mutation_tests
 from quorate.host.processes import default_workers
-from quorate.language.loading.finder import find_model, shipped_names
-from quorate_reports.cli.parameter_sweeps import parse_points
-from quorate_reports.commands.mutation.survivors import Survivors, read_survivors
+from quorate.language.loading.finder import find_model, installed_model_names
+from quorate_reports.cli.parameter_sweeps import parse_parameters
+from quorate_reports.commands.mutation.survivors import AcceptedSurvivors, read_survivors
 
 FATES = ("killed", "survived", "unknown", "equivalent", "invalid")
 FOLDER = Path(__file__).parent / "survivors"
@@ -39,29 +39,31 @@ listed. The explanations are model-written arguments, not proofs."""
 SAMPLE = 15
 
 
-def known_of(name: str) -> Survivors:
+def known_of(name: str) -> AcceptedSurvivors:
     """The parameters for a model, and the survivors that are explained."""
     path = FOLDER / f"{name}.toml"
-    return read_survivors(path) if path.is_file() else Survivors()
+    return read_survivors(path) if path.is_file() else AcceptedSurvivors()
 
 
-def judged(name: str, known: Survivors) -> Score:
+def judged(name: str, known: AcceptedSurvivors) -> MutationScore:
     """The score of one model."""
     given = [f"{parameter}={value}" for parameter, value in known.parameters.items()]
-    (point,) = parse_points(find_model(name), given).points
-    return mutation_score(Setting(name, point, {}), workers=default_workers(), at_most=known.at_most or SAMPLE)
+    (point,) = parse_parameters(find_model(name), given).points
+    return run_mutation_tests(
+        CheckSetup(name, point, {}), workers=default_workers(), max_mutants=known.max_mutants or SAMPLE
+    )
 
 
-def row(score: Score, known: Survivors) -> str:
+def row(score: MutationScore, known: AcceptedSurvivors) -> str:
     """The line of a model in the table."""
-    share = "" if score.share is None else f"{100 * score.share:.0f} %"
+    share = "" if score.kill_ratio is None else f"{100 * score.kill_ratio:.0f} %"
     counts = ", ".join(f"{score.count(fate)} {fate}" for fate in FATES if score.count(fate))
-    left_out = f", {score.left_out} not tried" if score.left_out else ""
+    left_out = f", {score.skipped} not tried" if score.skipped else ""
     given = ", ".join(f"`{parameter}={value}`" for parameter, value in known.parameters.items())
     return f"| `{score.model}` | {share} | {counts}{left_out} | {given} |"
 
 
-def explained(name: str, known: Survivors) -> list[str]:
+def explained(name: str, known: AcceptedSurvivors) -> list[str]:
     """Return one section for each explanation of a model's survivors, with the changes that it covers."""
     sections = []
     for why in dict.fromkeys(known.reasons.values()):
@@ -84,4 +86,4 @@ def main(names: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:] or list(shipped_names()))
+    main(sys.argv[1:] or list(installed_model_names()))

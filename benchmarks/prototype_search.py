@@ -14,12 +14,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from quorate.codegen.llvm.builder import Builder, MutableLocal, begin_function
-from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import I1, I64, POINTER, Function, Module, Value, boolean, i64
-from quorate.search.recent_state_cache import RecentStates
-from quorate.search.visited_set import VisitedStates
-from quorate.search.visited_set_codegen import emit_search
+from quorate.search.recent_state_cache import RecentStateCache
+from quorate.search.visited_set import VisitedSet
+from quorate.search.visited_set_codegen import emit_visited_set
 
 # Distinct states, generated states, depth: by TLC 1.8 on the TLA+ text.
 KNOWN = {
@@ -65,18 +65,18 @@ class Layout:
         return 4 * self.n + 3
 
 
-def field(b: Builder, state: Value, place: Value, width: int) -> Value:
+def field(b: LLVMBuilder, state: Value, place: Value, width: int) -> Value:
     """The `width` bits at `place`."""
     return b.and_(b.lshr(state, place), i64((1 << width) - 1))
 
 
-def with_field(b: Builder, state: Value, place: Value, value: int) -> Value:
+def with_field(b: LLVMBuilder, state: Value, place: Value, value: int) -> Value:
     """The state with the two bits at `place` replaced."""
     cleared = b.and_(state, b.not_(b.shl(i64(3), place)))
     return b.or_(cleared, b.shl(i64(value), place))
 
 
-def with_bit(b: Builder, state: Value, place: Value) -> Value:
+def with_bit(b: LLVMBuilder, state: Value, place: Value) -> Value:
     """The state with the bit at `place` set."""
     return b.or_(state, b.shl(i64(1), place))
 
@@ -86,8 +86,8 @@ class Action:
     """A guard (one bit) and an effect (the successor's word), both of a state and a participant."""
 
     name: str
-    guard: Callable[[Builder, Value, Value], Value]
-    effect: Callable[[Builder, Value, Value], Value]
+    guard: Callable[[LLVMBuilder, Value, Value], Value]
+    effect: Callable[[LLVMBuilder, Value, Value], Value]
     of_participant: bool = True
 
 
@@ -95,25 +95,25 @@ def two_phase(layout: Layout) -> list[Action]:
     """The actions in the order of the TLA+ text."""
     everyone = (1 << layout.n) - 1
 
-    def own(b: Builder, r: Value) -> Value:
+    def own(b: LLVMBuilder, r: Value) -> Value:
         return b.shl(r, i64(1))
 
-    def member(b: Builder, place: int, r: Value) -> Value:
+    def member(b: LLVMBuilder, place: int, r: Value) -> Value:
         return b.add(i64(place), r)
 
-    def is_(b: Builder, state: Value, place: Value, value: int) -> Value:
+    def is_(b: LLVMBuilder, state: Value, place: Value, value: int) -> Value:
         return b.icmp_unsigned("==", field(b, state, place, 2), i64(value))
 
-    def undecided(b: Builder, s: Value) -> Value:
+    def undecided(b: LLVMBuilder, s: Value) -> Value:
         return is_(b, s, i64(layout.manager), INIT)
 
-    def bit(b: Builder, s: Value, place: Value) -> Value:
+    def bit(b: LLVMBuilder, s: Value, place: Value) -> Value:
         return b.trunc(b.lshr(s, place), I1)
 
-    def decide(b: Builder, s: Value, decision: int, message: int) -> Value:
+    def decide(b: LLVMBuilder, s: Value, decision: int, message: int) -> Value:
         return with_bit(b, with_field(b, s, i64(layout.manager), decision), i64(message))
 
-    def all_heard(b: Builder, s: Value) -> Value:
+    def all_heard(b: LLVMBuilder, s: Value) -> Value:
         return b.icmp_unsigned("==", field(b, s, i64(layout.heard), layout.n), i64(everyone))
 
     return [
@@ -186,7 +186,7 @@ def emit_expand(module: Module, layout: Layout, words: int, strip: int) -> None:
     position = b.variable(I64, i64(0))
 
     def run(step: Function, number: Value) -> None:
-        state = b.at(store, b.mul(number, i64(words)))
+        state = b.gep(store, b.mul(number, i64(words)))
         position.set(b.call(step, [state, number, successors, origins, position.get()]))
 
     stop = b.add(first, count)
@@ -219,16 +219,16 @@ def emit_consistent(module: Module, layout: Layout, words: int) -> None:
     b.ret(i64(-1))
 
 
-def compile_kernel(n: int, words: int, strip: int, unroll: bool) -> Compiled:
+def compile_kernel(n: int, words: int, strip: int, unroll: bool) -> CompiledModule:
     """The kernel and the search functions, compiled afresh."""
     module, layout = Module(), Layout(n)
-    emit_search(module, words)
+    emit_visited_set(module, words)
     emit_expand(module, layout, words, strip)
     emit_consistent(module, layout, words)
     return compile_module(lambda: module, "", None, unroll=unroll)
 
 
-def explore(code: Compiled, n: int, words: int, block: int) -> tuple[int, int, int, int]:
+def explore(code: CompiledModule, n: int, words: int, block: int) -> tuple[int, int, int, int]:
     """Explore breadth-first. Returns distinct and generated states, depth, and the peak of memory in bytes."""
     i64_, address = ctypes.c_int64, ctypes.c_void_p
     expand = code.function("expand", i64_, [address, i64_, i64_, address, address])
@@ -237,18 +237,18 @@ def explore(code: Compiled, n: int, words: int, block: int) -> tuple[int, int, i
     successors, origins = (ctypes.c_uint64 * (most * words))(), (ctypes.c_uint64 * most)()
     tags = (ctypes.c_uint32 * most)()
     to_successors, to_origins, to_tags = (ctypes.addressof(array) for array in (successors, origins, tags))
-    recent = RecentStates(words)
-    with VisitedStates(code, words) as store:
+    recent = RecentStateCache(words)
+    with VisitedSet(code, words) as store:
         peak = 0
 
         def absorb(filled: int) -> None:
             nonlocal peak
-            pending = store.sift(to_successors, to_origins, filled, to_tags, recent.address)
-            done = store.absorb(to_successors, to_origins, to_tags, pending)
+            pending = store.filter_duplicates(to_successors, to_origins, filled, to_tags, recent.address)
+            done = store.insert(to_successors, to_origins, to_tags, pending)
             while done < pending:
-                peak = max(peak, store.bytes_if_index_grows())
+                peak = max(peak, store.bytes_after_grow())
                 store.grow()
-                done += store.absorb(
+                done += store.insert(
                     to_successors + 8 * words * done, to_origins + 8 * done, to_tags + 4 * done, pending - done
                 )
 

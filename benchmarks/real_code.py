@@ -15,9 +15,9 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import Judge, Rules
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.language.model import Model
-from quorate.language.state import data_of
+from quorate.language.state import value_to_data
 from quorate_models.lock_server import LockServer
 from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import TwoPhaseCommit
@@ -43,18 +43,18 @@ def runs_of(model: Model, seed: int) -> list[list[Said]]:
             step = chosen.choice(steps)
             assert step.state is not None
             state, left = step.state, left - 1
-            said.append((step.action, {name: data_of(value) for name, value in step.arguments.items()}))
+            said.append((step.action, {name: value_to_data(value) for name, value in step.arguments.items()}))
         runs.append(said)
     return runs
 
 
-def seconds(rules: Rules, runs: list[list[Said]]) -> float:
+def seconds(rules: MonitorAutomaton, runs: list[list[Said]]) -> float:
     """The processor time that the model takes to follow them."""
     began = time.process_time()
     for said in runs:
-        judge = Judge(rules)
+        judge = RuntimeMonitor(rules)
         for number, (action, arguments) in enumerate(said, start=1):
-            judge.hear(Event(number, action, arguments))
+            judge.observe(Event(number, action, arguments))
         assert judge.failure is None
     return time.process_time() - began
 
@@ -63,11 +63,11 @@ def main() -> None:
     """Print the table."""
     table = Table("model", "steps a second", "again")
     for model in MODELS:
-        rules, new, again = Rules(model), [], []
+        rules, new, again = MonitorAutomaton(model), [], []
         rules.compile()
         for seed in range(RUNS):
             runs = runs_of(model, seed)
-            rules.forget()
+            rules.clear_caches()
             new.append(seconds(rules, runs))
             again.append(seconds(rules, runs))
         table.add_row(type(model).__name__, *(f"{STEPS / min(times):,.0f}" for times in (new, again)))

@@ -16,8 +16,8 @@ import quorate
 from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
-from quorate_reports.cli.command_table import COMMANDS, JOBS
-from quorate_reports.cli.help import write_help
+from quorate_reports.cli.command_table import COMMAND_GROUPS, COMMANDS
+from quorate_reports.cli.help import write_command_help
 from quorate_reports.text.console import TextPage
 
 FUNCTIONS = {
@@ -33,9 +33,9 @@ RESULTS = (CheckResult, ProofResult, Trace, Step, ChanceResult, Answer, Estimate
 def commands() -> str:
     """The help of each command."""
     parts = []
-    for name in (name for named in JOBS.values() for name in named):
+    for name in (name for named in COMMAND_GROUPS.values() for name in named):
         page = TextPage.in_memory(88)
-        write_help(page, name, COMMANDS[name])
+        write_command_help(page, name, COMMANDS[name])
         parts.append(f"\n## {name}\n\n```text\n{page.text().strip()}\n```\n")
     return "".join(parts)
 

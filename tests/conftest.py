@@ -1,4 +1,4 @@
-"""What every tier shares: how Hypothesis draws its examples, and where the checkout is."""
+"""Fixtures and settings shared by all tests: Hypothesis profiles, the compilation cache, and the command line."""
 
 import contextlib
 import functools
@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-# A change must not fail for an example that another change drew, nor for a slow machine: the fast tests draw the same
-# examples each time, and nothing is timed. The full run draws new ones, and more of them.
+# The quick profile is deterministic and has no deadlines, so neither a new example nor a slow machine fails an
+# unrelated change. The full profile draws many new examples.
 untimed = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True)
 settings.register_profile("quick", untimed, derandomize=True, max_examples=20, database=None)
 settings.register_profile("full", untimed, derandomize=False, max_examples=2_000)
@@ -24,8 +24,7 @@ WEEK = 7 * 24 * 3600
 
 
 def pytest_collection_finish() -> None:
-    """All that was collected stays to the end, so the garbage collector may come less often. It took a twentieth of the
-    time."""
+    """Run the garbage collector less often. Collected tests stay alive, and scanning them took 5% of the time."""
     gc.collect()
     gc.set_threshold(20_000, 20, 20)
 
@@ -37,12 +36,12 @@ def repository() -> Path:
 
 
 def cache_home(config) -> Path | None:
-    """The folder that keeps compiled models between runs; None if pytest's own cache is switched off."""
+    """Return the directory that caches compiled models across runs, or None if pytest's cache is disabled."""
     return config.cache.mkdir("quorate") if hasattr(config, "cache") else None
 
 
 def pytest_sessionstart(session) -> None:
-    """Keep only recent object code. A cached proof or sample would let a test skip the code that it is about."""
+    """Keep only recent object code. A cached proof or sample would let a test skip the code under test."""
     home = cache_home(session.config)
     if home is not None and not hasattr(session.config, "workerinput"):
         for path in (path for path in home.rglob("*") if path.is_file()):
@@ -52,7 +51,7 @@ def pytest_sessionstart(session) -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def cache(request, tmp_path_factory) -> Iterator[Path]:
-    """The folder where compiled models are kept: one for all tests and their workers, and never the user's."""
+    """The cache directory for compiled models, shared by all tests and workers and separate from the user's."""
     home = cache_home(request.config) or tmp_path_factory.mktemp("cache")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_CACHE_HOME", str(home))
@@ -61,7 +60,7 @@ def cache(request, tmp_path_factory) -> Iterator[Path]:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What a command came to: its exit code, and what it wrote."""
+    """The exit code and output of a command."""
 
     code: int
     out: str
@@ -70,13 +69,12 @@ class Outcome:
 
 @pytest.fixture(scope="session")
 def quorate():
-    """The command line, run in this process: `quorate("check", "paxos")`. All JSON that it writes is held against the
-    schema of the command."""
+    """The command line, run in-process: `quorate("check", "paxos")`. JSON output is validated against its schema."""
     return _run
 
 
 def _run(*words: object) -> Outcome:
-    # the packaging tests run where only the wheel is installed
+    # Imported here because the packaging tests run with only the wheel installed.
     from quorate_reports.cli.app import run
 
     streams = [io.TextIOWrapper(io.BytesIO(), encoding="utf-8", write_through=True) for _ in range(2)]
@@ -92,31 +90,31 @@ def _run(*words: object) -> Outcome:
 
 @pytest.fixture(scope="session")
 def as_published():
-    """Hold what a command wrote as JSON, if that was asked for, against its schema: it has every key and no other."""
+    """A function that validates a command's JSON output against its schema, allowing no missing or extra keys."""
     return _as_published
 
 
 def _as_published(arguments, output: str) -> None:
     written = " ".join(map(str, arguments)).replace("--format=", "--format ")
     if "--format json" in written and output.strip():
-        from quorate_reports.cli.deprecated_aliases import SCHEMAS
+        from quorate_reports.cli.deprecated_aliases import SCHEMA_ALIASES
 
         data, command = json.loads(output), str(arguments[0])
-        _validator(SCHEMAS.get(command, command)).validate(data)
+        _validator(SCHEMA_ALIASES.get(command, command)).validate(data)
 
 
 @functools.cache
 def _validator(name: str):
-    # the packaging tests run where these are not installed
+    # Imported here because the packaging tests run without these packages.
     from jsonschema import Draft202012Validator
 
-    from quorate_reports.formats.schemas import schema
+    from quorate_reports.formats.schemas import bundled_schema
 
-    return Draft202012Validator(_closed(schema(name)))
+    return Draft202012Validator(_closed(bundled_schema(name)))
 
 
 def _closed(part):
-    """A schema whose objects have no keys but those it names: a new key has to be published."""
+    """Return the schema with additional properties forbidden, so that every new key must be published."""
     if isinstance(part, list):
         return [_closed(item) for item in part]
     if not isinstance(part, dict):
@@ -130,7 +128,7 @@ def _closed(part):
 def pytest_collection_modifyitems(items):
     """Expand `slow_after_first` before pytest selects by markers, and run the tests of real code first.
 
-    A schedule scans all objects in the process, and each test leaves some behind.
+    Deterministic simulation scans all objects in the process, and each test leaves some behind.
     """
     seen = set()
     for item in items:
@@ -139,4 +137,4 @@ def pytest_collection_modifyitems(items):
             if function in seen:
                 item.add_marker("slow")
             seen.add(function)
-    items.sort(key=lambda item: "real_code" not in item.path.parts)
+    items.sort(key=lambda item: "checker/analyses/conformance" not in item.path.as_posix())

@@ -1,4 +1,7 @@
-"""Quorate: protocols as plain Python classes, checked exhaustively at native speed."""
+"""Quorate: an explicit-state model checker for distributed protocols written as Python classes.
+
+Subclass `Model` to describe a protocol and call `check` to explore its state space. Read `language/model.py` first.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +39,7 @@ from quorate.language.timers import Timer
 from quorate.language.versions import Version
 
 if TYPE_CHECKING:
-    # `as` tells type checkers that a name is public
+    # The redundant `as` marks a name as re-exported for type checkers.
     from quorate.analyses.check.check import check as check
     from quorate.analyses.check.check import layout_report as layout_report
     from quorate.analyses.conformance.adapter import Adapter as Adapter
@@ -55,7 +58,7 @@ if TYPE_CHECKING:
     from quorate.analyses.prove.find_lemmas import LemmaSearch as LemmaSearch
     from quorate.analyses.prove.find_lemmas import find_lemmas as find_lemmas
     from quorate.analyses.prove.prove import prove as prove
-    from quorate.analyses.prove.prove import prove as prove_invariants  # noqa: F401 - its name in earlier releases
+    from quorate.analyses.prove.prove import prove as prove_invariants  # noqa: F401 - legacy name
     from quorate.analyses.repair.repair import mend as mend
     from quorate.analyses.show.state_graph import state_graph as state_graph
     from quorate.analyses.simulate.simulate import simulate as simulate
@@ -84,8 +87,8 @@ if TYPE_CHECKING:
     from quorate.language.display_hints import title as title
     from quorate.language.faults.injection import with_faults
 
-_ERRORS = ("InternalError", "LoadError", "NothingCheckedError", "ParameterError", "QuorateError", "UsageError")
-_DATABASE = (
+_ERROR_NAMES = ("InternalError", "LoadError", "NothingCheckedError", "ParameterError", "QuorateError", "UsageError")
+_DATABASE_NAMES = (
     "DatabaseError",
     "DoesNotExist",
     "F",
@@ -98,9 +101,9 @@ _DATABASE = (
     "autocommit",
     "table",
 )
-_LATE = {
-    **dict.fromkeys(_ERRORS, "quorate.data.errors"),
-    **dict.fromkeys((*_DATABASE, "transaction"), "quorate.language.database.declarations"),
+_LAZY_EXPORTS = {
+    **dict.fromkeys(_ERROR_NAMES, "quorate.data.errors"),
+    **dict.fromkeys((*_DATABASE_NAMES, "transaction"), "quorate.language.database.declarations"),
     "Adapter": "quorate.analyses.conformance.adapter",
     "Machine": "quorate.analyses.conformance.simulation.simulated_host",
     "NotAsTheModel": "quorate.analyses.conformance.adapter",
@@ -131,28 +134,28 @@ _LATE = {
 }
 
 
-_EARLIER = {"prove_invariants": "prove"}
-"""Names of earlier releases, and those of today."""
+_LEGACY_ALIASES = {"prove_invariants": "prove"}
+"""The current name for each name that an earlier release exported."""
 
 
 def _compiles(model: Model, action: Any) -> bool:
-    from quorate.compiler.compile import compiles
+    from quorate.compiler.compile import can_compile
 
-    return compiles(model, action)
+    return can_compile(model, action)
 
 
 Model._compiles = _compiles
 
 
 def __getattr__(name: str) -> Any:
-    # the engines and their dependencies are loaded when they are first used
-    name = _EARLIER.get(name, name)
-    if name in _LATE:
-        return getattr(importlib.import_module(_LATE[name]), name)
+    # Import the engines and their dependencies on first use.
+    name = _LEGACY_ALIASES.get(name, name)
+    if name in _LAZY_EXPORTS:
+        return getattr(importlib.import_module(_LAZY_EXPORTS[name]), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
-# What a model is written with, and `check`. `import *` loads all that it names, and so the engines are not here.
+# The modeling language and `check`. The other engines are omitted because `import *` would load them all.
 __all__ = [
     "Bag",
     "Bool",
@@ -210,5 +213,5 @@ __all__ = [
 
 
 def __dir__() -> list[str]:
-    """What is public, also what is loaded late: a shell completes these names."""
-    return sorted({*__all__, *_LATE, *(name for name in globals() if name.startswith("__"))})
+    """List the public names, including lazy exports, for tab completion."""
+    return sorted({*__all__, *_LAZY_EXPORTS, *(name for name in globals() if name.startswith("__"))})

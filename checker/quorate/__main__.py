@@ -1,6 +1,6 @@
-"""`python -m quorate`: the command `quorate`.
+"""The entry point of `python -m quorate`.
 
-The checker knows no reports, so the command is found as it is installed.
+The checker package must not import the reports package, so the CLI is found through its installed entry point.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from importlib.metadata import distribution
 
 
 def main() -> None:
-    """Run the command line, and exit with its code."""
+    """Run the `quorate` command and exit with its status code."""
     [command] = distribution("quorate-checker").entry_points.select(group="console_scripts", name="quorate")
     command.load()()
 

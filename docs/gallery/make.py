@@ -10,12 +10,12 @@ from pathlib import Path
 
 from quorate import check
 from quorate.data.verdict import Violated
-from quorate.language.loading.finder import shipped_models, variants
+from quorate.language.loading.finder import find_variants, load_installed_models
 from quorate.language.model import Model
 from quorate_models.gossip import Convergence
-from quorate_reports.diagrams.sequence.diagram import sequence
-from quorate_reports.diagrams.sequence.svg import sequence_svg
-from quorate_reports.text.values import show_parameters
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
+from quorate_reports.text.values import format_parameters
 
 FOLDER = Path(__file__).parent
 HEAD = """\
@@ -61,17 +61,17 @@ def picture_name(name: str, variant: type[Model]) -> str:
 def main() -> None:
     """Make all pictures and the page; what is no longer made is removed."""
     rows, made = [], set()
-    for name, model in sorted([*shipped_models(), ("gossip", Convergence)], key=lambda pair: pair[0]):
-        for variant in variants(model):
+    for name, model in sorted([*load_installed_models(), ("gossip", Convergence)], key=lambda pair: pair[0]):
+        for variant in find_variants(model):
             assert variant.expected is not None
             result = check(variant(**variant.expected.found_at))
             if not isinstance(result.verdict, Violated):
                 sys.exit(f"{name}:{variant.__name__} is not violated where it says")
             file = picture_name(name, variant)
-            (FOLDER / file).write_text(sequence_svg(sequence(result.verdict.trace)), encoding="utf-8")
+            (FOLDER / file).write_text(sequence_to_svg(build_diagram(result.verdict.trace)), encoding="utf-8")
             made.add(file)
             story = " ".join((variant.__doc__ or "").strip().split("\n\n")[0].split())
-            at = show_parameters({key: str(value) for key, value in variant.expected.found_at.items()})
+            at = format_parameters({key: str(value) for key, value in variant.expected.found_at.items()})
             rows.append(f"| [`{name}:{variant.__name__}`]({file}) | {at} | {variant.expected.property} | {story} |")
     for old in FOLDER.glob("*.svg"):
         if old.name not in made:

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from rich.cells import cell_len
 
-from quorate_reports.cli.starter_models import STARTERS, starter
-from quorate_reports.html.jinja_env import colours
+from quorate_reports.cli.starter_models import STARTERS, read_starter
+from quorate_reports.html.jinja_env import palette_css
 
 HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
@@ -51,10 +51,10 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
     for file in HERE.iterdir():
         if file.suffix in (".html", ".js"):
             shutil.copy(file, site)
-    (site / "page.css").write_text(colours() + (HERE / "page.css").read_text())
+    (site / "page.css").write_text(palette_css() + (HERE / "page.css").read_text())
     (site / "models").mkdir()
     for name in STARTERS:
-        (site / "models" / f"{name}.py").write_bytes(starter(name))
+        (site / "models" / f"{name}.py").write_bytes(read_starter(name))
 
 
 def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:

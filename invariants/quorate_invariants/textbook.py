@@ -14,7 +14,7 @@ from typing import Annotated, Any, TypeAlias
 
 from quorate.language.collections import Map, Seq, Set
 from quorate.language.declarations import Bool, Int, Option
-from quorate.language.property_templates import Takes, promise, promise_of_steps
+from quorate.language.property_templates import Takes, property_template, step_property_template
 
 # What the promises take. Those that speak of one value ask each value of a Map.
 Number: TypeAlias = Annotated[Any, Takes("an Int, or a Map to Int", (Int,), each=True)]
@@ -31,7 +31,7 @@ Logs: TypeAlias = Annotated[Any, Takes("a Map to Seq", ((Map, Seq),))]
 # -- locks
 
 
-@promise("invariant")
+@property_template("invariant")
 def mutual_exclusion(holds: Members) -> bool:
     """At most one holds it at a time.
 
@@ -41,7 +41,7 @@ def mutual_exclusion(holds: Members) -> bool:
     return len(holds) <= 1
 
 
-@promise("invariant")
+@property_template("invariant")
 def readers_or_writer(reading: Members, writing: Members) -> bool:
     """Many may read at a time, or one may write.
 
@@ -50,7 +50,7 @@ def readers_or_writer(reading: Members, writing: Members) -> bool:
     return len(writing) == 0 or (len(writing) == 1 and len(reading) == 0)
 
 
-@promise("invariant")
+@property_template("invariant")
 def no_circular_wait(waits_for: Choices) -> bool:
     """Nobody waits for itself, directly or by way of others: there is no deadlock, even among a few."""
     for start in waits_for:
@@ -66,7 +66,7 @@ def no_circular_wait(waits_for: Choices) -> bool:
 # -- decisions
 
 
-@promise("invariant")
+@property_template("invariant")
 def agreement(decided: Choices) -> bool:
     """No two decide differently.
 
@@ -76,7 +76,7 @@ def agreement(decided: Choices) -> bool:
     return all(decided[i] is None or decided[j] is None or decided[i] == decided[j] for i in decided for j in decided)
 
 
-@promise("invariant")
+@property_template("invariant")
 def validity(decided: Choices, proposed: Members) -> bool:
     """Only what was proposed is decided.
 
@@ -85,13 +85,13 @@ def validity(decided: Choices, proposed: Members) -> bool:
     return all(decided[i] is None or decided[i] in proposed for i in decided)
 
 
-@promise("eventually")
+@property_template("eventually")
 def all_decide(decided: Choices) -> bool:
     """Everyone decides in the end."""
     return all(decided[i] is not None for i in decided)
 
 
-@promise_of_steps
+@step_property_template
 def never_changes_once_set(old: Choice, new: Choice) -> bool:
     """What is set once stays as it is: a decision is final."""
     return old is None or new == old
@@ -100,13 +100,13 @@ def never_changes_once_set(old: Choice, new: Choice) -> bool:
 # -- counters and histories
 
 
-@promise("invariant")
+@property_template("invariant")
 def at_most_once(count: Number) -> bool:
     """It happens at most once."""
     return count <= 1
 
 
-@promise_of_steps
+@step_property_template
 def never_decreases(old: Number, new: Number) -> bool:
     """It never goes back.
 
@@ -116,25 +116,25 @@ def never_decreases(old: Number, new: Number) -> bool:
     return new >= old
 
 
-@promise_of_steps
+@step_property_template
 def only_grows(old: Elements, new: Elements) -> bool:
     """Nothing is ever taken out."""
     return old <= new
 
 
-@promise_of_steps
+@step_property_template
 def append_only(old: Log, new: Log) -> bool:
     """What was written stays at its place: entries are only added, at the end."""
     return new[: len(old)] == old
 
 
-@promise_of_steps
+@step_property_template
 def conserved(old: Numbers, new: Numbers) -> bool:
     """The sum stays the same: nothing is lost, and nothing is made."""
     return sum(new.values()) == sum(old.values())
 
 
-@promise("invariant")
+@property_template("invariant")
 def no_lost_update(counter: Number, done: Members) -> bool:
     """The counter is as high as the number of those who have added 1.
 
@@ -146,7 +146,7 @@ def no_lost_update(counter: Number, done: Members) -> bool:
 # -- copies
 
 
-@promise("eventually_always")
+@property_template("eventually_always")
 def all_converge(copies: Copies) -> bool:
     """In the end all copies are the same, and stay so.
 
@@ -155,7 +155,7 @@ def all_converge(copies: Copies) -> bool:
     return all(copies[i] == copies[j] for i in copies for j in copies)
 
 
-@promise("invariant")
+@property_template("invariant")
 def strong_convergence(received: Copies, copies: Copies) -> bool:
     """Replicas that have received the same updates have the same value.
 
@@ -164,7 +164,7 @@ def strong_convergence(received: Copies, copies: Copies) -> bool:
     return all(received[i] != received[j] or copies[i] == copies[j] for i in received for j in received)
 
 
-@promise("invariant")
+@property_template("invariant")
 def total_order(delivered: Logs) -> bool:
     """All deliver the same messages in the same order, some further than others.
 
@@ -181,7 +181,7 @@ def total_order(delivered: Logs) -> bool:
 # -- leaders and their logs
 
 
-@promise("invariant")
+@property_template("invariant")
 def election_safety(leads: Members, term: Numbers) -> bool:
     """No two lead in the same term.
 
@@ -190,7 +190,7 @@ def election_safety(leads: Members, term: Numbers) -> bool:
     return all(term[i] != term[j] for i in leads for j in leads if i != j)
 
 
-@promise("invariant")
+@property_template("invariant")
 def log_matching(log: Logs) -> bool:
     """Logs with an entry of the same index and term are the same up to there.
 
@@ -205,7 +205,7 @@ def log_matching(log: Logs) -> bool:
     )
 
 
-@promise("invariant")
+@property_template("invariant")
 def state_machine_safety(log: Logs, committed: Numbers) -> bool:
     """No two hold different entries committed at one index.
 

@@ -1,1 +1,1 @@
-"""Everything a person or a CI sees of Quorate: the command line and the renderers of results and traces."""
+"""Quorate's user interface: the command line, and the rendering of results and traces. Start at `cli.app`."""

@@ -1,6 +1,6 @@
-"""How results look in Python: their repr, what `print` shows, the picture in a notebook, and files by their ending.
+"""Rendering of results for the Python API: `repr`, `str`, notebook display and saving traces to files.
 
-The checker finds this module by its entry point, see `quorate.data.renderer_hook`.
+The checker loads this module through an entry point; see `quorate.data.renderer_hook`.
 """
 
 from __future__ import annotations
@@ -15,174 +15,174 @@ from typing import Any
 from quorate.analyses.probabilistic.results import ChanceResult
 from quorate.analyses.repair.results import MendResult
 from quorate.analyses.show.results import StateGraph
-from quorate.data.errors import UsageError, listed
+from quorate.data.errors import UsageError, join_names
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
-from quorate_reports.commands.probabilistic.text import value, write_chance
+from quorate_reports.commands.probabilistic.text import format_answer, write_chance_report
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
-from quorate_reports.commands.repair.text import headline as headline_of_mend
-from quorate_reports.commands.repair.text import write_mend
+from quorate_reports.commands.repair.text import repair_headline as headline_of_mend
+from quorate_reports.commands.repair.text import write_repairs
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
-from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render
-from quorate_reports.diagrams.state_graph.text import write_graph
+from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
+from quorate_reports.diagrams.state_graph.text import write_graph_summary
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.result import check_to_text, headline
+from quorate_reports.text.result import check_to_text, format_headline
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import trace_to_text
-from quorate_reports.text.wording import MARKS, claim, count, style_of
+from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headline, verdict_style
 
 WIDTH = 80
-"""The characters in a line."""
+"""Line width of text output, in characters."""
 MOST_NODES = 100
-"""The nodes of a state graph that is drawn."""
+"""The largest state graph, in nodes, that a notebook shows as an image."""
 
 
 @singledispatch
-def line(shown: Any) -> str:
-    """One line, as a repr: `<JobQueue: ✗ charged_once fails after 5 steps>`."""
-    answer = headline(shown) if isinstance(shown, CheckResult) else proof_headline(shown)
-    return f"<{shown.model}: {MARKS[style_of(shown.verdict)]} {answer}>"
+def line(result: Any) -> str:
+    """Return a one-line repr, such as `<JobQueue: ✗ charged_once fails after 5 steps>`."""
+    answer = format_headline(result) if isinstance(result, CheckResult) else proof_headline(result)
+    return f"<{result.model}: {VERDICT_MARKS[verdict_style(result.verdict)]} {answer}>"
 
 
 @line.register
-def _(shown: Trace) -> str:
-    return f"<{shown.model}: {claim(shown)}>"
+def _(result: Trace) -> str:
+    return f"<{result.model}: {trace_headline(result)}>"
 
 
 @line.register
-def _(shown: Step) -> str:
-    return step_to_text(shown.trace, shown.number)
+def _(result: Step) -> str:
+    return step_to_text(result.trace, result.number)
 
 
 @line.register
-def _(shown: StateGraph) -> str:
-    return f"<{shown.model}: {count(shown.states, 'state')}, {count(shown.steps, 'step')}>"
+def _(result: StateGraph) -> str:
+    return f"<{result.model}: {pluralize(result.states, 'state')}, {pluralize(result.steps, 'step')}>"
 
 
 @line.register
-def _(shown: ChanceResult) -> str:
-    return f"<{shown.model}: {'; '.join(f'{answer.name}: {value(answer)}' for answer in shown.answers)}>"
+def _(result: ChanceResult) -> str:
+    return f"<{result.model}: {'; '.join(f'{answer.name}: {format_answer(answer)}' for answer in result.answers)}>"
 
 
 @line.register
-def _(shown: MendResult) -> str:
-    return f"<{shown.model}: {headline_of_mend(shown)}>"
+def _(result: MendResult) -> str:
+    return f"<{result.model}: {headline_of_mend(result)}>"
 
 
 @singledispatch
-def text(shown: Any) -> str:
-    """What a terminal shows."""
-    raise TypeError(f"{type(shown).__name__} has no text")
+def text(result: Any) -> str:
+    """Return the text report of a result, as a terminal shows it."""
+    raise TypeError(f"{type(result).__name__} has no text")
 
 
 @text.register
-def _(shown: CheckResult) -> str:
-    return check_to_text(shown).rstrip("\n")
+def _(result: CheckResult) -> str:
+    return check_to_text(result).rstrip("\n")
 
 
 @text.register
-def _(shown: ProofResult) -> str:
-    return proof_to_text(shown).rstrip("\n")
+def _(result: ProofResult) -> str:
+    return proof_to_text(result).rstrip("\n")
 
 
 @text.register
-def _(shown: Trace) -> str:
-    return trace_to_text(shown).rstrip("\n")
+def _(result: Trace) -> str:
+    return trace_to_text(result).rstrip("\n")
 
 
 @text.register
-def _(shown: StateGraph) -> str:
+def _(result: StateGraph) -> str:
     page = TextPage.in_memory(WIDTH)
-    write_graph(page, shown)
+    write_graph_summary(page, result)
     return page.text().rstrip("\n")
 
 
 @text.register
-def _(shown: ChanceResult) -> str:
+def _(result: ChanceResult) -> str:
     page = TextPage.in_memory(WIDTH)
-    write_chance(page, shown)
+    write_chance_report(page, result)
     return page.text().rstrip("\n")
 
 
 @text.register
-def _(shown: MendResult) -> str:
+def _(result: MendResult) -> str:
     page = TextPage.in_memory(WIDTH)
-    write_mend(page, shown)
+    write_repairs(page, result)
     return page.text().rstrip("\n")
 
 
-def html(shown: CheckResult | ProofResult | Trace | StateGraph | ChanceResult | MendResult) -> str:
-    """What a notebook shows: the sequence diagram of a failure, a state graph that is not too large, or the text."""
-    match shown:
+def html(result: CheckResult | ProofResult | Trace | StateGraph | ChanceResult | MendResult) -> str:
+    """Return HTML for a notebook: a counterexample's sequence diagram, a small state graph, or the text report."""
+    match result:
         case MendResult():
-            from quorate_reports.commands.repair.html import mend_cell
+            from quorate_reports.commands.repair.html import render_repair_cell
 
-            return mend_cell(shown)
+            return render_repair_cell(result)
         case Trace() as trace:
-            return _image(_svg(trace), claim(trace))
+            return _img_tag(_to_svg(trace), trace_headline(trace))
         case CheckResult(verdict=Violated(trace)) | ProofResult(verdict=Violated(trace)):
-            return _image(_svg(trace), claim(trace))
-        case StateGraph() if len(shown.nodes) <= MOST_NODES and has_graphviz():
-            return _image(render(graph_to_dot(shown), "svg").decode(), line(shown))
-    return f"<pre>{escape(text(shown))}</pre>"
+            return _img_tag(_to_svg(trace), trace_headline(trace))
+        case StateGraph() if len(result.nodes) <= MOST_NODES and has_graphviz():
+            return _img_tag(render_dot(graph_to_dot(result), "svg").decode(), line(result))
+    return f"<pre>{escape(text(result))}</pre>"
 
 
-def _image(svg: str, described: str) -> str:
-    """A drawing as an image: its styles are its own, and no notebook strips them."""
-    drawn = base64.b64encode(svg.encode(errors="backslashreplace")).decode()
-    return f'<img src="data:image/svg+xml;base64,{drawn}" alt="{escape(described)}" style="max-width:100%">'
+def _img_tag(svg: str, alt: str) -> str:
+    """Embed an SVG in an `<img>` tag, which isolates its styles and keeps notebooks from stripping them."""
+    encoded = base64.b64encode(svg.encode(errors="backslashreplace")).decode()
+    return f'<img src="data:image/svg+xml;base64,{encoded}" alt="{escape(alt)}" style="max-width:100%">'
 
 
-def save(shown: Trace, path: Path) -> None:
-    """Write a trace to a file, in the format that the ending of its name says. Raises UsageError for an unknown one."""
-    for ending, written in ENDINGS.items():
-        if path.name.endswith(ending):
-            content = written(shown)
+def save(result: Trace, path: Path) -> None:
+    """Write a trace in the format that the suffix of `path` selects. Raises UsageError for an unknown suffix."""
+    for suffix, serialize in ENDINGS.items():
+        if path.name.endswith(suffix):
+            content = serialize(result)
             path.write_bytes(content if isinstance(content, bytes) else content.encode(errors="backslashreplace"))
             return
-    raise UsageError(f"no trace is saved as {path.name}", hint=f"its name may end in {listed(list(ENDINGS))}")
+    raise UsageError(f"no trace is saved as {path.name}", hint=f"its name may end in {join_names(list(ENDINGS))}")
 
 
-def _svg(trace: Trace) -> str:
-    from quorate_reports.diagrams.sequence.diagram import sequence
-    from quorate_reports.diagrams.sequence.svg import sequence_svg
+def _to_svg(trace: Trace) -> str:
+    from quorate_reports.diagrams.sequence.diagram import build_diagram
+    from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 
-    return sequence_svg(sequence(trace))
+    return sequence_to_svg(build_diagram(trace))
 
 
-def _mermaid(trace: Trace) -> str:
-    from quorate_reports.diagrams.sequence.diagram import sequence
+def _to_mermaid(trace: Trace) -> str:
+    from quorate_reports.diagrams.sequence.diagram import build_diagram
     from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 
-    return sequence_to_mermaid(sequence(trace))
+    return sequence_to_mermaid(build_diagram(trace))
 
 
-def _itf(trace: Trace) -> str:
+def _to_itf(trace: Trace) -> str:
     from quorate_reports.formats.itf import trace_to_itf_json
 
     return trace_to_itf_json(trace)
 
 
-def _json(trace: Trace) -> str:
+def _to_json(trace: Trace) -> str:
     from quorate_reports.formats.trace_file import trace_to_json
 
     return trace_to_json(trace)
 
 
-def _page(trace: Trace) -> str:
-    from quorate_reports.html.traces import trace_html
+def _to_html(trace: Trace) -> str:
+    from quorate_reports.html.traces import trace_to_html
 
-    return trace_html(trace)
+    return trace_to_html(trace)
 
 
-def _png(trace: Trace) -> bytes:
-    from quorate_reports.diagrams.png import png_of
+def _to_png(trace: Trace) -> bytes:
+    from quorate_reports.diagrams.png import svg_to_png
 
-    return png_of(_svg(trace))
+    return svg_to_png(_to_svg(trace))
 
 
 ENDINGS: Mapping[str, Callable[[Trace], str | bytes]] = {
-    ".itf.json": _itf, ".json": _json, ".svg": _svg, ".png": _png, ".html": _page, ".mmd": _mermaid
+    ".itf.json": _to_itf, ".json": _to_json, ".svg": _to_svg, ".png": _to_png, ".html": _to_html, ".mmd": _to_mermaid
 }  # fmt: skip
-"""What writes a trace, by the ending of the file's name; the longer ending first."""
+"""The trace serializer for each file suffix. `.itf.json` must precede `.json`."""

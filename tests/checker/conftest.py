@@ -1,4 +1,4 @@
-"""What the unit tests share: small searches that do all that a search can do."""
+"""Shared fixtures: small searches that together cover every kind of search outcome."""
 
 import pytest
 
@@ -110,11 +110,11 @@ IN_MEMORY = SEARCHES | {
 
 @pytest.fixture(params=SEARCHES)
 def searched(request):
-    """A model and the options of a check, which finds something that its name in `SEARCHES` tells."""
+    """Return a model and `check` options for each scenario in `SEARCHES`."""
     return SEARCHES[request.param]
 
 
 @pytest.fixture(params=IN_MEMORY)
 def searched_in_memory(request):
-    """The same, also with what a search in a folder does not do, or not in the same way."""
+    """Like `searched`, plus scenarios that the disk-based search lacks or handles differently."""
     return IN_MEMORY[request.param]

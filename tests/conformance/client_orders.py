@@ -1,7 +1,7 @@
-"""Every order of the statements of random transactions, on a real server and in the database of a model.
+"""Differential testing of the database model against a real server, over interleavings of random transactions.
 
-After each statement both sides have to agree on what each client was told (rows, counts, errors, that it waits), and on
-what is committed. Where a model leaves a choice, such as whom a deadlock ends, the server must take one of them.
+After each statement, both sides must agree on the committed rows and on each client's result (rows, count, error, or
+blocked). Where the model is nondeterministic, as for a deadlock victim, the server must match one outcome.
 """
 
 import linecache
@@ -29,13 +29,13 @@ class Orders(Model):
 ERRORS = ("unique", "foreign", "locked", "deadlock", "serialize")
 QUIET = ("BEGIN", "SAVEPOINT", "RELEASE")
 NOTHING = -1
-"""What a client has in its notes where there was no row."""
+"""The value that a client records when a query returns no row."""
 USUAL = ("first", "lock", "lock", "count", "update", "update", "update", "delete", "insert", "insert")
 
 
 @dataclass
 class Words:
-    """What one database system calls things, and has. There are `ids` in its table, at first the rows `first`."""
+    """The SQL dialect and features of a database system. Its table has `ids` keys and starts with the rows `first`."""
 
     db: str
     begin: str
@@ -80,7 +80,7 @@ NEW_MARIADB = replace(MARIADB, db="MariaDB", levels=("repeatable read",))
 
 @dataclass
 class Answer:
-    """What a server says of a statement: an error, or rows, or how many it has changed."""
+    """A server's response to a statement: an error, rows, or the number of changed rows."""
 
     error: str | None = None
     rows: list | None = None
@@ -89,7 +89,7 @@ class Answer:
 
 @dataclass
 class Statement:
-    """One statement: its lines in the model, its SQL, and what is noted of its answer ("row", "number" or "")."""
+    """A statement as model source and as SQL. `answer` is the kind of result to record: "row", "number" or ""."""
 
     lines: list
     sql: str
@@ -98,16 +98,16 @@ class Statement:
 
 
 def condition(draw, words):
-    """The same condition in Django's words and in SQL."""
+    """Return a random condition, both as Django-style filters and as SQL."""
     known = [("id", "", "="), ("v", "", "="), ("v", "__gte", ">="), ("v", "__lt", "<"), ("u", "", "=")]
     django, sql = {}, ["true"]
     for column, suffix, operator in draw.sample(known, draw.choice([0, 1, 1, 2])):
         value = draw.randint(1, words.ids - 1) if column == "id" else draw.randint(0, 2)
         if any(one.startswith(column) for one in django):
-            # no row may match: MariaDB sees that, and looks at none
+            # MariaDB would detect a contradictory condition and read no rows.
             continue
         if words.chooses_index and {"id", "u"} <= {column, *django}:
-            # which of two indexes MariaDB takes is not said
+            # It is unspecified which of two indexes MariaDB uses.
             continue
         django[column + suffix] = value
         sql.append(f"{column} {operator} {value}")
@@ -116,7 +116,7 @@ def condition(draw, words):
 
 
 def statement(draw, words, name, has_unique):
-    """A random statement, whose answer is called `name`."""
+    """Return a random statement that assigns its result to the variable `name`."""
     where, sql = condition(draw, words)
     lock, locks = draw.choice([("", ""), ("nowait=True", " NOWAIT"), ("skip_locked=True", " SKIP LOCKED"), ("", "")])
     match draw.choice(words.statements):
@@ -133,7 +133,7 @@ def statement(draw, words, name, has_unique):
             value = str(draw.randint(0, 3))
             own, its = draw.choice([(value, value), (f'(F("{column}") + 1) % 4', f"({column} + 1) % 4")])
             if has_unique and column == "u":
-                # in which order PostgreSQL takes the rows is not said, and matters if the new values meet old ones
+                # PostgreSQL's row order is unspecified, and it matters if new values collide with old ones.
                 own = its = value
             change = f"UPDATE t SET {column} = {its} WHERE {sql}"
             return Statement([f"{name} = self.t{where}.update({column}={own})"], change, "number")
@@ -172,7 +172,7 @@ def statement(draw, words, name, has_unique):
 
 
 def program(draw, words, level, has_unique):
-    """What one client does: the lines of its method, and its statements."""
+    """Return a random client program: the source lines of its method, and its statements."""
     lines, found = [], []
     for is_transaction in draw.choice([[True], [True], [False], [False, True], [True, False]]):
         indent = "    " * is_transaction
@@ -180,7 +180,7 @@ def program(draw, words, level, has_unique):
             lines.append("with self.db.atomic():")
             found.append(Statement([], words.begin.format(level)))
         size = draw.randint(1, 3)
-        # some of the statements of a transaction stand in a savepoint
+        # Some transactions wrap their last statements in a savepoint.
         inner = range(draw.randrange(size), size) if is_transaction and draw.random() < 0.4 else range(0)
         for number in range(size):
             if inner and number == inner[0]:
@@ -206,11 +206,11 @@ def program(draw, words, level, has_unique):
     return lines, found
 
 
-# -- the model's side
+# -- the model side
 
 
 class Inside:
-    """The states in which the model may be, after what the clients were told."""
+    """The model side of the comparison: computes the states that can follow each statement."""
 
     def __init__(self, text, clients, number):
         path = f"<orders {number}>"
@@ -222,7 +222,7 @@ class Inside:
         self.is_serializable = "serializable" in text
 
     def steps(self, state, client):
-        """The steps that a client's own method has now, each with the error that ends it, if one does."""
+        """Yield the successor state and the error (or None) of each enabled step of the client's method."""
         for step in self.model.transitions(state):
             if step.action.startswith(f"p{client}_") and repr(step.arguments["w"]) == f"c{client}":
                 assert step.fault is None, step.fault
@@ -230,7 +230,7 @@ class Inside:
                 yield step.state, error
 
     def after(self, client, state, errors):
-        """The states after a client's next statement, once all are at rest; with the errors that clients had."""
+        """Return the (state, errors) pairs after a client's next statement, once all clients have settled."""
         key = client, state, errors
         if key not in self.known:
             todo = [self._told(after, client, errors, error) for after, error in self.steps(state, client)]
@@ -253,17 +253,17 @@ class Inside:
 
     @staticmethod
     def _told(state, client, errors, error):
-        # the last error of each client counts
+        # Keep only the latest error of each client.
         others = frozenset(one for one in errors if one[0] != client)
         return state, errors if error is None else others | {(client, error)}
 
     def is_at_statement(self, state, client):
-        """True if the client has its answer, and has noted it."""
+        """Return True if the client has received and recorded its last result."""
         place = _by_name(state["_doing"])[f"c{client}"].name
         return not place.endswith("_waits") and "_step" not in place
 
     def seen(self, state, errors):
-        """What each client was told, and what is committed."""
+        """Return the observable outcome: each client's results and the committed rows."""
         places, notes, failed = _by_name(state["_doing"]), _by_name(state["told"]), dict(errors)
         clients = tuple(
             (places[f"c{c}"].name.endswith("_waits"), failed.get(c), tuple(notes[f"c{c}"])) for c in self.clients
@@ -277,7 +277,7 @@ def _by_name(values):
 
 
 class Play:
-    """One order of the statements of all clients, on the server and in the model."""
+    """One interleaving of the clients' statements, executed on the server and in the model."""
 
     def __init__(self, server, words, inside, programs):
         self.words = words
@@ -289,7 +289,7 @@ class Play:
         self.values = {row[2] for row in server.onlooker.ask("SELECT * FROM t")}
 
     def told(self, client, result):
-        """The server has answered a client."""
+        """Record the server's response to a client."""
         statement = self.programs[client][self.at[client]]
         self.at[client] += 1
         if result.error:
@@ -297,7 +297,7 @@ class Play:
             left = [one.sql.partition(" ")[0] for one in self.programs[client][self.at[client] :]]
             is_inside = "RELEASE" in left and "SAVEPOINT" not in left[: left.index("RELEASE")]
             if is_inside and result.error in self.words.catches:
-                # the error is caught, and what stands behind the savepoint goes on
+                # The client catches the error and continues after the savepoint.
                 self.server.connections[client].ask("ROLLBACK TO SAVEPOINT s1")
                 self.at[client] += left.index("RELEASE") + 1
                 return
@@ -305,7 +305,7 @@ class Play:
             self.server.connections[client].ask("ROLLBACK")
         elif statement.answer:
             rows = result.rows
-            # MariaDB counts a row that is changed instead of a new one twice
+            # MariaDB counts an upsert that updates an existing row as two rows.
             changed = min(result.changed, 1) if statement.sql.startswith("INSERT") else result.changed
             number = changed if rows is None else rows[0][0] if rows else NOTHING
             if statement.answer == "row":
@@ -313,7 +313,7 @@ class Play:
             self.notes[client].append(number)
 
     def ready(self):
-        """The clients that have a statement to send. What nobody notices, such as BEGIN, goes with the one behind."""
+        """Return the clients that can send a statement, after sending unobservable ones such as BEGIN."""
         found = []
         for client, statements in self.programs.items():
             connection = self.server.connections[client]
@@ -325,7 +325,7 @@ class Play:
         return found
 
     def step(self, client):
-        """A client's next statement. False if the model has no such answers."""
+        """Execute a client's next statement. Return False if no model state matches the server's response."""
         sql = self.programs[client][self.at[client]].sql
         self.server.connections[client].send(sql)
         self.server.settle(self.told)
@@ -338,13 +338,13 @@ class Play:
         self.possible = {one for one in after if self.inside.seen(*one) == real}
         refusals = sum(error == "serialize" for error in self.errors.values())
         if not self.possible and refusals > self.refusals and self.inside.is_serializable:
-            # the server remembers what was read by table and page, and may refuse more
+            # The server tracks reads per table and page, so it may abort more transactions than the model.
             self.is_over = True
             return True
         self.refusals = refusals
         self.values |= {row[2] for row in rows[0]}
         if not self.possible and self.words.keeps_entries and self.server.connections[client].is_busy:
-            # an index keeps for a moment what is gone, and who writes that value again locks the next one, too
+            # An index briefly keeps deleted entries, and rewriting such a value also locks the next entry.
             self.is_over = self.values != {row[2] for row in rows[0]}
             if self.is_over:
                 return True
@@ -355,13 +355,13 @@ class Play:
 
 
 def orders(most, play):
-    """Play all orders, or the first `most`: `play` is given what chooses, each time otherwise."""
+    """Enumerate up to `most` interleavings depth-first, calling `play` with a choice function for each."""
     chosen = []
     for _ in range(most):
         options, place = [], iter(chosen)
 
         def choose(some, options=options, place=place):
-            # who gets a lock that is free is up to the server, so that there may be fewer the next time
+            # The server decides which client gets a released lock, so a replay may offer fewer options.
             options.append((min(next(place, 0), len(some) - 1), len(some)))
             return some[options[-1][0]]
 
@@ -374,7 +374,7 @@ def orders(most, play):
 
 
 def compare(server, words, level, seed, most):
-    """Play the orders of one random program. Returns how many there were."""
+    """Compare the interleavings of one random program on both sides. Return how many ran to completion."""
     draw, clients, played = random.Random(seed), [*server.connections], 0
     has_unique = draw.random() < words.unique
     start = [(key, draw.randint(0, 2), number) for number, key in enumerate(words.first)]

@@ -1,4 +1,4 @@
-"""What the conformance tests share: the probe, the writer of random programs."""
+"""Fixtures that load the helper modules of the conformance tests: model generators and oracles."""
 
 import importlib.util
 import sys
@@ -8,7 +8,7 @@ import pytest
 
 
 def module(name):
-    """A module of this folder, under its bare name: test folders are no packages."""
+    """Import a module of this folder under its bare name, since test folders are not packages."""
     spec = importlib.util.spec_from_file_location(name, Path(__file__).with_name(f"{name}.py"))
     loaded = importlib.util.module_from_spec(spec)
     sys.modules[name] = loaded
@@ -18,19 +18,19 @@ def module(name):
 
 @pytest.fixture(scope="session", name="module")
 def module_of_this_folder():
-    """A function that gives a module of this folder."""
+    """Return a function that imports a helper module of this folder."""
     return module
 
 
 @pytest.fixture(scope="session")
 def probe():
-    """The module `probe`."""
+    """Load the helpers that compare the compiled kernel with native Python."""
     return module("probe")
 
 
 @pytest.fixture(scope="session")
 def programs():
-    """The module `programs`."""
+    """Load the generator of random models."""
     module("phrases")
     module("statements")
     return module("programs")
@@ -38,19 +38,19 @@ def programs():
 
 @pytest.fixture(scope="session")
 def sized(programs):
-    """The module `sized`."""
+    """Load the generator of random models with size parameters."""
     return module("sized")
 
 
 @pytest.fixture(scope="session")
 def meetings():
-    """The module `meetings`."""
+    """Load the generator of random parameterized protocols."""
     return module("meetings")
 
 
 @pytest.fixture(scope="session")
 def naive():
-    """The module `naive`, a second interpreter of the language."""
+    """Load the independent reference interpreter."""
     module("naive_values")
     module("naive_processes")
     module("naive_runs")
@@ -59,17 +59,17 @@ def naive():
 
 @pytest.fixture(scope="session")
 def everything():
-    """The module `everything`: values of all types."""
+    """Load the generator of random values of every type."""
     return module("everything")
 
 
 @pytest.fixture(scope="session")
 def solved():
-    """The module `solved`."""
+    """Load the helpers that compare the SMT encoding with native Python."""
     return module("solved")
 
 
 @pytest.fixture(scope="session")
 def folder(tmp_path_factory):
-    """Where the texts of models are written."""
+    """Return a temporary folder for generated model files."""
     return tmp_path_factory.mktemp("models")

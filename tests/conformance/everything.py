@@ -1,4 +1,4 @@
-"""A model with a variable of each kind of type, values of them, and nodes exchanged in them."""
+"""A model with a variable of every type, and helpers that generate random values and permute their nodes."""
 
 from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, Record, Seq, Set
 from quorate.language.types import (
@@ -47,12 +47,12 @@ class Everything(Model):
 
 
 def gathered(kind, items):
-    """A set, a bag or a sequence of elements."""
+    """Return `items` as a value of the set, bag or sequence type `kind`."""
     return kind.check(set(items) if isinstance(kind, SetType) else items)
 
 
 def drawn(kind, choose):
-    """A value of a type."""
+    """Return a random value of type `kind`."""
     match kind:
         case OptionType():
             return drawn(kind.of, choose) if choose.random() < 0.7 else None
@@ -69,7 +69,7 @@ def drawn(kind, choose):
 
 
 def renamed(kind, value, names):
-    """A value in which nodes are exchanged for others, as `names` says."""
+    """Apply the node permutation `names` to a value."""
     match kind:
         case NodeType():
             return names.get(value, value)

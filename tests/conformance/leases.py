@@ -1,4 +1,4 @@
-"""Workers that take jobs under a lease, charge for them and try again: as a process, and written by hand."""
+"""A model of workers that lease jobs, charge for them and retry, written both as a process and as actions."""
 
 from enum import Enum
 

@@ -1,7 +1,7 @@
-"""Random little protocols over any number of nodes, with invariants of which about half are true.
+"""A generator of small random parameterized protocols, with invariants of which about half hold.
 
-Nodes join sets, mark each other and count, so that quorums, extremes, loops and empty sets all come up; a true
-invariant is often inductive by itself.
+Nodes join sets, mark each other and count, which exercises quorums, minima and maxima, loops and empty sets. An
+invariant that holds is often inductive without lemmas.
 """
 
 CONSTANTS = ["1", "2", "3", "nodes", "half", "most", "least", "third", "given"]
@@ -28,7 +28,7 @@ class M(Model):
 
 
 class Writer:
-    """Writes one model. `s` is what the state is read from: `self` in an action, `m` in an invariant."""
+    """A generator of one model. `s` names the state: `self` in an action, `m` in an invariant."""
 
     def __init__(self, random):
         self.pick, self.random, self.s = random.choice, random, "self"
@@ -55,7 +55,7 @@ class Writer:
         return constant if constant.isdigit() else f"{self.s}.{constant}"
 
     def atom(self, *names):
-        """A condition; of the nodes with these names, if there are any."""
+        """Return a random atomic condition, which may mention the node variables `names`."""
         n = self.pick(names) if names else None
         many = f"{self.pick(['', '', '2 * '])}len({self.group(n)})"
         plain = [
@@ -101,7 +101,7 @@ class Writer:
         )
 
     def turns(self, n):
-        """What a loop over the nodes k may do."""
+        """Return the candidate bodies for a loop over nodes `k`."""
         return [
             "self.level[k] = 1",
             "self.a.add(k)",
@@ -144,7 +144,7 @@ class Writer:
 
 
 class Wanderer(Writer):
-    """Writes protocols that go far: few steps are refused, and properties are false of few states."""
+    """A generator of protocols with deep state spaces: guards are weak, and few states violate a property."""
 
     def methods(self):
         parts = [self.action(number) for number in range(self.pick([3, 4, 5]))]

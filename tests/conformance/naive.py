@@ -1,7 +1,7 @@
-"""A second interpreter of the modelling language, written from the language page alone: it shares no code with Quorate.
+"""A reference interpreter of the modeling language, written from the documentation and sharing no code with Quorate.
 
-CPython runs the text of a model with the names of this module in place of Quorate's. `explore` then goes through all
-states, level by level, and says what there is to be found. It is slow and short.
+CPython executes a model's source with this module's definitions in place of Quorate's. `explore` then searches the
+state space breadth-first. The code favors brevity over speed.
 """
 
 import enum
@@ -16,11 +16,11 @@ import naive_values
 from naive_processes import Process, process
 from naive_values import UNSET, CutOff, Fault, Type, as_type, at, ranked, read, versions_of
 
-# -- what a model's text uses
+# -- the modeling language
 
 
-class Disabled(Exception):  # noqa: N818 - no error
-    """A `require` that is false."""
+class Disabled(Exception):  # noqa: N818 - control flow, not an error
+    """Raised when the condition of a `require` is false."""
 
 
 def require(condition):
@@ -43,7 +43,7 @@ class Bound(Param):
 
 
 class Declarations(dict):
-    """A class body, in which a parameter is its value at once."""
+    """A class namespace that replaces each parameter with its default value on assignment."""
 
     def __setitem__(self, name, value):
         super().__setitem__(name, value.default if isinstance(value, Param) else value)
@@ -56,7 +56,7 @@ class Body(type):
 
 
 class Model(metaclass=Body):
-    """A model in a state, as its methods see it."""
+    """A view of one state, passed to the model's methods as `self`."""
 
     def __init__(self, state):
         object.__setattr__(self, "_state", dict(state))
@@ -72,14 +72,14 @@ class Model(metaclass=Body):
 
 
 def marks(kind):
-    """The decorator of a kind of property."""
+    """Return the decorator for a kind of property."""
 
     def decorator(function=None, **each):
         if function is None:
             return partial(decorator, **each)
         if hasattr(function, "formula"):
             return formula(kind)(function, **each)
-        # the function itself may be a condition of others
+        # Mark a copy, because other properties may use the same function as a condition.
         function = copied(function)
         function.kind, function.conditions, function.each = kind, (function,), each
         return function
@@ -102,7 +102,7 @@ def copied(function):
 
 
 def formula(operator):
-    """The function that makes a formula of conditions and of other formulas."""
+    """Return the function that applies a temporal or logical operator to conditions and subformulas."""
 
     def composed(*parts, **each):
         def never_called(m):
@@ -124,7 +124,7 @@ def formula(operator):
 
 
 def takes(kind):
-    """The decorator of a kind of step, whose arguments have types."""
+    """Return the decorator for a kind of step (`action`, `receive` or `init`), which declares its argument types."""
 
     def declared(message=None, *, fair=None, fair_per=(), **arguments):
         def decorator(function, message=message):
@@ -132,14 +132,14 @@ def takes(kind):
             function.fair, function.fair_per = fair, fair_per
             return function
 
-        # without brackets it is given the method itself
+        # Used without parentheses, the decorator receives the method itself.
         return decorator(message, None) if isinstance(message, FunctionType) else decorator
 
     return declared
 
 
 def fairly(strength):
-    """What says that actions are fair together."""
+    """Return the `weak` or `strong` function, which declares joint fairness for several actions."""
 
     def together(*actions, per=(), where=None):
         names = {getattr(action, "__name__", action) for action in actions}
@@ -165,13 +165,13 @@ LANGUAGE |= {"Enum": enum.Enum, "process": process, "elements": lambda variable:
 
 @dataclass
 class Found:
-    """What there is to be found in a model, down to a level.
+    """The results of a breadth-first search.
 
-    `initial` counts the initial states, `levels` has the number of new states of each level. `shortest` has, for each
-    property of states that is violated (or, if it asks for a state, satisfied), the number of states of a shortest
-    trace; `failing` the same for those that fail, and `steps` for each way in which a step fails: the name of a
-    violated step invariant, "fault" or "assert". The search ends with the level after the first that fails. `runs`
-    says which properties of runs are violated, once all states are known.
+    `initial` counts the initial states and `levels` the new states per level. `shortest` maps each violated invariant
+    and each satisfied reachability property to the number of states in a shortest trace. `failing` does the same for
+    properties that raise an error, and `steps` for each kind of step failure: the name of a violated step invariant,
+    "fault" or "assert". The search stops one level after the first failing step. If it completes, `runs` records which
+    temporal properties are violated.
     """
 
     initial: int = 0
@@ -187,10 +187,10 @@ class Found:
 
 
 def failure(error):
-    """In which way a step or property fails that raises this exception; other exceptions are mistakes of this file."""
+    """Classify an exception from a model as "assert" or "fault". Re-raise any other as a bug in this interpreter."""
     if isinstance(error, AssertionError):
         return "assert"
-    # random models look up numbers in the tables of their module
+    # Random models look up numbers in module-level dicts.
     no_key = isinstance(error, KeyError) and isinstance(error.args[0], int | tuple | None)
     known = no_key or isinstance(error, Fault | ArithmeticError | IndexError | ValueError)
     if known or (isinstance(error, TypeError | AttributeError) and "NoneType" in str(error)):
@@ -199,7 +199,7 @@ def failure(error):
 
 
 def tick(alone, mapped, model):
-    """The step in which time passes for all timers: those that are variables `alone`, and those in maps."""
+    """Advance all timers by one tick. `alone` names the timer variables and `mapped` the maps of timers."""
     left = [getattr(model, name) for name in alone]
     left += [value for name in mapped for value in getattr(model, name).values()]
     require(0 not in left and any(value is not None for value in left))
@@ -213,7 +213,7 @@ def tick(alone, mapped, model):
 
 
 class Machine:
-    """A model, ready to be run."""
+    """An executable model, loaded from source."""
 
     def __init__(self, text, name="M"):
         names = dict(LANGUAGE)
@@ -235,7 +235,7 @@ class Machine:
         for kind in self.processes.values():
             kind.begin(self.model)
         functions = [*items.items(), *((item.__name__, item) for item in items.get("properties", ()))]
-        # an overriding method needs no decorator: what was said of the method that it overrides is true of it
+        # An overriding method needs no decorator: it inherits the declaration of the overridden method.
         self.marked = {name: (self.mark(name, item), item) for name, item in functions if callable(item)}
 
     def mark(self, name, function):
@@ -245,22 +245,22 @@ class Machine:
         return None
 
     def of(self, kind):
-        """The functions of a kind, by name, each with the one that carries its declaration."""
+        """Return the functions of a kind, as a dict of name to (declaring function, implementation)."""
         return {name: (mark, run) for name, (mark, run) in self.marked.items() if mark and mark.kind == kind}
 
     def begin(self, state, arguments=()):
-        """A step begins: what versions are in use, in the state and in the message that it receives."""
+        """Record the versions in use at the start of a step, in the state and in the received message."""
         for kind in self.versions:
             kind.begin(versions_of([*state.values(), *arguments], kind))
 
     def choices(self, mark, state):
-        """Every choice of the arguments of a step."""
+        """Return every combination of argument values for a step."""
         self.begin(state)
         held = {id(kind): name for name, kind in self.variables.items() if isinstance(kind, COLLECTIONS)}
         values = []
         for kind in mark.arguments.values():
             if id(kind) in held and getattr(mark, "kind", "") in ("action", "receive"):
-                # a variable that holds some values has no more than these
+                # The argument ranges over the current elements of a collection variable.
                 values.append([*dict.fromkeys(state[held[id(kind)]])])
             elif isinstance(kind, tuple | frozenset):
                 values.append([*dict.fromkeys(kind)])
@@ -269,7 +269,7 @@ class Machine:
         return [dict(zip(mark.arguments, choice, strict=True)) for choice in itertools.product(*values)]
 
     def key(self, state):
-        """A state as what it is recognised by: of versions no more than their order."""
+        """Return the state's key in the visited set, in which versions are reduced to their relative order."""
         if not self.versions:
             return tuple(state[name] for name in self.variables)
         key = tuple(ranked([state[name] for name in self.variables], self.versions))
@@ -280,14 +280,14 @@ class Machine:
         return self.met[key] if self.versions else dict(zip(self.variables, key, strict=True))
 
     def run(self, function, state, *arguments, **named):
-        """The state after a step."""
+        """Execute a step and return the successor state."""
         self.begin(state, arguments)
         model = self.model(state)
         function(model, *arguments, **named)
         return model._state
 
     def starts(self):
-        """The ways in which an initial state is made, as `attempts` has them."""
+        """Yield the candidate initial states, in the same format as `attempts`."""
         for kind in self.versions:
             kind.is_start = True
         start = {name: kind.start(kind.init) for name, kind in self.variables.items() if kind.init is not ...}
@@ -300,7 +300,7 @@ class Machine:
             yield "", None, lambda: start
 
     def group(self, name, mark, given, *message):
-        """What fairness speaks of: the steps of an action, or of several, or those for some values of its arguments."""
+        """Return the fairness group of a step, or None if it has no fairness constraint."""
         for number, (strength, names, per, where) in enumerate(getattr(self.model, "fairness", ())):
             if name in names:
                 is_fair = where is None or where(self.model({}), *message, *given.values())
@@ -308,7 +308,7 @@ class Machine:
         return (mark.fair, name, *(given[argument] for argument in mark.fair_per)) if mark.fair else None
 
     def attempts(self, state):
-        """Every step that may be possible in a state: the name of its action, its group, and what it does."""
+        """Yield the action name, fairness group and successor function of each candidate step in a state."""
         for name, (mark, run) in self.of("action").items():
             for given in self.choices(mark, state):
                 yield name, self.group(name, mark, given), partial(self.run, run, state, **given)
@@ -329,7 +329,7 @@ class Machine:
 
 
 class Search:
-    """Goes through the states of a model, until all are known or a level ends with more than `most`."""
+    """A breadth-first search that stops when it is complete or has more than `most` states at the end of a level."""
 
     def __init__(self, machine, most):
         self.machine, self.found, self.most = machine, Found(), most
@@ -364,11 +364,11 @@ class Search:
             self.level.append(state)
 
     def fails(self, how):
-        """A step, or a property, fails; 0 is a level before the first."""
+        """Record the first level at which this kind of failure occurs. Level 0 is initialization."""
         self.found.steps.setdefault(how, len(self.found.levels))
 
     def kept(self, state):
-        """Whether a state satisfies the constraints, asked one after the other."""
+        """Return True if the state satisfies all constraints, evaluated in order."""
         for _, constraint in self.machine.of("constraint").values():
             value = self.holds(constraint, state)
             if value is not True:
@@ -379,14 +379,14 @@ class Search:
         return True
 
     def holds(self, function, *states):
-        """Whether a condition is true of states; or in which way it fails."""
+        """Evaluate a condition on states. Return True, False, or the kind of failure."""
         try:
             return bool(function(*map(self.machine.model, states)))
-        except Exception as error:  # noqa: BLE001 - `failure` raises again what is none
+        except Exception as error:  # noqa: BLE001 - `failure` re-raises non-model errors
             return failure(error)
 
     def look(self, state):
-        """Ask the properties of a state; one that has been decided at an earlier level is not asked again."""
+        """Check the state properties, except those already decided at an earlier level."""
         level, known = len(self.found.levels), {**self.found.shortest, **self.found.failing}
         for kind, telling in (("invariant", False), ("reachable", True)):
             for name, (_, run) in self.machine.of(kind).items():
@@ -397,7 +397,7 @@ class Search:
                     self.found.shortest[name] = level
 
     def outcomes(self, attempts):
-        """What comes of attempts at a step: its action, its group, and a state or, where a bound cuts it, None."""
+        """Yield (action, fairness group, successor) for each enabled step. A pruned step has the successor None."""
         for name, group, take in attempts:
             try:
                 yield name, group, take()
@@ -406,11 +406,11 @@ class Search:
             except CutOff:
                 self.found.cut += 1
                 yield name, group, None
-            except Exception as error:  # noqa: BLE001 - `failure` raises again what is none
+            except Exception as error:  # noqa: BLE001 - `failure` re-raises non-model errors
                 self.fails(failure(error))
 
     def expand(self, state):
-        """Take every step of a state."""
+        """Generate and record all successors of a state."""
         is_terminal = True
         steps = self.steps[self.machine.key(state)] = []
         for name, group, new in self.outcomes(self.machine.attempts(state)):
@@ -430,13 +430,13 @@ class Search:
         for name, (_, run) in self.machine.of("step_invariant").items():
             value = self.holds(run, state, new)
             if value is False:
-                # the step is in the trace
+                # The trace includes the violating step.
                 self.found.steps.setdefault(name, len(self.found.levels) + 1)
             elif value is not True:
                 self.fails(value)
 
     def look_at_runs(self, starts):
-        """Ask the properties of runs."""
+        """Check the temporal properties."""
         graph = naive_runs.Graph(starts, self.steps)
         for kind in (*TEMPORAL, "leads_to", "formula"):
             for name, (mark, _) in self.machine.of(kind).items():
@@ -445,7 +445,7 @@ class Search:
                     self.found.runs[f"{name}({told})" if told else name] = self.is_violated(graph, mark, given)
 
     def is_violated(self, graph, mark, given):
-        """True if a run violates a property, for one choice of its arguments."""
+        """Return True if a fair execution violates a temporal property for the arguments `given`."""
         asked = mark.conditions or [p for p in _conditions(mark.formula) if p is not None]
         true = {}
         for condition in asked:
@@ -456,22 +456,22 @@ class Search:
         return naive_runs.is_violated(graph, mark.kind, *(true[condition] for condition in asked))
 
     def label(self, node):
-        """The name of a node: the first letter of its type's, and its number."""
+        """Return a node's display name: the initial of its type, followed by its number."""
         parts = (item for base in self.machine.model.__mro__ for item in vars(base).items())
         name = next(name for name, kind in parts if kind is node.kind)
         return f"{name[0].lower()}{node.index + 1}"
 
 
 def _conditions(tree):
-    """The conditions in a formula."""
+    """Return the atomic conditions of a formula."""
     return [tree[1]] if tree[0] == "is" else [one for part in tree[1:] for one in _conditions(part)]
 
 
 def _taken(function, given):
-    """Those of the arguments that a function takes."""
+    """Return the arguments in `given` that the function accepts."""
     return {name: value for name, value in given.items() if name in function.__code__.co_varnames}
 
 
 def explore(text, name="M", most=200):
-    """What there is to be found in the model of a text."""
+    """Search the model `name` defined in the source `text`, and return the results."""
     return Search(Machine(text, name), most).run()

@@ -1,7 +1,7 @@
-"""Processes of the naive interpreter: it runs the generators themselves.
+"""Processes for the reference interpreter, which runs the model's generators directly.
 
-A generator comes to a place only by running, so a way to each place is remembered: the states in which a process took
-its steps there, and what was chosen. What else it knew on that way does not count.
+A generator can reach a yield point only by running, so one path to each yield point is recorded (the state and the
+choice at each step) and replayed. Local variables set along that path are assumed not to matter.
 """
 
 import itertools
@@ -11,7 +11,7 @@ from naive_values import Map, Table, Type, as_type
 
 
 class Place(Type):
-    """The place of a process: the name that its `yield` gives."""
+    """The type of a process's program counter: the label of a `yield`."""
 
     def make(self, value):
         return value
@@ -21,18 +21,18 @@ class Place(Type):
 
 
 class Process(Map):
-    """A generator method, as a variable: where the process of each node waits."""
+    """A generator method, represented as a variable that maps each node to its program counter."""
 
     def __init__(self, body, node, fair):
         super().__init__(node, Place(), init=...)
         self.body, self.fair, self.ways = body, fair, {}
 
     def begin(self, model):
-        """Find out where the processes of a model begin."""
+        """Set the initial program counter to the label of the first `yield`."""
         self.init = said(next(self.body(model({}), None)))[0]
 
     def waiting(self, model, node, place):
-        """A generator that waits at a place, the model as it sees that, and what it has said there."""
+        """Replay a generator up to `place`. Return it, its view of the model, and the parts of its last `yield`."""
         view = model({})
         generator = self.body(view, node)
         last = next(generator)
@@ -45,7 +45,7 @@ class Process(Map):
         return [] if place == self.init else self.ways[node, place]
 
     def attempts(self, name, model, state):
-        """Every step that may be possible in a state: its name, its group, and what it does."""
+        """Yield the name, fairness group and successor function of each candidate step in a state."""
         for node, place in state[name].items():
             if place == "done":
                 continue
@@ -56,7 +56,7 @@ class Process(Map):
                 yield place, group, partial(self.step, name, model, state, node, given)
 
     def step(self, name, model, state, node, chosen):
-        """The state after a step."""
+        """Return the state after one step of the process of `node`."""
         old = state[name].parts[node]
         generator, view, _ = self.waiting(model, node, old)
         view._state.update(state)
@@ -69,10 +69,10 @@ class Process(Map):
 
 
 def said(value):
-    """The parts of a `yield`: a place, and what is to be chosen."""
+    """Return a yielded value as a tuple: the label, then the types to choose from."""
     return value if isinstance(value, tuple) else (value,)
 
 
 def process(*, fair=None, **node):
-    """The decorator."""
+    """Implement the `@process` decorator."""
     return partial(Process, node=next(iter(node.values())), fair=fair)

@@ -1,22 +1,22 @@
-"""Which properties of runs are violated, by the language page: the part of the second interpreter that looks at loops.
+"""Temporal property checking for the reference interpreter, written from the language reference.
 
-What a run does for ever happens in a set of states that are reachable from one another. A run may stay where it is, so
-one state is such a set too. It is fair if it takes each step that fairness demands.
+An infinite execution eventually stays in a strongly connected set of states. Stuttering is allowed, so a single state
+is such a set too. An execution is fair if it takes every step that fairness requires.
 """
 
 import itertools
 
 
 class Graph:
-    """The steps between states. `steps` has, for each state, the steps that are possible in it: the group that fairness
-    speaks of, which begins with "weak" or "strong", or None; and the next state, or None behind a bound."""
+    """A state graph. `steps` maps each state to its enabled steps, as (fairness group, successor) pairs. A group is
+    None or a tuple that starts with "weak" or "strong". The successor is None if a bound prunes the step."""
 
     def __init__(self, starts, steps):
         self.starts, self.steps = starts, steps
         self.groups = {group for possible in steps.values() for group, _ in possible if group}
 
     def reach(self, starts, inside):
-        """The states that can be reached without leaving a set."""
+        """Return the states reachable from `starts` without leaving `inside`."""
         found, todo = set(), [state for state in starts if state in inside]
         while todo:
             state = todo.pop()
@@ -26,12 +26,12 @@ class Graph:
         return found
 
     def components(self, inside):
-        """The largest sets, inside one, of states that are reachable from one another."""
+        """Return the strongly connected components of the subgraph on `inside`."""
         ahead = {state: self.reach([state], inside) for state in inside}
         return {frozenset(other for other in ahead[state] if state in ahead[other]) for state in inside}
 
     def can_stay(self, component):
-        """True if a run can stay among states that are reachable from one another: it may also rest in a single one."""
+        """Return True if an execution can stay in the component forever, which stuttering always allows."""
         return True
 
     def possible(self, group, state):
@@ -41,8 +41,7 @@ class Graph:
         return any(group == other and new in inside for state in inside for other, new in self.steps[state])
 
     def loops(self, inside, *visiting):
-        """The states, inside a set, among which a fair run can go on for ever, coming to each set of `visiting` again
-        and again."""
+        """Return the states of `inside` on a fair cycle that visits each set in `visiting` infinitely often."""
         found = set()
         for component in self.components(inside):
             if not all(component & some for some in visiting) or not self.can_stay(component):
@@ -50,7 +49,7 @@ class Graph:
             owed = [group for group in self.groups if not self.taken(group, component)]
             if any(all(self.possible(group, state) for state in component) for group in owed):
                 continue
-            # what strong fairness demands has to be impossible for good
+            # A strongly fair group that is never taken must eventually stay disabled.
             strong = [group for group in owed if group[0] == "strong"]
             owing = {state for state in component if any(self.possible(group, state) for group in strong)}
             found |= self.loops(component - owing, *visiting) if owing else component
@@ -58,8 +57,8 @@ class Graph:
 
 
 def is_violated(graph, kind, true, answered=frozenset()):
-    """Whether a fair run violates a property; `true` are the states where its condition is true, and `answered` those
-    of the second condition of `leads_to`."""
+    """Return True if a fair execution violates the property. `true` holds the states that satisfy its condition, and
+    `answered` those that satisfy the goal of a `leads_to`."""
     every = set(graph.steps)
     false = every - true
     match kind:
@@ -73,16 +72,16 @@ def is_violated(graph, kind, true, answered=frozenset()):
             waiting = every - answered
             return bool(graph.reach(true, waiting) & graph.loops(waiting))
         case "recoverable":
-            # behind a bound it may be true again
+            # The condition might hold again beyond a pruned step.
             hoped = true | {state for state in every if any(new is None for _, new in graph.steps[state])}
             return any(not graph.reach([state], every) & hoped for state in every)
     raise ValueError(kind)
 
 
 class Guesses(Graph):
-    """The steps of a graph whose states also guess which `until` are true from there on. A guess is right if it follows
-    from the state and the next guess, and if what is to come comes at last (Lichtenstein and Pnueli, Checking that
-    finite state concurrent programs satisfy their linear specification, 1985)."""
+    """The product of a state graph with an LTL tableau, whose nodes guess which `until` subformulas hold. A guess is
+    correct if it follows from the state and the next guess, and every eventuality is fulfilled (Lichtenstein and
+    Pnueli, Checking that finite state concurrent programs satisfy their linear specification, 1985)."""
 
     def __init__(self, graph, formula, true):
         self.true, self.untils = true, list(dict.fromkeys(untils_in(formula)))
@@ -95,7 +94,7 @@ class Guesses(Graph):
             if node not in steps:
                 steps[node] = [(None, new) for new in self.after(node, node[0])]
                 for group, target in graph.steps[node[0]]:
-                    # a step is possible, and fairness may ask for it, whatever was guessed
+                    # For fairness, the step counts as enabled even if no guess is consistent with it.
                     steps[node] += [(group, new) for new in self.after(node, target)] or [(group, None)]
                 todo += [new for _, new in steps[node] if new is not None]
         super().__init__(starts, steps)
@@ -104,7 +103,7 @@ class Guesses(Graph):
         return len(component) > 1 or any(new in component for node in component for _, new in self.steps[node])
 
     def after(self, node, target):
-        """The next state with the guesses that fit this one's."""
+        """Yield `target` paired with each guess that is consistent with the guess of `node`."""
         for guess in self.guesses if target is not None else ():
             if all(
                 self.value(until, node) == (self.value(until[2], node) or (self.value(until[1], node) and later))
@@ -113,7 +112,7 @@ class Guesses(Graph):
                 yield target, guess
 
     def value(self, formula, node):
-        """True if a formula holds from a state on, by its guess."""
+        """Evaluate a formula at a node, using the node's guess for `until` subformulas."""
         match formula:
             case ("is", condition):
                 return condition is None or node[0] in self.true[condition]
@@ -125,7 +124,7 @@ class Guesses(Graph):
                 return node[1][self.untils.index(formula)]
 
     def is_false(self):
-        """True if the formula is false of a fair run."""
+        """Return True if some fair execution violates the formula."""
         kept = [
             {node for node in self.steps if not self.value(until, node) or self.value(until[2], node)}
             for until in self.untils
@@ -134,7 +133,7 @@ class Guesses(Graph):
 
 
 def untils_in(formula):
-    """The `until` in a formula, inner ones first."""
+    """Return the `until` subformulas, innermost first."""
     if formula[0] == "is":
         return []
     return [
@@ -144,7 +143,7 @@ def untils_in(formula):
 
 
 def plain(formula):
-    """The same with nothing but "is", "not", "and" and "until". `None` is a condition that is true everywhere."""
+    """Rewrite a formula using only "is", "not", "and" and "until". The condition `None` means true."""
     operator, *parts = formula
     if operator == "is":
         return formula

@@ -1,7 +1,7 @@
-"""The types and values of the second interpreter, written from docs/reference/language.md.
+"""The types and values of the reference interpreter, written from docs/reference/language.md.
 
-A value is immutable. One that was read at a place of the state knows how to write there: `self.log[i].append(e)` makes
-a new sequence and puts it where the old one was read. `make` turns what a body computed into a value of a type.
+Values are immutable. A value read from the state carries a write-back callback, so `self.log[i].append(e)` builds a new
+sequence and stores it where the old one was read. `make` converts a Python value to a value of a type.
 """
 
 import itertools
@@ -12,16 +12,16 @@ from functools import cached_property, total_ordering
 UNSET = object()
 
 
-class Fault(Exception):  # noqa: N818 - a word of the language
-    """A model error: a step, or a property, that fails while it runs."""
+class Fault(Exception):  # noqa: N818 - a term of the modeling language
+    """A runtime error in a model's step or property."""
 
 
-class CutOff(Exception):  # noqa: N818 - no error
-    """A `within` that is false, or a version too many."""
+class CutOff(Exception):  # noqa: N818 - control flow, not an error
+    """Raised when a step is pruned: a `within` condition is false, or no version slot is free."""
 
 
 class UntypedError(Exception):
-    """A value of another type than its place has: Quorate refuses such a model before it runs."""
+    """Raised for an ill-typed value. Quorate rejects such a model at compile time."""
 
 
 def as_type(kind):
@@ -29,7 +29,7 @@ def as_type(kind):
 
 
 def either(kind, other):
-    """`T | None`, or `Ask | Vote`."""
+    """Implement `|` on types, as in `T | None` or `Ask | Vote`."""
     if other is None:
         return kind if isinstance(kind, Option) else Option(kind)
     one_of = Union(*kind.options, *other.options)
@@ -37,7 +37,7 @@ def either(kind, other):
 
 
 def known(kind, value):
-    """What a body computed, as a value of a type; if it is none, something that is nowhere found."""
+    """Convert a value to type `kind`. If it does not fit, return `UNSET`, which no collection contains."""
     try:
         return kind.make(value)
     except Fault:
@@ -45,12 +45,12 @@ def known(kind, value):
 
 
 def at(value, write):
-    """A value as it is read at a place that `write` replaces."""
+    """Attach the write-back callback `write` to a compound value. Return a scalar unchanged."""
     return value.placed(write) if isinstance(value, Compound) else value
 
 
 class Type:
-    """A type; in a body, the collection of its values."""
+    """A model type, which methods can also use as the collection of its values."""
 
     def __init__(self, *, init=UNSET, durable=False):
         self.init, self.durable = init, durable
@@ -58,7 +58,7 @@ class Type:
     __or__ = either
 
     def start(self, value):
-        """The initial value that a declaration means."""
+        """Convert a declared `init=` value to the initial value."""
         return self.make(value)
 
     @cached_property
@@ -105,7 +105,7 @@ class Int(Type):
 
 
 class Members(Type):
-    """The members of an enum."""
+    """The type of an enum's members."""
 
     def __init__(self, enum):
         super().__init__()
@@ -137,14 +137,14 @@ class Node(Type):
 
 
 class Party(Node):
-    """Of whom there is one: a body reads it, and not its type."""
+    """A singleton node type. Reading it in a method gives the node rather than the type."""
 
     def __init__(self):
         super().__init__(1)
 
 
 class Identity:
-    """A node."""
+    """A value of a node type."""
 
     def __init__(self, kind, index):
         self.kind, self.index = kind, index
@@ -163,7 +163,7 @@ class Identity:
 
 
 class Version(Type):
-    """Values that grow for ever. `begin` is told those in use before a step."""
+    """An unbounded, order-only counter type. `begin` records the values in use before each step."""
 
     def __init__(self, slots):
         super().__init__()
@@ -184,7 +184,7 @@ class Version(Type):
         return self.used[-1]
 
     def make(self, value):
-        # numbers stand for versions where a variable is declared
+        # In a variable declaration, plain numbers denote versions.
         return Stamp(self, value) if self.is_start else checked(value, Stamp, self)
 
     def order(self, value):
@@ -193,7 +193,7 @@ class Version(Type):
 
 @total_ordering
 class Stamp:
-    """A version: it can be compared with others of its type, and nothing else."""
+    """A version value, which supports only comparison with other versions of its type."""
 
     def __init__(self, kind, number):
         self.kind, self.number = kind, number
@@ -209,20 +209,20 @@ class Stamp:
 
 
 def parts_of(value):
-    """What a value is made of, in the order of its type."""
+    """Return the components of a value in its type's order, or an empty list for a scalar."""
     if isinstance(value, Fields | Table):
         return list(value.parts.values())
     return list(value) if isinstance(value, tuple | frozenset) else []
 
 
 def versions_of(values, kind):
-    """The versions of a type in some values."""
+    """Return the versions of type `kind` that occur in `values`."""
     own = {value for value in values if isinstance(value, Stamp) and value.kind is kind}
     return own.union(*(versions_of(parts_of(value), kind) for value in values))
 
 
 def ranked(values, kinds):
-    """Values as plain ones, in which each version is how many of its type are smaller."""
+    """Return a canonical form of `values`, with each version replaced by its rank within its type."""
     used = {kind: sorted(stamp.number for stamp in versions_of(values, kind)) for kind in kinds}
 
     def plain(value):
@@ -235,7 +235,7 @@ def ranked(values, kinds):
 
 
 class Var(Type):
-    """A variable of a type that has a name."""
+    """A variable of a named type."""
 
     def __init__(self, of, **more):
         super().__init__(**more)
@@ -268,19 +268,19 @@ class Option(Type):
 
 
 class Timer(Option):
-    """How many ticks are left, 0 when it is due; None while it is off."""
+    """A timer: the number of ticks left, 0 when due, or None when off."""
 
     def __init__(self, most, **more):
         super().__init__(Int(0, most), **more)
 
 
-def Random(kind, weights=None):  # noqa: N802 - it stands where a type does
-    """An argument that is drawn may be anything, as any other."""
+def Random(kind, weights=None):  # noqa: N802 - used like a type
+    """Treat a random argument as an ordinary nondeterministic choice."""
     return as_type(kind)
 
 
 class Compound:
-    """A value with parts."""
+    """The base class of values that have components and support write-back."""
 
     write = None
 
@@ -323,7 +323,7 @@ class Message(Record):
 
 
 class Union(Type):
-    """A record of one of several types."""
+    """A union of record types."""
 
     def __init__(self, *options):
         super().__init__()
@@ -343,7 +343,7 @@ class Union(Type):
 
 
 class Asked(type):
-    """A record type as a class, which `match` wants."""
+    """A metaclass that wraps a record type as a class, as `match` patterns require."""
 
     def __instancecheck__(cls, value):
         return cls.kind.__instancecheck__(value)
@@ -365,14 +365,14 @@ class Asked(type):
 
 
 def read(item):
-    """The value that a body reads under a name of the class."""
+    """Return the value that a method sees when it reads the class attribute `item`."""
     if isinstance(item, Party):
         return item.nodes[0]
     return Asked("Asked", (), {"kind": item}) if isinstance(item, Record) and item.init is UNSET else item
 
 
 class Fields(Compound):
-    """The value of a record."""
+    """A record value."""
 
     def __init__(self, kind, parts):
         self.__dict__.update(kind=kind, parts=parts)
@@ -426,7 +426,7 @@ class Map(Type):
 
 
 class Table(Compound):
-    """The value of a map."""
+    """A map value."""
 
     def __init__(self, kind, parts):
         self.kind, self.parts = kind, parts
@@ -494,7 +494,7 @@ class Set(Type):
 
 
 class Elements(Compound, frozenset):
-    """The value of a set."""
+    """A set value."""
 
     def of(self, kind):
         self.kind = kind
@@ -540,7 +540,7 @@ class Seq(Type):
 
 
 class Items(Compound, tuple):
-    """The value of a sequence."""
+    """A sequence value."""
 
     def of(self, kind):
         self.kind = kind
@@ -613,7 +613,7 @@ class Bag(Type):
 
 
 class Multiset(Compound, tuple):
-    """The value of a bag: its elements in order."""
+    """A bag value, stored as a sorted tuple."""
 
     def of(self, kind):
         self.kind = kind
@@ -636,8 +636,8 @@ class Multiset(Compound, tuple):
 
 
 def checked(value, kind, declared=None):
-    """The value, if it has the Python type that its place asks for, and belongs to the declared type. `None` in a place
-    that is no option is a model error."""
+    """Return `value` after checking that it is an instance of `kind` and belongs to the model type `declared`. `None`
+    is a runtime error in the model rather than a type error."""
     if value is None:
         raise Fault("none")
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
@@ -648,9 +648,9 @@ def checked(value, kind, declared=None):
 
 
 class Network(Type):
-    """Messages on their way: a set, a bag, or a queue for each pair of `src` and `dst`.
+    """Messages in transit: a set, a bag, or one FIFO queue per (`src`, `dst`) pair.
 
-    The value of each is a tuple of messages; in that of queues those of one pair stand in the order of their sending.
+    The value is always a tuple of messages. In a FIFO network, the messages of each pair are in sending order.
     """
 
     def __init__(self, *messages, duplicates=True, order="any", loss=False, capacity=None):
@@ -675,10 +675,10 @@ class Network(Type):
 
 
 class Mail(Compound, tuple):
-    """The messages of a network."""
+    """A network value."""
 
     def of(self, kind):
-        """Those of one type of message, or, while it is made, the network that this is the value of."""
+        """Return the messages of type `kind`. During construction, bind the value to the network `kind` instead."""
         if isinstance(kind, Asked):
             return [message for message in self if message.kind is kind.kind]
         self.kind = kind
@@ -688,13 +688,13 @@ class Mail(Compound, tuple):
         return Mail(self).of(self.kind)
 
     def receivable(self):
-        """The messages that a step can take."""
+        """Return the messages that can be delivered next."""
         if self.kind.fifo:
             return list({self.kind.pair(message): message for message in reversed(self)}.values())
         return list(dict.fromkeys(self))
 
     def without(self, message):
-        """What is left when a message has been taken out."""
+        """Return the network with the first occurrence of `message` removed."""
         at_first = self.index(message)
         return self.kind.make([*self[:at_first], *self[at_first + 1 :]])
 

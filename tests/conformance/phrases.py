@@ -1,7 +1,7 @@
-"""Random types and expressions of models, as text.
+"""A generator of random types and expressions, as model source code.
 
-Every expression is written for a type. What is written is accepted by the compiler nearly always, and seldom fails at
-run time: a number that goes into a range is clamped to it, except now and then.
+Generation is type-directed. The compiler accepts nearly all of the output, and runtime errors are rare because most
+integers are clamped to their target range.
 """
 
 from quorate.compiler.ops import OPERATORS
@@ -20,7 +20,7 @@ from quorate.language.types import (
     UnionType,
 )
 
-# How each operator of the table is written; a row that is missing here fails `test_operators`.
+# The source template of each compiler operator. `test_operators` fails if one is missing.
 INTEGER = {
     "add": "({} + {})", "sub": "({} - {})", "mul": "({} * {})", "floordiv": "({} // {})", "mod": "({} % {})",
     "neg": "(-{})", "invert": "(~{})", "abs": "abs({})", "lshift": "({} << {})", "rshift": "({} >> {})",
@@ -39,16 +39,16 @@ def named(kind, name):
 
 
 class Phrases:
-    """Writes types and expressions; `random` is a `random.Random`."""
+    """A generator of types and expressions. `random` is a `random.Random`."""
 
     with_versions = 0
-    """How many models of a hundred have versions."""
+    """The percentage of models that use versions."""
     has_tables = False
-    """True if the module of the text has tables (in `programs`)."""
+    """True if the generated module defines the lookup tables listed in `programs`."""
 
     def __init__(self, random):
         self.random, self.count, self.owner, self.pure = random, 0, "self", False
-        # a model that mixes lists and tuples is mostly refused
+        # Use either lists or tuples, because the compiler rejects most models that mix them.
         self.tuples = self.chance(50)
         self.server = named(NodeType(self.number(1, 3), prefix="s"), "Server")
         self.rank = named(NodeType(2, symmetric=False, prefix="r"), "Rank")
@@ -75,7 +75,7 @@ class Phrases:
         self.env, self.helpers, self.procedures = [], [], []
         self.stamp = Stamp() if self.chance(self.with_versions) else None
 
-    # -- drawing
+    # -- random choices
 
     def number(self, low, high):
         return self.random.randint(low, high)
@@ -97,7 +97,7 @@ class Phrases:
         return IntType(low, low + self.pick([0, 1, 3, 3, 6, 20]))
 
     def key(self):
-        """A type of few values, for keys and elements."""
+        """Return a type with few values, suitable for map keys and set elements."""
         scalar = self.pick(self.scalars)
         if self.chance(50):
             return OptionType(scalar)
@@ -146,7 +146,7 @@ class Phrases:
         return self.pick([*[self.type(self.number(0, 2)) for _ in range(6)], self.pick(wide), self.pick(odd)])
 
     def text(self, kind):
-        """A type as its declaration has it."""
+        """Return the source code of a type."""
         if kind.name:
             return kind.name
         match kind:
@@ -171,16 +171,16 @@ class Phrases:
         raise TypeError(kind)
 
     def of_stamps(self):
-        """A type with versions."""
+        """Return a random type that contains versions."""
         one = self.pick([self.stamp, OptionType(self.stamp)])
         pair = named(RecordType(s=self.stamp, q=BoolType()), "Pair")
         held = [SetType(self.stamp), SeqType(one, 2), BagType(self.stamp, 2), SetType(pair), SetType(pair, capacity=2)]
         return self.pick([one, one, MapType(self.server, one), MapType(self.rank, one), *held])
 
-    # -- expressions: of a type
+    # -- typed expressions
 
     def readable(self, kind):
-        """Readings of values of a type from what is in scope."""
+        """Return expressions that read a value of type `kind` from the variables in scope."""
         found = [text for text, known in self.env if known == kind]
         for text, known in self.env:
             if isinstance(known, MapType) and known.value_type == kind:
@@ -198,13 +198,13 @@ class Phrases:
         return found
 
     def of_one(self, text, option, field, kind):
-        """A value of a record of several types, if the record is of one of them."""
+        """Return an access to one alternative of a union, usually guarded by `isinstance`."""
         if self.chance(10):
             return f"{text}{field}"
         return f"({text}{field} if isinstance({text}, {self.owner}.{option.name}) else {self.literal(kind)})"
 
     def simple(self, kind):
-        """A name in scope, or a literal."""
+        """Return a variable in scope that has type `kind`, or else a literal."""
         found = [text for text, known in self.env if known == kind]
         return self.pick(found) if found else self.literal(kind)
 
@@ -249,7 +249,7 @@ class Phrases:
         raise TypeError(kind)
 
     def hashable(self, kind):
-        """Whether native Python can put a literal of the type into a set."""
+        """Return True if a literal of this type is hashable in native Python."""
         if isinstance(kind, OptionType):
             return self.hashable(kind.of)
         if isinstance(kind, SeqType):
@@ -260,7 +260,7 @@ class Phrases:
         return f"{self.owner}.{self.domains[kind]}" if kind in self.domains else f"{self.owner}.{kind.name}"
 
     def value(self, kind, depth):
-        """An expression of a type, in its range."""
+        """Return a random expression of type `kind`, usually within its range."""
         if depth <= 0 or self.chance(15):
             return self.leaf(kind)
         if self.chance(8):
@@ -318,7 +318,7 @@ class Phrases:
             self.env = before
 
     def opened(self):
-        """What is in scope; now and then a collection that may be None as if it never were."""
+        """Return the variables in scope, occasionally treating an optional one as if it were never None."""
         return [
             (text, kind.of)
             if isinstance(kind, OptionType) and not isinstance(kind.of, MapType) and self.chance(30)
@@ -327,7 +327,7 @@ class Phrases:
         ]
 
     def elements(self, depth):
-        """Something to iterate over: its text and the type of its elements."""
+        """Return a random iterable expression and its element type."""
         kind = self.pick([self.server, self.rank, self.color, self.small, *self.keys])
         choices = [(self.domain_text(kind), kind)]
         for text, kind in self.opened():
@@ -365,7 +365,7 @@ class Phrases:
         return brackets.format(f"{element} {clauses}{more}")
 
     def by_key(self, whole, kind, depth):
-        """The first of the greatest or least elements."""
+        """Return a call of `min` or `max` with a `key` function."""
         name = self.fresh("z")
         keys = self.within_scope([(name, kind)], lambda: [self.integral(0) for _ in range(self.number(1, 2))])
         key = keys[0] if len(keys) == 1 else f"({', '.join(keys)})"
@@ -373,7 +373,7 @@ class Phrases:
         return f"{self.pick(['min', 'max'])}({whole}, key=lambda {name}: {key}{default})"
 
     def integral(self, depth):
-        """Any number."""
+        """Return a random integer expression of unrestricted range."""
         ints = [text for text, kind in self.env if isinstance(kind, IntType)]
         if depth <= 0:
             found = [*ints, *self.readable(self.small), str(self.number(-3, 9))]
@@ -441,7 +441,7 @@ class Phrases:
         return self.domain_text(self.server)
 
     def condition(self, depth):
-        """A truth value, or now and then something that Python asks for its truth."""
+        """Return a Boolean expression, or occasionally a collection or integer to test for truthiness."""
         if self.chance(10):
             held = [text for text, kind in self.env if isinstance(kind, SetType | SeqType | BagType | IntType)]
             if held:
@@ -499,7 +499,7 @@ class Phrases:
         return self.truth(depth - 1)
 
     def asked(self, text, kind, depth):
-        """Of which type a record is, and perhaps more of it then."""
+        """Return an `isinstance` test on a union value, sometimes with a condition on the narrowed value."""
         option = self.pick(kind.options)
         test = f"isinstance({text}, {self.owner}.{option.name})"
         if "." in text or self.chance(40):
@@ -569,7 +569,7 @@ class Phrases:
 
 
 class Stamp(EnumType):
-    """The versions of a written model."""
+    """A placeholder for the version type of a generated model."""
 
     def __init__(self):
         self.name = "Stamp"
@@ -583,7 +583,7 @@ class Stamp(EnumType):
 
 
 class Color(EnumType):
-    """The enum of a written model, of which only the size is known here."""
+    """A placeholder for the enum of a generated model, which records only its size."""
 
     def __init__(self, n):
         self.n, self.name = n, "Color"

@@ -1,9 +1,9 @@
-"""One state at a time: what each engine makes of it, in the same terms, so that the answers can be compared.
+"""Helpers that compare the compiled kernel with native Python, the reference, on one state at a time.
 
-Native Python is the reference; `Probe` asks the kernel. An `Answer` holds what an action does in a state up to its
-first fault: the successors in order, without those that are the state itself (the kernel counts them and hands none
-over), how many steps there are, how many a `within` cut, how many states each constraint dropped, the kind of the
-fault. A property's value is True, False or the kind of its fault.
+`Probe` queries the kernel. An `Answer` records what an action does in a state, up to its first runtime error: the
+successors in order (without self-loops, which the kernel counts but does not emit), the number of steps, the number
+pruned by `within`, the states dropped by each constraint, and the kind of error. A property evaluates to True, False or
+the kind of its error.
 """
 
 import ctypes
@@ -17,14 +17,14 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from unittest.mock import patch
 
-from quorate.codegen.coverage import observed
+from quorate.codegen.coverage import decode_coverage
 from quorate.codegen.kernel import build_kernel
-from quorate.codegen.kernel_abi import Finding, Job
-from quorate.codegen.step_invariants import StepValue
+from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.step_invariants import StepResult
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.language.actions import CutOff, Disabled
-from quorate.language.runtime_errors import kind_of
+from quorate.language.actions import StepDisabled, StepPruned
+from quorate.language.runtime_errors import classify_exception
 
 BUFFER = 1 << 14
 COVERAGE_WORDS = 1024
@@ -40,15 +40,15 @@ class Answer:
 
 
 class Probe:
-    """The kernel of a model, asked about one native state after the other."""
+    """The compiled kernel of a model, queried about one concrete state at a time."""
 
     def __init__(self, model):
         self.model = model
         self.system = compile_model(model)
         states = tuple(prop for prop in self.system.properties if prop.kind != "step_invariant")
-        # the code of long searches: optimisation brings out what LLVM leaves undefined
+        # Build optimized code, as long searches do, because optimization exposes undefined behavior.
         build = functools.partial(build_kernel, cache_dir=None, quick=False)
-        # a step that violates a step invariant would end the expansion
+        # Omit step invariants, because a violation would end the expansion early.
         self.kernel = build(replace(self.system, properties=states))
         self.checking_steps = build(self.system) if states != self.system.properties else None
         words = self.kernel.layout.words
@@ -57,13 +57,13 @@ class Probe:
         self.buffer = (ctypes.c_uint64 * ((self.room + 1) * words))()
         self.origins = (ctypes.c_uint64 * (self.room + 1))()
         self.live = (ctypes.c_uint8 * 1)()
-        # kept from state to state, as in a search: what the kernel skips depends on what it has seen
+        # Coverage persists across states, as in a search, because it determines what the kernel skips.
         self.coverage = (ctypes.c_uint64 * COVERAGE_WORDS)()
         self.native_conditions = set()
         self.encoded = None, ()
 
     def encode(self, state):
-        # one state is asked about many times
+        # Cache the last encoding, because each state is queried many times.
         if state is not self.encoded[0]:
             self.encoded = state, self.kernel.codec.encode(state)
         return self.encoded[1]
@@ -72,39 +72,40 @@ class Probe:
         return self.kernel.codec.decode(words, self.model.variables)
 
     def _run(self, entry, state, *, still=False, coverage=None):
-        """Run an entry point on one state: the job after it, the counters of cuts and of dropped states, and what the
-        entry point returned.
+        """Run a kernel entry point on one state. Return the job, the counters of pruned steps and dropped states, and
+        the entry point's result.
 
-        With `still` it is first asked which step invariants hold where nothing changes. `coverage` is added to."""
+        With `still`, first evaluate the step invariants on the stuttering step. `coverage` is updated in place.
+        """
         self.store[:] = self.encode(state)
         cuts = (ctypes.c_uint64 * max(1, len(self.system.sites)))()
         dropped = (ctypes.c_uint64 * max(1, len(self.system.constraints)))()
         job = (ctypes.c_uint64 * Job.CELLS)()
         job[Job.STORE], job[Job.LIVE] = ctypes.addressof(self.store), ctypes.addressof(self.live)
         job[Job.BUFFER], job[Job.ORIGINS] = ctypes.addressof(self.buffer), ctypes.addressof(self.origins)
-        job[Job.CUTS], job[Job.DROPPED] = ctypes.addressof(cuts), ctypes.addressof(dropped)
+        job[Job.PRUNED], job[Job.DROPPED] = ctypes.addressof(cuts), ctypes.addressof(dropped)
         coverage = coverage or (ctypes.c_uint64 * COVERAGE_WORDS)()
         job[Job.COVERAGE] = ctypes.addressof(coverage)
         noted = self._noted(state) if still else None
-        job[Job.STILL] = ctypes.addressof(noted) if still else 0
-        job[Job.ROOM], job[Job.END] = self.room, 1
+        job[Job.STUTTER] = ctypes.addressof(noted) if still else 0
+        job[Job.CAPACITY], job[Job.END] = self.room, 1
         returned = entry(ctypes.addressof(job))
         return job, cuts, dropped, returned
 
     def _noted(self, state):
-        """What `still` notes of a state: a byte for each step invariant."""
+        """Evaluate the step invariants on the stuttering step of `state`, and return one byte for each."""
         self.store[:] = self.encode(state)
         noted = (ctypes.c_uint8 * len(self.system.properties))()
         job = (ctypes.c_uint64 * Job.CELLS)()
-        job[Job.STORE], job[Job.STILL], job[Job.END] = ctypes.addressof(self.store), ctypes.addressof(noted), 1
+        job[Job.STORE], job[Job.STUTTER], job[Job.END] = ctypes.addressof(self.store), ctypes.addressof(noted), 1
         self.checking_steps.code.function("still", None, [ctypes.c_void_p])(ctypes.addressof(job))
         return noted
 
     def _fault(self, job):
-        return self.system.sites[job[Job.DETAIL]].kind if job[Job.FINDING] == Finding.FAULT else None
+        return self.system.sites[job[Job.DETAIL]].kind if job[Job.STOP_REASON] == ExpansionStop.FAULT else None
 
     def steps(self, state):
-        """The `Answer` of each action, by name."""
+        """Map each action name to its `Answer` in `state`."""
         answers = {}
         for action, expand in zip(self.system.actions, self.kernel.expand, strict=True):
             answer = answers.setdefault(action.name, Answer())
@@ -122,27 +123,27 @@ class Probe:
         return answers
 
     def conditions(self):
-        """The line and the value of each `require` and `within` that was evaluated in the steps asked for."""
+        """Return the (line, value) pairs of every `require` and `within` evaluated so far."""
         sites, seen = self.kernel.system.sites, set()
-        for site, *values in observed(self.kernel.plans, list(self.coverage)):
+        for site, *values in decode_coverage(self.kernel.coverage_plans, list(self.coverage)):
             if sites[site].kind in ("require", "within"):
                 line = sites[site].span.line
                 seen |= {(line, value) for value, found in zip((True, False), values, strict=True) if found}
         return seen
 
     def values(self, state):
-        """The value of each property of states, by name."""
+        """Map the name of each state property to its value in `state`."""
         values = {}
         for prop, check in zip(self.kernel.system.properties, self.kernel.check, strict=True):
             job, _, _, returned = self._run(check, state, coverage=self.coverage)
-            # a check returns at the first state it has something to say about; here there is but one
+            # A check stops at the first state that it reports, so 1 means that it passed the only state.
             silent = returned == 1
             value = silent if prop.kind == "invariant" else not silent
             values[prop.name] = self._fault(job) or value
         return values
 
     def step_values(self, state, new):
-        """The value of each step invariant of one step, by name."""
+        """Map the name of each step invariant to its value on the step from `state` to `new`."""
         if self.checking_steps is None:
             return {}
         words = ctypes.c_uint64 * self.kernel.layout.words
@@ -153,44 +154,44 @@ class Probe:
             if prop.kind == "step_invariant":
                 ask = self.checking_steps.code.function(f"step_{number}", ctypes.c_int64, arguments)
                 value = ask(old, new, next(noted))
-                fault = value >= StepValue.FAULT
+                fault = value >= StepResult.FAULT
                 found[prop.name] = (
-                    self.system.sites[value - StepValue.FAULT].kind if fault else value == StepValue.HOLDS
+                    self.system.sites[value - StepResult.FAULT].kind if fault else value == StepResult.HOLDS
                 )
         return found
 
     def step_findings(self, state):
-        """For each action: the first step (the first is 1) that violates a step invariant, and which; or the kind of
-        the fault that comes first; or None."""
+        """Map each action name to its first finding: (1-based step number, violated step invariant), the kind of a
+        runtime error, or None."""
         found = {action.name: None for action in self.system.actions}
         if self.checking_steps is None:
             return found
         steps = Counter()
         for action, expand in zip(self.system.actions, self.checking_steps.expand, strict=True):
-            # several compiled actions can share a name, one for each network or kind of message
+            # Several compiled actions can share a name, one per network or message type.
             if found[action.name] is None:
                 job, *_ = self._run(expand, state, still=True)
                 steps[action.name] += job[Job.GENERATED]
-                violated = job[Job.FINDING] == Finding.STEP
+                violated = job[Job.STOP_REASON] == ExpansionStop.STEP_VIOLATION
                 name = self.system.properties[job[Job.DETAIL]].name if violated else None
                 found[action.name] = (steps[action.name], name) if violated else self._fault(job)
         return found
 
 
 def evaluated(predicate, *states):
-    """The value of a native property: True, False or the kind of its fault."""
+    """Evaluate a property in native Python. Return True, False or the kind of its runtime error."""
     try:
         return bool(predicate(*states))
-    except (Disabled, CutOff):
+    except (StepDisabled, StepPruned):
         raise
-    except Exception as error:  # noqa: BLE001 - whatever the model's text raises is what is compared
-        kind = kind_of(error)
+    except Exception as error:  # noqa: BLE001 - any exception from the model is a result to compare
+        kind = classify_exception(error)
     assert kind is not None, "native Python raises what is no fault of a model"
     return kind
 
 
 def starts(model):
-    """The initial states; none of a random model whose `init=` does not fit, or whose `@init` fails."""
+    """Return the initial states, or an empty list if an `init=` value is out of range or an `@init` method fails."""
     try:
         return model.initial_states()
     except LoadError:
@@ -199,12 +200,12 @@ def starts(model):
 
 @functools.lru_cache(maxsize=8)
 def declared(model):
-    """The properties and the constraints of a model: to look them up takes longer than to evaluate them."""
+    """Return the model's properties and constraints, cached because the lookup is slower than evaluating them."""
     return model.model_properties(), model.constraints()
 
 
 def dropped_by(model, state):
-    """The name of the first constraint that a state violates, or None, and the kind of the fault if one fails."""
+    """Return the name of the first constraint that `state` violates and the kind of its error, each possibly None."""
     for prop in declared(model)[1]:
         value = evaluated(prop, model.at(state))
         if value is not True:
@@ -213,7 +214,7 @@ def dropped_by(model, state):
 
 
 def native_steps(model, state):
-    """What `Probe.steps` answers, by native Python."""
+    """Compute the expected result of `Probe.steps` in native Python."""
     answers = {action.name: Answer() for action in model.actions if action.kind != "init"}
     for step in model.transitions(state):
         answer = answers.setdefault(step.action, Answer())
@@ -231,14 +232,14 @@ def native_steps(model, state):
                 answer.fault = fault
             elif value is not None:
                 answer.dropped[value] = answer.dropped.get(value, 0) + 1
-            elif not step.state._is_same(state):
+            elif not step.state._is_identical(state):
                 answer.states.append(step.state)
     return answers
 
 
 @contextmanager
 def noting_conditions(model, seen):
-    """Native Python adds to `seen` the line and the value of each `require` and `within` that it evaluates."""
+    """Add to `seen` the (line, value) pair of each `require` and `within` that native Python evaluates."""
 
     def noting(guard):
         def noted(condition):
@@ -257,19 +258,19 @@ def noting_conditions(model, seen):
 
 
 def native_values(model, state):
-    """What `Probe.values` answers, by native Python."""
+    """Compute the expected result of `Probe.values` in native Python."""
     kinds = ("invariant", "reachable")
     return {p.name: evaluated(p, model.at(state)) for p in declared(model)[0] if p.kind in kinds}
 
 
 def native_step_values(model, state, new):
-    """What `Probe.step_values` answers, by native Python."""
+    """Compute the expected result of `Probe.step_values` in native Python."""
     invariants = [prop for prop in declared(model)[0] if prop.kind == "step_invariant"]
     return {prop.name: evaluated(prop, model.at(state), model.at(new)) for prop in invariants}
 
 
 def native_step_findings(model, state):
-    """What `Probe.step_findings` answers, by native Python (there are no faults in the steps themselves)."""
+    """Compute the expected result of `Probe.step_findings` in native Python, assuming that no step fails."""
     names = [*(action.name for action in model.actions if action.kind != "init"), *losses(model)]
     found, steps = dict.fromkeys(names), Counter()
     invariants = [prop for prop in declared(model)[0] if prop.kind == "step_invariant"]
@@ -291,7 +292,7 @@ def losses(model):
     return [f"lose_{name}" for name, kind in model.variables.items() if getattr(kind, "loss", False)]
 
 
-# A result beyond 64 bits is a fault in the kernel only: Python's integers have no end.
+# Only the kernel fails on results beyond 64 bits, since Python's integers are unbounded.
 LIMITS = {"overflow"}
 
 
@@ -301,18 +302,18 @@ def comparable(answer):
 
 
 def differences(probe, state):
-    """How the kernel's answers about a state differ from native Python's, in words; empty when they agree."""
+    """Return a description of each difference between the kernel and native Python in `state`."""
     model, found = probe.model, []
     assert probe.decode(probe.encode(state)) == state
     if dropped_by(model, state) != (None, None):
-        # no search takes a step from it, and the kernel relies on that
+        # A search never expands a state that violates a constraint, and the kernel relies on that.
         return unequal(native_values(model, state), probe.values(state))
     known, seen = bytes(probe.coverage), set()
     with noting_conditions(model, seen):
         native = native_steps(model, state)
     kernel = probe.steps(state)
     if any(answer.fault for answers in (native, kernel) for answer in answers.values()):
-        # the kernel goes no further after a fault
+        # The kernel stops at a runtime error, so its coverage of this state is incomplete.
         probe.coverage[:] = (ctypes.c_uint64 * COVERAGE_WORDS).from_buffer_copy(known)
     else:
         probe.native_conditions |= seen
@@ -325,15 +326,15 @@ def differences(probe, state):
     pairs = [(native_values(model, state), probe.values(state))]
     if not any(answer.fault for answer in native.values()):
         pairs.append((native_step_findings(model, state), probe.step_findings(state)))
-        # two states apart from each other do not say which versions of one are in the other
-        steps = () if state._grows else model.transitions(state)
+        # Versions cannot be matched up between two separately encoded states.
+        steps = () if state._has_versions else model.transitions(state)
         for new in dict.fromkeys(step.state for step in steps if step.state is not None):
             pairs.append((native_step_values(model, state, new), probe.step_values(state, new)))
     return found + [line for pair in pairs for line in unequal(*pair)]
 
 
 def unequal(expected, got):
-    """The values of properties that differ, in words."""
+    """Return a description of each property whose values differ."""
     found = []
     for key, value in expected.items():
         same = isinstance(got[key], str) if isinstance(value, str) else got[key] == value
@@ -343,7 +344,7 @@ def unequal(expected, got):
 
 
 def agree(probe, most=200):
-    """Walk the states reachable natively, breadth-first, at most so many; the engines must agree on each. How many."""
+    """Assert that the kernel and native Python agree on up to `most` reachable states. Return the number visited."""
     todo = starts(probe.model)
     seen = set(todo)
     for state in todo:
@@ -367,7 +368,7 @@ from quorate import (Bag, Bool, Bound, Int, Map, Message, Model, Network, Node, 
 
 
 def load(text, folder):
-    """The class `M` of a model's text, imported from a file of its own."""
+    """Write model source to a file in `folder`, import it, and return its class `M`."""
     digest = hashlib.sha256(text.encode()).hexdigest()[:16]
     path = folder / f"model_{digest}.py"
     path.write_text(HEADER + text)

@@ -1,4 +1,4 @@
-"""Random models, as text: variables of random types, actions, helpers and properties over the whole language."""
+"""A generator of random model source that covers the whole language: variables, actions, helpers and properties."""
 
 import re
 import textwrap
@@ -29,11 +29,11 @@ TABLES = (
     "WAYS = {(0, True): (2, False), (1, False): (0, True), (2, True): (1, True)}",
 )
 LISTED = {"PRIMES": IntType(2, 5), "PAIRS": SeqType(IntType(0, 2), 2)}
-"""The tables from which an argument is taken, with the types of what is in there."""
+"""The tables that an action argument can range over, with their element types."""
 
 
 class Writer(Statements):
-    """Writes one model."""
+    """A generator of one random model."""
 
     with_versions = 20
 
@@ -52,7 +52,7 @@ class Writer(Statements):
 
     def model(self):
         self.domains, self.network, self.functions, self.has_tables = {}, False, [], True
-        # they take as long as all the rest
+        # Temporal properties are rare because they take as long to check as everything else.
         self.has_runs = self.chance(15)
         sizes = {name: self.number(1, 4) for name in ("size", "limit", "LAST")}
         self.sizes = sizes | {"top": sizes["size"] + 1}
@@ -111,8 +111,8 @@ class Writer(Statements):
         return f"    {name} = {text}{'' if text.endswith('(') else ', '}init={start})"
 
     def can_start(self, kind, *, inside=False):
-        """Whether an initial value can be declared: no node can be written down, and one value for every key only where
-        the map is not part of something else."""
+        """Return True if an `init=` value can be written for the type. Nodes have no literals, and a map cannot be
+        initialized with a single value when it is nested in a record, option or sequence."""
         match kind:
             case NodeType():
                 return False
@@ -125,7 +125,7 @@ class Writer(Statements):
         return True
 
     def zero(self, kind):
-        """The declared initial value of a variable; of a map the value for every key."""
+        """Return the source of a random `init=` value. For a map, this is the value of every key."""
         match kind:
             case BoolType():
                 return self.pick(["False", "True"])
@@ -172,7 +172,7 @@ class Writer(Statements):
     # -- methods
 
     def state(self):
-        """What a body can read without an argument."""
+        """Return the state variables and a sample of the constants, as (expression, type) pairs."""
         named = [(f"{self.owner}.{name}", self.sizes[name]) for name in ("size", "limit", "top")]
         numbers = [(name, IntType(value, value)) for name, value in [*named, ("LAST", self.sizes["LAST"])]]
         flags = [(f"{self.owner}.eager", BoolType()), ("ALWAYS", BoolType()), (f"{self.owner}.favourite", self.color)]
@@ -186,7 +186,7 @@ class Writer(Statements):
         return "".join(f", {name}" for name, _ in arguments)
 
     def start_text(self, open_):
-        """Methods that make the initial states."""
+        """Return the source lines of `@init` methods that assign the variables in `open_`."""
         lines = []
         for _ in range(self.number(1, 2) if open_ else self.chance(10)):
             name = self.fresh("start")
@@ -226,11 +226,11 @@ class Writer(Statements):
         return lines
 
     def anchors(self):
-        """A node of each type is always in scope: there are no literals of them."""
+        """Return one argument per node type. These are always in scope, because nodes have no literals."""
         return [("i", self.server), ("r", self.rank)]
 
     def process_text(self):
-        """A generator whose steps are those between its yields. What it chooses at each is all that a step knows."""
+        """Return the source lines of a process, or none. Each step uses only the values chosen at its own `yield`."""
         self.places = []
         if self.stamp or self.chance(75):
             return []
@@ -241,7 +241,7 @@ class Writer(Statements):
         return lines + self.stretch(8, 2)
 
     def stretch(self, indent, depth):
-        """A yield and what follows it, with other yields in it."""
+        """Return a `yield` and the statements after it, which may contain further yields."""
         pad, self.env = " " * indent, [*self.state(), *self.anchors()]
         place = self.fresh("place")
         self.places.append(place)
@@ -279,7 +279,7 @@ class Writer(Statements):
                 extra, drawn = [(self.fresh("a"), self.stamp)], ""
             held = [(name, kind) for name, kind in self.variables if isinstance(kind, COLLECTIONS) and not kind.name]
             if held and self.chance(30):
-                # one of those that are in a variable
+                # The argument ranges over the current elements of a collection variable.
                 variable, kind = self.pick(held)
                 extra = [(self.fresh("a"), kind.element)]
                 drawn = f"{extra[0][0]}=elements({variable})"
@@ -313,7 +313,7 @@ class Writer(Statements):
         return lines + self.fair_together(unfair)
 
     def fair_together(self, actions):
-        """Fairness of several actions, or of some steps of one."""
+        """Return a fairness declaration that covers several actions, or a subset of one action's steps."""
         if not self.has_runs or not actions:
             return []
         per, (_, arguments) = self.pick(["", ', per="r"', ', per=("i", "r")']), actions[0]
@@ -323,7 +323,7 @@ class Writer(Statements):
         return [f"    fairness = [{self.pick(['weak', 'strong'])}({names}{per}{some})]"]
 
     def guards(self, arguments):
-        """Conditions that an action begins with: they are evaluated early, in part, and often of fewer arguments."""
+        """Return an action's leading `require` lines, which the compiler may split and evaluate early."""
         lines, pad = [], " " * 8
         for _ in range(self.pick([0, 0, 1, 2, 3])):
             conditions = self.within_scope(arguments, lambda: [self.condition(2) for _ in range(self.number(1, 2))])
@@ -356,7 +356,7 @@ class Writer(Statements):
             self.env += self.anchors()
             test = f"{self.pick(['all', 'any'])}({self.condition(3)} for i in n.Server for r in n.Rank)"
             if kind in ("constraint", "step_invariant") or self.chance(60):
-                # false of few states, so that there is something behind them
+                # Make violations rare, so that the search gets past the first few states.
                 test = f"{self.rare()} or {test}"
             if kind == "reachable":
                 test = f"not ({test})"
@@ -364,7 +364,7 @@ class Writer(Statements):
         return lines + self.runs_text()
 
     def runs_text(self):
-        """Properties of runs."""
+        """Return the source lines of random temporal properties."""
         if not self.has_runs:
             return []
         lines, self.env = [], [*self.state(), *self.anchors()]
@@ -382,12 +382,12 @@ class Writer(Statements):
         lines += [f"    {self.fresh('answers')} = leads_to({asked}, {answered}{types})"]
         outer = self.pick(["always", "until", "implies", "and_", "or_"])
         inner = [self.formula(asked, answered) for _ in range(1 if outer == "always" else 2)]
-        # each function is there, so that each argument is taken
+        # Mention both conditions, so that every argument is used.
         whole = f"and_(or_({asked}, not_({answered})), {outer}({', '.join(inner)}){types})"
         return [*lines, f"    {self.fresh('formula')} = {whole}"]
 
     def formula(self, *conditions):
-        """A temporal formula that is not long: a second interpreter tries all that may be true of the future."""
+        """Return a temporal formula, kept short because the reference interpreter's tableau is exponential."""
         operator = self.pick(["", "not_", "implies", "until", "eventually", "always"])
         if not operator:
             return self.pick(conditions)
@@ -395,11 +395,11 @@ class Writer(Statements):
         return f"{operator}({', '.join(self.pick(conditions) for _ in range(many))})"
 
     def each(self, name):
-        """The type of an argument that a property of runs is promised for."""
+        """Return the declaration of a node argument that a temporal property is quantified over."""
         return {"i": "i=Server", "r": "r=Rank"}[name]
 
     def rare(self, given=""):
-        """A condition that is true of most states; one of its nodes may be `given`."""
+        """Return a condition that holds in most states. The node variable `given` is left unquantified."""
         name, kind = self.pick(self.variables)
         if isinstance(kind, BagType | MessageType):
             return f"len(n.{name}) < {kind.capacity}"
@@ -409,7 +409,7 @@ class Writer(Statements):
         return f"all(n.{name} != {value} {' '.join(text for one, text in loops.items() if one != given)})"
 
     def variant_text(self):
-        """A subclass that changes an action or a helper, and calls the one that it overrides."""
+        """Occasionally return the source lines of a subclass that overrides an action and calls `super()`."""
         if not self.chance(15):
             return []
         self.owner, self.pure = "self", False
@@ -421,7 +421,7 @@ class Writer(Statements):
         return ["", *lines, "", "M = Variant"]
 
 
-# A true random generator, so that a model is as varied as it can be; a failure prints the text of the model.
+# True randomness gives the most varied models. A failing test prints the model's source.
 models = st.randoms(use_true_random=True).map(lambda random: Writer(random).model())
 
 __all__ = ["WRITTEN", "Writer", "models"]

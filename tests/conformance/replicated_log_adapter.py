@@ -1,4 +1,4 @@
-"""What a line of `replicated_log.py` is in the words of the model `raft-tla`."""
+"""An adapter that maps the log events of `replicated_log.py` to actions and states of the `raft-tla` model."""
 
 from quorate import Adapter
 from quorate_models.raft_tla import RaftTla
@@ -29,7 +29,7 @@ class ReplicatedLog(Adapter):
             return {"action": DONE[event["event"]], "arguments": arguments, "state": state}
         if event["event"] == "send":
             arguments = {"i": message["src"], "j": message["dst"]}
-            # that it is on its way, and what it says, is seen when it arrives
+            # The message and its contents are checked on delivery.
             return {"action": SENT[message["type"]], "arguments": arguments, "state": state}
         fields = {name: value for name, value in message.items() if name != "type"}
         return {"action": HANDLED[message["type"]], "arguments": {"m": fields}, "state": state}

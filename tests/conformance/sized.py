@@ -1,5 +1,5 @@
-"""Random models with a bound, `most`, that limits some of their numbers and is computed with, and with parameters that
-say how many nodes there are."""
+"""A generator of random models with node-count parameters and a bound, `most`, that appears in integer ranges and in
+arithmetic."""
 
 import re
 
@@ -19,13 +19,13 @@ CONSTANTS = ["most", "most", "half", "rest", "twice"]
 
 
 class Sized(Writer):
-    """Writes one model."""
+    """A generator of one random model with size parameters."""
 
-    with_versions = 0  # they have no formula
+    with_versions = 0  # versions have no parameterized encoding
 
     def __init__(self, random):
         super().__init__(random)
-        # what fits whatever the bound is
+        # Generate values in 0..1, which fit for every value of the bound.
         self.upto = named(IntType(0, 1), "Upto")
 
     def model(self):
@@ -52,7 +52,7 @@ class Sized(Writer):
         return self.pick([*(f"{self.owner}.{name}" for name in CONSTANTS), f"len({self.owner}.Upto)"])
 
     def operator(self, name, depth):
-        # numbers without an upper end have no bits
+        # Unbounded integers do not support bitwise operators.
         return super().operator("mod" if OPERATORS[name].bitwise else name, depth)
 
     def ranged(self, kind, number):

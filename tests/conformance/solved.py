@@ -1,92 +1,92 @@
-"""What z3 makes of one state at a time, in the terms of `probe`: successors, cuts and faults by action, properties.
+"""Helpers that compare the SMT encoding with native Python on one state at a time, as `probe` does for the kernel.
 
-The state before a step is unknown to z3 and then said to be equal to a native one, so that terms are built for
-everything; all solutions for the state after it are asked for.
+The pre-state is symbolic and then constrained to equal a concrete state, so that no term is constant-folded away. The
+successors are found by enumerating z3's solutions for the post-state.
 """
 
 import z3
 
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.execution.explain_property import explain_property
-from quorate.smt.encoding import Encoding
-from quorate.smt.terms import not_, or_, truth
+from quorate.smt.encoding import ModelEncoding
+from quorate.smt.terms import not_, or_, to_z3_bool
 
 MOST = 40
 
 
 class Solved:
-    """The formulas of a model, asked about one native state after the other."""
+    """The SMT encoding of a model, queried about one concrete state at a time."""
 
     def __init__(self, model):
         self.model = model
         properties = [prop for prop in model.model_properties() if not prop.is_temporal]
-        self.encoding = Encoding(Build(model), properties)
-        self.state = self.encoding.state("s")
+        self.encoding = ModelEncoding(ModelBuild(model), properties)
+        self.state = self.encoding.fresh_state("s")
         self.steps = [
-            self.encoding.step(number, self.state.values, f"a{number}.")
+            self.encoding.encode_step(number, self.state.values, f"a{number}.")
             for number in range(len(self.encoding.system.actions))
         ]
         self.solver = z3.Solver()
-        self.solver.add(truth(self.state.typed))
+        self.solver.add(to_z3_bool(self.state.well_typed))
 
     def at(self, state):
-        """Say which state it is; `forget` takes it back."""
+        """Constrain the symbolic state to equal `state`, until `forget` is called."""
         self.solver.push()
-        self.solver.add(truth(self.encoding.equal(self.state.values, self.encoding.literal(state))))
+        self.solver.add(to_z3_bool(self.encoding.equal(self.state.values, self.encoding.encode_state(state))))
         assert self.solver.check() == z3.sat, f"no state of the types is\n{state}"
-        assert self.encoding.native(self.state.values, self.solver.model()) == state
+        assert self.encoding.decode_state(self.state.values, self.solver.model()) == state
 
     def forget(self):
         self.solver.pop()
 
     def can(self, condition):
-        """Whether a condition has a solution."""
+        """Return True if the condition is satisfiable."""
         self.solver.push()
-        self.solver.add(truth(condition))
+        self.solver.add(to_z3_bool(condition))
         status = self.solver.check()
         self.solver.pop()
         assert status != z3.unknown
         return status == z3.sat
 
     def overflows(self):
-        return any(self.can(self.encoding.overflows(step)) for step in self.steps)
+        return any(self.can(self.encoding.overflow_condition(step)) for step in self.steps)
 
     def _solutions(self, condition, values):
-        """The states with a condition, `MOST` at most."""
+        """Return up to `MOST` states that satisfy the condition."""
         states = set()
         self.solver.push()
-        self.solver.add(truth(condition))
+        self.solver.add(to_z3_bool(condition))
         while len(states) < MOST and self.solver.check() == z3.sat:
-            found = self.encoding.native(values, self.solver.model())
+            found = self.encoding.decode_state(values, self.solver.model())
             assert found not in states
             states.add(found)
-            self.solver.add(truth(not_(self.encoding.equal(values, self.encoding.literal(found)))))
+            self.solver.add(to_z3_bool(not_(self.encoding.equal(values, self.encoding.encode_state(found)))))
         self.solver.pop()
         return states
 
     def successors(self):
-        """By name of action: the states after a step, whether a bound cuts one, whether one fails."""
+        """Map each action name to its successor states, whether a step is pruned, and whether a step fails."""
         found = {}
         for step in self.steps:
             states, cut, fails = found.setdefault(step.action.name, (set(), [], []))
-            cut.append(self.can(step.cut))
+            cut.append(self.can(step.pruned))
             fails.append(self.can(or_(*(condition for _, condition in step.faults))))
             states |= self._solutions(step.enabled, step.after)
         return {name: (states, any(cut), any(fails)) for name, (states, cut, fails) in found.items()}
 
     def values(self):
-        """By name, whether a property of states holds without failing: all solutions agree, there being one state."""
+        """Map the name of each state property to whether it holds without error in the current state."""
         found = {}
         for number, prop in enumerate(self.encoding.properties):
             if prop.kind != "step_invariant":
-                holds = self.encoding.holds(number, self.state.values)
+                holds = self.encoding.encode_property(number, self.state.values)
                 found[prop.name] = self.can(holds)
                 assert found[prop.name] != self.can(not_(holds))
         return found
 
 
 def native_successors(probe, model, state):
-    """What `Solved.successors` answers, by native Python."""
+    """Compute the expected result of `Solved.successors` in native Python."""
     names = [*(action.name for action in model.actions if action.kind != "init"), *probe.losses(model)]
     found = {name: (set(), [False], [False]) for name in names}
     for step in model.transitions(state):
@@ -103,7 +103,7 @@ def native_successors(probe, model, state):
 
 
 def agree(probe, solved, most):
-    """Walk the states reachable natively, at most so many; z3 and native Python must agree on each. How many."""
+    """Assert that z3 and native Python agree on up to `most` reachable states. Return the number visited."""
     todo = probe.starts(solved.model)[:most]
     seen = set(todo)
     for state in todo:
@@ -118,7 +118,7 @@ def agree(probe, solved, most):
             assert solved.values() == values, f"in the state\n{state}"
             for prop in solved.model.model_properties():
                 if values.get(prop.name) is False:
-                    # what a property comes to, or fails of, is always explained
+                    # Every violation or error in a property must be explainable.
                     reason = explain_property(prop, solved.model.at(state))
                     assert reason is None or reason.line()
         solved.forget()

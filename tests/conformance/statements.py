@@ -1,4 +1,4 @@
-"""Random statements of models, as text."""
+"""A generator of random statements, as model source code."""
 
 from phrases import Phrases
 
@@ -20,7 +20,7 @@ AUGMENTED = ("+", "-", "*", "//", "%", "&", "|", "^")
 
 
 class Statements(Phrases):
-    """Writes the bodies of methods."""
+    """A generator of method bodies."""
 
     def block(self, depth, indent, *, loop=False, returns=None):
         lines, before = [], list(self.env)
@@ -86,7 +86,7 @@ class Statements(Phrases):
         return self.update(pad)
 
     def several(self, pad):
-        """Two places at once: with a value for each, or with one for both."""
+        """Return a tuple assignment or chained assignment to two state locations."""
         places = [place for place in (self.place() for _ in range(6)) if not isinstance(place[1], BagType)]
         if len(places) < 2:
             return self.update(pad)
@@ -96,7 +96,7 @@ class Statements(Phrases):
         return [f"{pad}{one}, {other} = ({self.value(kind, 2)}), ({self.value(second, 2)})"]
 
     def taken_out(self, pad):
-        """An element that is taken out of a sequence, and kept."""
+        """Return statements that pop an element from a sequence and store it."""
         places = [self.place() for _ in range(6)]
         sequences = [(place, kind) for place, kind in places if isinstance(kind, SeqType) and kind.max_len]
         if not sequences:
@@ -112,7 +112,7 @@ class Statements(Phrases):
         return [*guard, f"{pad}{name} = {call}"]
 
     def taken_apart(self, pad):
-        """The elements of a sequence of two, or what stands in a table, each under a name."""
+        """Return statements that unpack a two-element sequence or a table entry into two locals."""
         one, other = self.fresh("l"), self.fresh("l")
         sequences = [(text, kind) for text, kind in self.env if isinstance(kind, SeqType) and kind.max_len > 1]
         if sequences and self.chance(60):
@@ -125,7 +125,7 @@ class Statements(Phrases):
         return [*([f"{pad}require({guard})"] if self.chance(90) else []), f"{pad}{one}, {other} = {text}"]
 
     def match(self, depth, indent, loop, returns):
-        """Cases of a value that has literals, or of two."""
+        """Return a `match` statement on a union value, or on one or two values that have literals."""
         if (ones := [(text, kind) for text, kind in self.env if isinstance(kind, UnionType)]) and self.chance(60):
             return self.match_types(*self.pick(ones), depth, indent, loop, returns)
         pad, fixed = " " * indent, [kind for kind in self.scalars if not isinstance(kind, NodeType)]
@@ -135,7 +135,7 @@ class Statements(Phrases):
             patterns = [self.pick([self.literal(kind), "_"]) for kind in kinds]
             if len(kinds) == 1:
                 patterns = [" | ".join(self.literal(kinds[0]) for _ in range(self.number(1, 2)))]
-            # Python refuses a case behind one that catches everything
+            # Python rejects a case after an irrefutable pattern.
             all_free = {*patterns} == {"_"}
             guard = f" if {self.condition(1)}" if all_free or self.chance(20) else ""
             lines.append(f"{pad}    case {', '.join(patterns)}{guard}:")
@@ -148,7 +148,7 @@ class Statements(Phrases):
         return lines
 
     def match_types(self, text, kind, depth, indent, loop, returns):
-        """Cases of the types of a record."""
+        """Return a `match` statement on the alternatives of a union."""
         pad = " " * indent
         lines = [f"{pad}match {text}:"]
         for option in kind.options[: self.number(1, 3)]:
@@ -163,7 +163,7 @@ class Statements(Phrases):
         return lines
 
     def guard(self, pad):
-        """A condition of the step."""
+        """Return a `require` or `within` statement."""
         numbers = [text for text, kind in self.env if isinstance(kind, IntType) and text.startswith("self.v")]
         if numbers and self.chance(40):
             return f"{pad}within({self.pick(numbers)} < self.limit)"
@@ -193,7 +193,7 @@ class Statements(Phrases):
         return [" " * indent + header, *body]
 
     def update(self, pad):
-        """A change of the state."""
+        """Return statements that modify the state."""
         place, kind = self.place()
         if isinstance(kind, OptionType) and isinstance(kind.of, SetType | SeqType) and self.chance(50):
             return self.change_of_optional(pad, place, kind.of)
@@ -253,7 +253,7 @@ class Statements(Phrases):
         return [f"{pad}{guard}{place} += {items}" if verb == "+=" else f"{pad}{guard}{place}.extend({items})"]
 
     def place(self):
-        """A place in the state."""
+        """Return a random assignable location in the state, and its type."""
         name, kind = self.pick(self.variables)
         text = f"self.{name}"
         for _ in range(2):

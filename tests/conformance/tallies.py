@@ -1,7 +1,7 @@
 """Random models for the parameterized prover, with claims that hold for few nodes and fail for more.
 
-A claim bounds a random quantity by its real maximum or minimum at small sizes. A prover that miscounts, or that loses a
-write, then proves a claim that a search refutes at a larger size.
+Each claim bounds a random quantity by its actual maximum or minimum at small sizes. A prover that miscounts or loses a
+write will then prove a claim that a search refutes at a larger size.
 """
 
 HEADER = """\
@@ -19,7 +19,7 @@ class M(Model):
     Box = Record(members=Set(N), others=Set(N), size=Int(0, 2))
 """
 
-# name: (declaration, writes, numbers, sets of nodes). {n} and {k} stand for nodes.
+# name: (declaration, writes, integer expressions, node collections). {n} and {k} are placeholders for nodes.
 VARIABLES = {
     "on": (
         "Map(N, Bool(), init=False)",
@@ -98,11 +98,11 @@ TALLY = ["def tally(self):", "    found = 0", "    for c in self.colors:", "    
 
 
 class Writer:
-    """Writes one model with a few variables, and the quantities to make claims about."""
+    """A generator of one model with a few variables, and of the quantities that its claims bound."""
 
     def __init__(self, random):
         self.random, self.pick = random, random.choice
-        # with one write only, a claim is inductive as soon as the prover loses that write
+        # With a single write, a prover that loses the write finds the claim inductive.
         is_minimal = random.random() < 0.4
         self.names = random.sample(sorted(VARIABLES), 1 if is_minimal else self.pick([1, 2]))
         self.order = self.pick(["", "", ", symmetric=False"])
@@ -160,7 +160,7 @@ class Writer:
         return body
 
     def model(self, claims=()):
-        """Return the text of the model, with a helper for each quantity and an invariant for each claim."""
+        """Return the model's source, with a helper for each quantity and an invariant for each claim."""
         parts = [[f"{name} = {VARIABLES[name][0].format(form=self.form)}" for name in self.names]]
         for number, body in enumerate(self.bodies):
             parts.append(["@action(i=N, j=N)", f"def act{number}(self, i, j):", *(f"    {line}" for line in body)])

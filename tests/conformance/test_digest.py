@@ -1,6 +1,6 @@
-"""The digest of a set of states, made by machine code of packed states, against its definition on native values.
+"""The state-space digest, computed by machine code on packed states, against a reference on native values.
 
-The definition below knows nothing of how states are packed. It is also where to look for what the digest cannot see.
+The reference is independent of the packing, and also shows which differences the digest cannot detect.
 """
 
 import ctypes
@@ -10,7 +10,7 @@ import random
 import pytest
 
 from quorate import Int, Map, Model, Node, Option
-from quorate.analyses.check.state_digest import digest
+from quorate.analyses.check.state_digest import digest_states
 from quorate.codegen.packing.codec import encode
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler.compile import compile_model
@@ -37,7 +37,6 @@ def mixed(number):
 
 
 def in_order(hashes):
-    """The hash of several values in their order."""
     result = 0
     for one in hashes:
         result = mixed(3 * result + one)
@@ -49,7 +48,7 @@ def entries(kind, value):
 
 
 def hashed(kind, value, colours):
-    """The hash of a value in which each interchangeable node counts as its colour, by default 0."""
+    """Hash a value, replacing each symmetric node by its signature in `colours` (default 0)."""
     match kind:
         case NodeType(symmetric=True):
             return colours.get(value, 0)
@@ -77,8 +76,8 @@ def entry_hash(kind, key, item, colours):
 
 
 def named(kind, value, place, around):
-    """Each place in a value that names an interchangeable node: the node, what place of a state it is, and the hash of
-    the record or entry around it as a function of the colours."""
+    """Yield each occurrence of a symmetric node as (node, position, function from signatures to the hash of the
+    enclosing record or map entry)."""
     match kind:
         case NodeType(symmetric=True):
             yield value, place, around
@@ -119,46 +118,46 @@ def cache(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def packed_digest(cache):
-    """The digest that the machine code makes of native states."""
+    """A function that packs native states and computes their digest in machine code."""
 
     def made(variables, states):
         layout, numbers = state_layout(variables), []
         for values in states:
             number = 0
             for (name, kind), value in zip(variables, values, strict=True):
-                number |= encode(kind, value) << layout.firsts[name]
+                number |= encode(kind, value) << layout.offsets[name]
             numbers += [number >> 64 * word & 2**64 - 1 for word in range(layout.words)]
         memory = (ctypes.c_uint64 * len(numbers))(*numbers)
-        return digest(variables, ctypes.addressof(memory), len(states), cache)
+        return digest_states(variables, ctypes.addressof(memory), len(states), cache)
 
     return made
 
 
 @pytest.mark.slow
-def test_it_is_as_defined_for_values_of_all_types(packed_digest, everything):
+def test_digest_matches_the_reference_for_all_types(packed_digest, everything):
     variables = compile_model(everything.Everything()).variables
-    kinds, choose = [kind for _, kind in variables], random.Random(1)
-    states = [tuple(everything.drawn(kind, choose) for kind in kinds) for _ in range(100)]
-    found = [packed_digest(variables, [values]) for values in states]
-    assert found == [by_definition(kinds, [values]) for values in states]
-    assert len(set(found)) == len(states)
+    kinds, rng = [kind for _, kind in variables], random.Random(1)
+    states = [tuple(everything.drawn(kind, rng) for kind in kinds) for _ in range(100)]
+    digests = [packed_digest(variables, [values]) for values in states]
+    assert digests == [by_definition(kinds, [values]) for values in states]
+    assert len(set(digests)) == len(states)
     assert packed_digest(variables, states) == packed_digest(variables, states[::-1]) == by_definition(kinds, states)
 
 
 @pytest.mark.slow
-def test_exchanging_interchangeable_nodes_changes_nothing(packed_digest, everything):
+def test_digest_is_invariant_under_permutation_of_symmetric_nodes(packed_digest, everything):
     model, renamed = everything.Everything(), everything.renamed
-    variables, choose = compile_model(model).variables, random.Random(2)
+    variables, rng = compile_model(model).variables, random.Random(2)
     for _ in range(50):
-        values = [everything.drawn(kind, choose) for _, kind in variables]
-        names = {}
+        values = [everything.drawn(kind, rng) for _, kind in variables]
+        permutation = {}
         for nodes in (model.N, model.Other):
-            names |= dict(zip(nodes.values(), choose.sample(list(nodes.values()), nodes.n), strict=True))
-        other = [renamed(kind, value, names) for (_, kind), value in zip(variables, values, strict=True)]
-        assert packed_digest(variables, [values]) == packed_digest(variables, [other])
+            permutation |= dict(zip(nodes.values(), rng.sample(list(nodes.values()), nodes.n), strict=True))
+        permuted = [renamed(kind, value, permutation) for (_, kind), value in zip(variables, values, strict=True)]
+        assert packed_digest(variables, [values]) == packed_digest(variables, [permuted])
         ranks = dict(zip(model.Rank.values(), reversed(list(model.Rank.values())), strict=True))
-        other = [renamed(kind, value, ranks) for (_, kind), value in zip(variables, values, strict=True)]
-        assert (packed_digest(variables, [values]) == packed_digest(variables, [other])) == (values == other)
+        permuted = [renamed(kind, value, ranks) for (_, kind), value in zip(variables, values, strict=True)]
+        assert (packed_digest(variables, [values]) == packed_digest(variables, [permuted])) == (values == permuted)
 
 
 class Votes(Model):
@@ -175,7 +174,7 @@ class Four(Model):
 
 
 def classes_and_hashes(model, renamed):
-    """How many states there are but for the names of nodes, and how many hashes they have."""
+    """Return the number of orbits of all states, and the number of distinct hashes among them."""
     kinds, nodes = list(model.variables.values()), list(model.N.values())
     exchanges = [dict(zip(nodes, order, strict=True)) for order in itertools.permutations(nodes)]
     hashes = {}
@@ -187,12 +186,12 @@ def classes_and_hashes(model, renamed):
     return len(hashes), len(set.union(*hashes.values()))
 
 
-def test_states_that_differ_in_more_than_names_have_different_hashes(everything):
+def test_different_orbits_have_different_hashes(everything):
     classes, hashes = classes_and_hashes(Votes(), everything.renamed)
     assert classes == hashes
 
 
 @pytest.mark.xfail(strict=True, reason="one round of refinement gives the nodes of both the same colour")
-def test_two_pairs_that_follow_each_other_differ_from_a_ring_of_four(everything):
+def test_two_2_cycles_and_a_4_cycle_have_different_hashes(everything):
     classes, hashes = classes_and_hashes(Four(), everything.renamed)
     assert classes == hashes

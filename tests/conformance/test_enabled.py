@@ -1,7 +1,6 @@
-"""`self.enabled` says of a step what the step itself says: native Python takes it, or does not.
+"""`self.enabled` is true exactly when native Python can take the step.
 
-It is asked in random models, of each action and all its arguments. Engines that evaluate conditions are then held
-against native Python.
+The tests evaluate it for every action and argument of random models, then compare the other engines with native Python.
 """
 
 import random
@@ -9,20 +8,20 @@ import random
 import pytest
 
 from quorate.data.errors import LoadError
-from quorate.language.enabled import EnabledError, guard_of
+from quorate.language.enabled import EnabledError, derive_guard
 
 SERVERS = {"i": "n.Server", "r": "n.Rank"}
 
 
 def asking(text, probe, folder):
-    """A random model with a property for each action that can be asked about, and the names of these actions."""
+    """Return the model with an added invariant for each action that `enabled` supports, and those actions' names."""
     model = probe.load(text, folder)()
     lines, asked = [], []
     for action in model.actions:
         if action.kind != "action" or not action.arguments.keys() <= SERVERS.keys():
             continue
         try:
-            guard_of(model, action.body)
+            derive_guard(model, action.body)
         except EnabledError:
             continue
         asked.append(action.name)
@@ -36,37 +35,37 @@ def asking(text, probe, folder):
 
 
 def is_possible(model, state, action, arguments):
-    """True if the model takes a step, a bound cuts it, or it fails."""
+    """Return True if the step succeeds, is pruned by a bound, or raises a runtime error."""
     return any(step.arguments == arguments for step in model.transitions(state, only=action.name))
 
 
 def hold_against(text, probe, folder, most, solved=None):
-    """Counts how often a step was possible, and how often not."""
+    """Compare `enabled` with the actual steps, and count how often it was true and false."""
     model, asked = asking(text, probe, folder)
-    seen, found = list(probe.starts(model))[:most], {True: 0, False: 0}
+    seen, counts = list(probe.starts(model))[:most], {True: 0, False: 0}
     for state in seen:
         for action in model.actions:
             for arguments, _ in model.choices(action, state) if action.name in asked else ():
                 view = model.at(state)
                 try:
                     value = view.enabled(getattr(view, action.name), *arguments.values())
-                except Exception:  # noqa: BLE001 - a condition that fails is an error of the step as well
+                except Exception:  # noqa: BLE001 - an error in the guard is also an error in the step
                     continue
                 assert value == is_possible(model, state, action, arguments), (action.name, arguments, state)
-                found[value] += 1
+                counts[value] += 1
         more = (step.state for step in model.successors(state))
         seen += [new for new in dict.fromkeys(more) if new not in seen][: most - len(seen)]
     try:
         kernel = probe.Probe(model)
     except LoadError as refused:
-        # seldom: what a random helper returns has no type
+        # Rarely, the return type of a random helper cannot be inferred.
         if refused.diagnostics:
-            return found
+            return counts
         raise
     probe.agree(kernel, most)
     if solved is not None and "Version(" not in text and len(text) < 2_500:
         solved.agree(probe, solved.Solved(model), 3)
-    return found
+    return counts
 
 
 def compared(seeds, most, programs, probe, folder, solved=None):
@@ -78,10 +77,10 @@ def compared(seeds, most, programs, probe, folder, solved=None):
 
 
 @pytest.mark.slow
-def test_it_agrees_with_the_steps_of_random_models(programs, probe, folder, solved):
+def test_enabled_matches_the_steps_of_random_models(programs, probe, folder, solved):
     compared((8, 22, 34, 53, 64, 66), 15, programs, probe, folder, solved)
 
 
 @pytest.mark.full
-def test_it_agrees_with_the_steps_of_many_random_models(programs, probe, folder):
+def test_enabled_matches_the_steps_of_many_random_models(programs, probe, folder):
     compared(range(8, 300), 30, programs, probe, folder)

@@ -1,15 +1,15 @@
-"""A claim that native Python refutes with 1 to 7 nodes is never proved for any number."""
+"""Soundness of parameterized proofs: a claim that native Python refutes with 1 to 7 nodes is never proved."""
 
 from collections import Counter
 from random import Random
 
 import pytest
 
-from quorate.analyses.prove.parameterized.prover import AnyProver
-from quorate.analyses.prove.parameterized.query_solver import AnyAsker
-from quorate.analyses.prove.parameterized.validation.validate import validate
-from quorate.analyses.prove.workers import Here
-from quorate.compiler.build import Build
+from quorate.analyses.prove.parameterized.prover import ParameterizedProver
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
+from quorate.analyses.prove.workers import InProcessPool
+from quorate.compiler.build import ModelBuild
 
 
 def reached(model, random, walks=3):
@@ -27,7 +27,7 @@ def reached(model, random, walks=3):
 
 
 def try_model(seed, tallies, probe, folder):
-    """Validate the encoding of a random model, and check each proof natively. Return what happened to the claims."""
+    """Validate a random model's encoding and check each proof natively. Return the claim counts by outcome."""
     random = Random(seed)
     writer = tallies.Writer(random)
     bare, values = probe.load(writer.model(), folder), []
@@ -37,20 +37,20 @@ def try_model(seed, tallies, probe, folder):
     text = writer.model(writer.claims(values))
     model = probe.load(text, folder)
     claims = model.model_properties()
-    asker = AnyAsker(Build(model()), claims, ["nodes"])
-    if any(asker.without_formula()):
+    asker = ParameterizedSolver(ModelBuild(model()), claims, ["nodes"])
+    if any(asker.step_errors()):
         return Counter(refused=len(claims))
-    asker = asker.only([number for number in range(len(claims)) if asker.refused(number) is None])
+    asker = asker.restricted_to([number for number in range(len(claims)) if asker.property_error(number) is None])
     false = set()
     for instance in (model(nodes=nodes) for nodes in range(1, 8)):
         for view in map(instance.at, reached(instance, random, walks=2)):
             false |= {claim for claim in asker.properties if claim not in false and not claim(view)}
-    prover = AnyProver(asker.build, asker, 0.3, lambda: False, lambda line: None, workers=1)
-    prover.run(Here(asker), prover.numbers, 1)
+    prover = ParameterizedProver(asker.build, asker, 0.3, lambda: False, lambda line: None, workers=1)
+    prover.run(InProcessPool(asker), prover.indices, 1)
     proved = {asker.properties[number] for number in prover.proved()}
     assert not proved & false, f"seed {seed} proves {[claim.name for claim in proved & false]} of\n{text}"
-    # this also tests the axioms that the queries have added
-    validate(asker, model(), prover.numbers, seed=seed)
+    # This also tests the axioms that the queries added.
+    validate_encoding(asker, model(), prover.indices, seed=seed)
     return Counter(proved=len(proved), false=len(false), refused=len(claims) - len(asker.properties))
 
 

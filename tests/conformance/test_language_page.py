@@ -1,6 +1,6 @@
-"""Every example of the language page runs, natively and compiled, and has the number of states that the page counts.
+"""The examples in the language reference run natively and compiled, and have the documented state counts.
 
-So do those of the short page that `quorate help language` prints.
+The examples in the short guide that `quorate help language` prints are tested too.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ EXAMPLES = re.findall(r"```python\n(# (\d+) states.*?)```", PAGE.read_text(), re
 
 
 def name_of(example: str) -> str:
-    """The last model of an example: the one its count is about."""
+    """Return the name of the example's last model, which its state count refers to."""
     return re.findall(r"^class (\w+)\(", example, re.MULTILINE)[-1]
 
 
 def native_states(model: quorate.Model) -> int:
-    """How many states there are, by the model's own methods and a set."""
+    """Count the reachable states in native Python."""
     constraints = model.constraints()
 
     def kept(state):
@@ -37,15 +37,15 @@ def native_states(model: quorate.Model) -> int:
     seen = {state for state in model.initial_states() if kept(state)}
     todo = list(seen)
     while todo:
-        found = {step.state for step in model.successors(todo.pop())} - seen
-        seen |= {state for state in found if kept(state)}
-        todo += [state for state in found if kept(state)]
+        successors = {step.state for step in model.successors(todo.pop())} - seen
+        seen |= {state for state in successors if kept(state)}
+        todo += [state for state in successors if kept(state)]
     return len(seen)
 
 
 @pytest.fixture
 def example_file(tmp_path: Path):
-    """Write an example to a file and load its last model."""
+    """A function that writes an example to a file and loads its last model."""
 
     def load(example: str) -> type[quorate.Model]:
         path = tmp_path / "example.py"
@@ -66,7 +66,7 @@ def test_the_page_has_an_example_for_each_construct():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("example", "count"), EXAMPLES, ids=[name_of(example) for example, _ in EXAMPLES])
-def test_an_example_has_the_states_that_the_page_counts(example, count, example_file):
+def test_example_has_the_documented_state_count(example, count, example_file):
     model = example_file(example)()
     assert native_states(model) == int(count)
     result = quorate.check(model, keep_going=True)
@@ -85,25 +85,25 @@ LIMITS = {
 
 
 @pytest.mark.parametrize(("what", "limit"), re.findall(r"^\| (.+) \| ([0-9*]+) \|$", PAGE.read_text(), re.MULTILINE))
-def test_a_limit_of_the_page_is_allowed_and_one_more_is_refused(what, limit):
+def test_documented_limit_is_accepted_and_one_more_is_rejected(what, limit):
     declaration = LIMITS[what]
     base, _, exponent = limit.partition("**")
-    most = int(base) ** int(exponent or 1)
+    maximum = int(base) ** int(exponent or 1)
 
     def size(number: int) -> int:
         model = type("Limits", (quorate.Model,), {"x": declaration(number)})()
         return quorate.layout_report(model).words
 
-    assert size(most) > 0
+    assert size(maximum) > 0
     with pytest.raises(QuorateError):
-        size(most + 1)
+        size(maximum + 1)
 
 
-def test_every_limit_is_on_the_page():
+def test_every_limit_is_documented():
     assert all(f"| {what} |" in PAGE.read_text() for what in LIMITS)
 
 
-def test_the_native_session_of_the_page(example_file):
+def test_interactive_session_passes_as_a_doctest(example_file):
     session = re.search(r"```pycon\n(.*?)```", PAGE.read_text(), re.DOTALL)
     counter = example_file(next(example for example, _ in EXAMPLES if name_of(example) == "Counter"))
     test = doctest.DocTestParser().get_doctest(session[1], {"Counter": counter}, "language.md", str(PAGE), 0)
@@ -115,23 +115,23 @@ SHORT_EXAMPLES = re.findall(r"```python\n(.*?)```", SHORT.read_text(), re.DOTALL
 
 
 @pytest.mark.parametrize("example", SHORT_EXAMPLES, ids=map(name_of, SHORT_EXAMPLES))
-def test_an_example_of_the_short_page_runs(example, example_file):
-    # two nodes are enough, and with three native Python takes seconds
+def test_short_guide_example_runs(example, example_file):
+    # Two nodes suffice; with three, native Python takes seconds.
     model = example_file(example.replace("Node(3)", "Node(2)"))()
     result = quorate.check(model, keep_going=True)
     assert result.states.distinct == native_states(model)
-    # the first is what `quorate new` writes, and has a bug; the others are right
+    # Only the first example, which `quorate new` writes, has a bug.
     assert isinstance(result.verdict, Violated) == (example == SHORT_EXAMPLES[0])
 
 
-def test_the_short_page_is_short_and_has_what_a_first_model_needs(repository, quorate):
+def test_short_guide_is_short_and_covers_the_basic_constructs(repository, quorate):
     text = quorate("help", "language").out
     assert text.strip() == SHORT.read_text().strip()
     assert len(text) < 6_000
     assert max(map(len, text.splitlines())) <= 88
     assert SHORT_EXAMPLES[0] == (repository / "reports/quorate_reports/cli/starters/queue.py").read_text()
-    # what a first model can do without
-    later = {
+    # Constructs that a first model does not need.
+    advanced = {
         "chance",
         "constraint",
         "expected",
@@ -143,5 +143,5 @@ def test_the_short_page_is_short_and_has_what_a_first_model_needs(repository, qu
         "violates",
         "with_faults",
     }
-    later |= {"and_", "not_", "or_", "refines"}
-    assert {name for name in CONSTRUCTS if not re.search(rf"\b{name}\b", text)} == later
+    advanced |= {"and_", "not_", "or_", "refines"}
+    assert {name for name in CONSTRUCTS if not re.search(rf"\b{name}\b", text)} == advanced

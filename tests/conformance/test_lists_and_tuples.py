@@ -1,8 +1,8 @@
-"""Python tells a list from a tuple, and the engines do not: `[x for x in m.q if x > 1] == ()` once held in every state,
-and is false in each.
+"""Python distinguishes lists from tuples, but the engines do not.
 
-Every two ways to write a sequence are put together in every way. The compiler refuses exactly what Python does not do
-as the engines would, and what it accepts has the same value in all of them.
+The tests combine all pairs of sequence expressions. The compiler must reject exactly the combinations on which Python
+and the engines would differ. Regression: `[x for x in m.q if x > 1] == ()` held in every state, although it is always
+false in Python.
 """
 
 import itertools
@@ -43,7 +43,7 @@ SEQUENCES = [
     "tuple(m.q)", "tuple(x for x in m.q)", "([1] + [2])", "m.either()", "(m.q if m.full else [1])",
 ]  # fmt: skip
 
-# whether two operands of Python's own types, one for each place, do as the engines would have them
+# For each form, a predicate on the operands' Python types that is true if Python and the engines agree.
 SAME = {
     "{0} == {1}": lambda one, other: {one, other} != {list, tuple},
     "[{0}] != [{1}]": lambda one, other: {one, other} != {list, tuple},
@@ -56,7 +56,7 @@ SAME = {
 
 @pytest.fixture(scope="module")
 def kinds(probe, folder):
-    """The types of Python's that each way to write a sequence gives, over all states."""
+    """The Python types that each sequence expression has, over all states."""
     model = probe.load(MODEL.format(properties=""), folder)()
     states = list(model.initial_states())
     for state in states:
@@ -65,7 +65,7 @@ def kinds(probe, folder):
 
 
 def expected(form, kinds, sequences=SEQUENCES):
-    """Each expression of a form, and whether Python means by it what the engines would."""
+    """Map each instance of a form to True if it means the same in Python and in the engines."""
     return {
         form.format(one, other): all(SAME[form](*pair) for pair in itertools.product(kinds[one], kinds[other]))
         for one, other in itertools.product(sequences, repeat=2)
@@ -79,10 +79,10 @@ def model_of(texts, probe, folder):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("form", SAME)
-def test_what_python_tells_apart_is_refused(form, kinds, probe, folder):
+def test_expression_that_depends_on_list_versus_tuple_is_rejected(form, kinds, probe, folder):
     texts = expected(form, kinds)
     with pytest.raises(LoadError) as caught:
-        # one of them is wrong in every form
+        # The extra expression ensures that every form has at least one error.
         probe.compile_model(model_of([*texts, "[] == ()"], probe, folder))
     diagnostics = caught.value.diagnostics
     assert {diagnostic.code for diagnostic in diagnostics} <= {"Q313", "Q314"}
@@ -91,7 +91,7 @@ def test_what_python_tells_apart_is_refused(form, kinds, probe, folder):
 
 
 @pytest.mark.slow
-def test_what_is_accepted_means_the_same(kinds, probe, folder):
+def test_sample_of_accepted_expressions_matches_python(kinds, probe, folder):
     few = ["m.q", "[x for x in m.q]", "tuple(m.q)"]
     accepted = [text for form in SAME for text, same in expected(form, kinds, few).items() if same]
     assert len(accepted) > 30
@@ -100,6 +100,6 @@ def test_what_is_accepted_means_the_same(kinds, probe, folder):
 
 @pytest.mark.full
 @pytest.mark.parametrize("form", SAME)
-def test_all_that_is_accepted_means_the_same(form, kinds, probe, folder):
+def test_all_accepted_expressions_match_python(form, kinds, probe, folder):
     accepted = [text for text, same in expected(form, kinds).items() if same]
     assert probe.agree(probe.Probe(model_of(accepted, probe, folder))) == 7

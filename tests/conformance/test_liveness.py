@@ -1,10 +1,9 @@
-"""Temporal properties on small graphs: answers known by hand, and a naive evaluator for random graphs.
+"""Temporal properties on small graphs, against hand-derived verdicts and a naive evaluator.
 
-All graphs are runs of one model, `Walk`, whose edges are part of its initial state. The naive evaluator goes through
-all sets of states: a set is what some run visits again and again if it is strongly connected, and that run may take all
-edges inside it again and again; a single state always is, for a run may stutter there (TLA+'s `[][Next]_vars`, Lamport,
-Specifying Systems, section 8.1). Only fairness can forbid a set. It shares nothing with the engine, which decomposes
-the graph into components.
+All graphs share one model, `Walk`, whose initial state holds the edges. The naive evaluator enumerates sets of states.
+An execution can visit a set infinitely often, taking all its edges, if the set is strongly connected. A single state
+always qualifies, because executions may stutter (`[][Next]_vars`; Lamport, Specifying Systems, section 8.1). Only
+fairness can exclude such a set. The evaluator shares no code with the checker, which decomposes the graph into SCCs.
 """
 
 from __future__ import annotations
@@ -41,7 +40,7 @@ ACTIONS = ("free", "weak", "strong", "weak_each", "strong_each")
 
 @dataclass(frozen=True)
 class Edges:
-    """A graph over 0 .. 7: its edges by action, where it starts, where a bound cuts a step, and two sets of states."""
+    """A graph over 0..7: edges by action, initial states, states with a pruned step, and the sets p and q."""
 
     free: frozenset[tuple[int, int]] = frozenset()
     weak: frozenset[tuple[int, int]] = frozenset()
@@ -156,19 +155,18 @@ class Together(Walk):
 
 
 def placed(graph: Edges, model_class=Walk) -> Walk:
-    """A walk along the edges of one graph: its initial states are made here, not by the model's text, so that all
-    graphs have one compiled model."""
+    """Return a model of the graph. Its initial states are injected so that all graphs share one compiled model."""
     model = model_class()
     (declared,) = model.initial_transitions()
     values = {f"{name}_edges": {a: set() for a in range(SIZE)} for name in ACTIONS}
     for name, old, new in graph.steps():
         values[f"{name}_edges"][old].add(new)
     values |= {"cut": graph.cut, "p_states": graph.p, "q_states": graph.q}
-    made = []
+    initial = []
     for first in sorted(graph.start):
         state = {name: model.variables[name].check(value) for name, value in (values | {"here": first}).items()}
-        made.append(Transition("init", {}, model._state(dict(declared.state) | state)))
-    object.__setattr__(model, "initial_transitions", lambda: iter(made))
+        initial.append(Transition("init", {}, model._state(dict(declared.state) | state)))
+    object.__setattr__(model, "initial_transitions", lambda: iter(initial))
     return model
 
 
@@ -176,12 +174,12 @@ NAMES = dict(zip(("comes", "comes_again", "comes_to_stay", "answered", "can_come
 
 
 def checked(graph: Edges, cache, model_class=Walk):
-    """The verdicts by kind of property."""
+    """Check a graph and return the verdicts by kind of property."""
     result = quorate.check(placed(graph, model_class), cache_dir=cache)
     return {NAMES[item.name]: item.verdict for item in result.properties}
 
 
-# -- by hand
+# -- hand-derived verdicts
 
 LETTERS = {"f": "free", "w": "weak", "s": "strong", "v": "weak_each", "t": "strong_each"}
 VERDICTS = {
@@ -284,7 +282,7 @@ def by_hand():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("graph", "kind", "verdict"), list(by_hand()))
-def test_small_graphs_have_the_verdicts_found_by_hand(cache, graph, kind, verdict):
+def test_small_graphs_have_the_hand_derived_verdicts(cache, graph, kind, verdict):
     assert type(agrees(graph, cache)[kind]) is verdict
 
 
@@ -292,13 +290,13 @@ def test_small_graphs_have_the_verdicts_found_by_hand(cache, graph, kind, verdic
 
 
 class Naive:
-    """What is true of a graph, by going through all sets of its states."""
+    """An evaluator of temporal properties that enumerates all sets of a graph's states."""
 
     def __init__(self, graph: Edges, model_class=Walk) -> None:
         self.graph, self.steps = graph, graph.steps()
         self.next = {a: {b for _, x, b in self.steps if x == a} for a in range(SIZE)}
         self.reachable = self.closure(graph.start, set(range(SIZE)))
-        # what must not be put off for ever: its steps, and whether that is strong
+        # Fairness constraints, as pairs of a set of steps and a flag for strong fairness.
         self.groups = [
             ({(a, b) for n, a, b in self.steps if n == name}, name == "strong") for name in ("weak", "strong")
         ]
@@ -311,7 +309,7 @@ class Naive:
             for t in range(SIZE):
                 of_one = {(a, b) for n, a, b in self.steps if n == name and b == t}
                 self.groups.append((of_one, name == "strong_each"))
-        # a step that changes nothing counts neither as possible nor as taken
+        # A stuttering step counts neither as enabled nor as taken.
         self.groups = [({(a, b) for a, b in steps if a != b}, strong) for steps, strong in self.groups]
 
     def closure(self, roots, inside):
@@ -321,7 +319,7 @@ class Naive:
         return found
 
     def visited_for_ever(self):
-        """All sets of states that some fair run visits again and again, and nothing else."""
+        """Yield each set that is exactly the states that some fair execution visits infinitely often."""
         for size in range(1, len(self.reachable) + 1):
             for chosen in itertools.combinations(sorted(self.reachable), size):
                 loop = set(chosen)
@@ -329,7 +327,7 @@ class Naive:
                     yield loop
 
     def connected(self, loop):
-        # every state leads to itself, by a stuttering step
+        # Every state reaches itself by stuttering.
         return all(self.closure((self.next[a] | {a}) & loop, loop) == loop for a in loop)
 
     def fair(self, loop):
@@ -338,11 +336,11 @@ class Naive:
             taken = any(a in loop and b in loop for a, b in steps)
             if not taken and (enabled if strong else enabled == loop):
                 return False
-        # `leave` is weakly fair, and a bound keeps it from ever happening
+        # `leave` is weakly fair, but a bound always prunes it.
         return not loop <= self.graph.cut
 
     def loops(self, kind):
-        """The loops that violate a property, with how many steps lead there at least."""
+        """Yield `(distance, loop)` for each loop that violates the property, with the shortest distance to it."""
         p, q, every = self.graph.p, self.graph.q, set(range(SIZE))
         for loop in self.visited_for_ever():
             if kind == "eventually" and not loop & p:
@@ -360,7 +358,7 @@ class Naive:
                 yield min(depths[a] for a in loop if a in depths), loop
 
     def depths(self, roots, inside):
-        """The length of a shortest path to each state, the roots being so deep already."""
+        """Return the shortest distance to each state, given the roots as `(depth, state)` pairs."""
         depths = {}
         todo = sorted(roots)
         while todo:
@@ -371,7 +369,7 @@ class Naive:
         return depths
 
     def pending(self, kind):
-        """The states in which a property is still to come true."""
+        """Return the states in which the property has an outstanding obligation."""
         p, q, every = self.graph.p, self.graph.q, set(range(SIZE))
         match kind:
             case "eventually":
@@ -403,17 +401,17 @@ class Naive:
 
 
 def agrees(graph: Edges, cache, model_class=Walk):
-    """Hold the verdicts against those of the naive evaluator, and return them."""
-    naive, found = Naive(graph, model_class), checked(graph, cache, model_class)
-    for kind, verdict in found.items():
+    """Assert that the verdicts match the naive evaluator's, and return them."""
+    naive, verdicts = Naive(graph, model_class), checked(graph, cache, model_class)
+    for kind, verdict in verdicts.items():
         assert type(verdict) is naive.verdict(kind), (kind, graph)
         if isinstance(verdict, Violated) and kind != "recoverable":
             is_lasso(graph, naive, kind, verdict.trace)
-    return found
+    return verdicts
 
 
 def is_lasso(graph: Edges, naive: Naive, kind, trace) -> None:
-    """That a trace is a run of the graph with a fair loop, entered as early as can be."""
+    """Assert that the trace is a fair lasso of the graph with the shortest possible stem."""
     states = [step.state["here"] for step in trace.steps]
     assert states[0] in graph.start
     for step, (old, new) in zip(trace.steps[1:], itertools.pairwise(states), strict=True):
@@ -444,9 +442,9 @@ def graphs(draw):
 
 @settings(max_examples=60)
 @given(graphs())
-# a weakly fair action that another of its own steps keeps from going further
+# A weakly fair action satisfies fairness with its looping steps, and never takes the step to the goal.
 @example(Edges(weak=frozenset({(0, 1), (1, 0), (1, 2)}), p=frozenset({2})))
-# strong fairness forbids the whole component and leaves a part of it
+# Strong fairness excludes the SCC as a whole, but not a part of it.
 @example(Edges(free=frozenset({(0, 2), (2, 0), (2, 3), (3, 2), (1, 0)}), strong=frozenset({(0, 1)}), p=frozenset({1})))
 def test_random_graphs_have_the_verdicts_of_the_naive_evaluator(cache, graph):
     agrees(graph, cache)
@@ -454,5 +452,5 @@ def test_random_graphs_have_the_verdicts_of_the_naive_evaluator(cache, graph):
 
 @settings(max_examples=60)
 @given(graphs())
-def test_what_is_fair_together_is_as_the_naive_evaluator_has_it(cache, graph):
+def test_joint_and_filtered_fairness_match_the_naive_evaluator(cache, graph):
     agrees(graph, cache, Together)

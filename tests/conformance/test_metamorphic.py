@@ -1,4 +1,4 @@
-"""Ways of writing a model that must not change its meaning, on seeded random models.
+"""Metamorphic tests: equivalent ways of writing a seeded random model must have the same meaning.
 
 Each model is first drawn as plain data. The oracle evaluates that data directly, and shares no code with Quorate.
 """
@@ -14,7 +14,7 @@ from quorate.data.errors import LoadError
 TOP = 3
 CONDITIONS = ["{s}.a < {k}", "{s}.a != {s}.b", "{s}.b >= {k}", "{s}.a + {s}.b != {k}", "({s}.a, {s}.b) <= ({k}, 1)"]
 UPDATES = [("a", "({s}.a + 1) % 4"), ("b", "{k}"), ("a", "{s}.b"), ("b", "({s}.b + {k}) % 4")]
-# how an action states its condition: the helper's definition (in the class, or in the module), and the call
+# Ways to write a guard, as (helper method, module-level helper, call).
 STYLES = {
     "inline": ("", "", "require({direct})"),
     "positional": ("def {h}(self, k):\n        require({direct})", "", "self.{h}(k)"),
@@ -33,7 +33,7 @@ STYLES = {
 
 
 def draw_actions(draw):
-    """Three actions, each as the top of its argument's range, a condition and an update."""
+    """Draw three actions, each as (largest argument, guard, update)."""
     return [(draw.randint(0, 2), draw.choice(CONDITIONS), draw.choice(UPDATES)) for _ in range(3)]
 
 
@@ -59,7 +59,7 @@ class Values:
 
 
 def oracle_steps(actions, state):
-    """The successor for each enabled pair of action number and argument."""
+    """Map each enabled pair of action number and argument to its successor."""
     steps = {}
     for number, (top, condition, (variable, value)) in enumerate(actions):
         for k in range(top + 1):
@@ -79,11 +79,11 @@ def oracle_states(actions):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("style", STYLES)
-def test_a_helper_means_what_its_inlined_body_does_also_to_enabled(style, probe, folder):
-    """`enabled` overlooked a require in a helper that was called by keyword, and arguments outside their range."""
+def test_helper_equals_its_inlined_body_in_steps_and_enabled(style, probe, folder):
+    """Regression: `enabled` ignored out-of-range arguments, and a `require` in a helper called by keyword."""
     draw = random.Random(style)
     actions = draw_actions(draw)
-    # the compiled `enabled`, in each state and for an argument that may be out of range
+    # These properties exercise the compiled `enabled` in every state, with arguments that may be out of range.
     witnesses = "\n\n    ".join(
         f"@reachable\n    def can{number}_{k}(self):\n        return self.enabled(self.act{number}, k=self.b + {k})"
         for number in range(3)
@@ -144,7 +144,7 @@ class M(Model):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("duplicates", [False, True])
 @pytest.mark.parametrize("condition", ["m.n == 1", "len(self.network) == 1", "self.is_quiet()"])
-def test_enabled_of_a_receive_is_exact_or_refused(condition, duplicates, probe, folder):
+def test_enabled_of_a_receive_is_exact_or_rejected(condition, duplicates, probe, folder):
     """The body of a receive sees the network without the message that it consumed."""
     text = f"""\
 from quorate import *
@@ -180,8 +180,8 @@ class M(Model):
     for state in states:
         states += {step.state for step in model.successors(state)} - set(states)
         view = model.at(state)
-        heard = {step.arguments["m"] for step in model.successors(state) if step.action == "hear"}
-        assert {m for m in model.variables["network"].union.values() if view.enabled(view.hear, m)} == heard
+        received = {step.arguments["m"] for step in model.successors(state) if step.action == "hear"}
+        assert {m for m in model.variables["network"].union.values() if view.enabled(view.hear, m)} == received
     assert quorate.check(model, audit=True).states.distinct == len(states)
 
 
@@ -209,15 +209,15 @@ def methods(condition):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", DECLARATIONS)
-def test_an_override_means_what_the_edited_base_class_does(kind, probe, folder):
-    """Declarations used to keep calling the function object of the base class."""
+def test_override_equals_editing_the_base_class(kind, probe, folder):
+    """Regression: declarations kept calling the base class's function."""
     counter = [(1, "{s}.a < 3", ("a", "{s}.a + 1")), (0, "{s}.a == 3", ("b", "1")), (0, "{s}.b == 3", ("b", "0"))]
     fixed = "    def starts(self):\n        return self.a == 0\n\n    def ends(self):\n        return self.a == 3\n\n"
 
     def text(condition):
         extra = f"{methods(condition)}{fixed}    {DECLARATIONS[kind]}"
-        made = model_text(counter, ["inline"] * 3, extra=extra).replace("class M(", f"{LAMP}\nclass M(")
-        return made if kind == "where" else made.replace("@action(k", "@action(fair='weak', k")
+        model_source = model_text(counter, ["inline"] * 3, extra=extra).replace("class M(", f"{LAMP}\nclass M(")
+        return model_source if kind == "where" else model_source.replace("@action(k", "@action(fair='weak', k")
 
     def outcome(source):
         result = quorate.check(probe.load(source, folder))
@@ -265,5 +265,5 @@ class M(Model):
         self.x, self.y, self.n, self.flag = x, y, n, flag
 
 {claims}"""
-    # compares the kernel's value of every property with native Python's, in all 54 states
+    # Compare the kernel with native Python on every property in all 54 states.
     probe.agree(probe.Probe(probe.load(text, folder)()), 54)

@@ -1,7 +1,7 @@
-"""Each row of the operator tables means in the kernel what its Python function means, at the corners of its operands.
+"""Every operator computes the same in the kernel as its Python function does, on boundary values.
 
-The tests go through the tables: a new row is tested on the day it is added, or fails here because it is not known how
-to write it.
+The tests iterate over the operator tables, so a new operator is either tested automatically or fails here until its
+syntax is added.
 """
 
 import itertools
@@ -14,7 +14,7 @@ BIG = 2**61
 CORNERS = [-BIG, -65, -64, -63, -62, -7, -3, -2, -1, 0, 1, 2, 3, 7, 61, 62, 63, 64, 65, BIG]
 SMALL = [-3, -2, -1, 0, 1, 2, 3]
 
-# Collections of two kinds of sets and of sequences: small ones of a word, large ones of several, with slots.
+# Expressions over bit sets, sets with a capacity, and sequences, of one word or several.
 COLLECTIONS = {
     "eq": ["{0} == {1}"],
     "contains": ["{2} in {0}", "{2} not in {1}"],
@@ -46,7 +46,7 @@ def compare(probe, kernel, state):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", OPERATORS)
-def test_arithmetic(name, probe, programs, folder):
+def test_arithmetic_matches_python_on_boundary_values(name, probe, programs, folder):
     assert name in programs.WRITTEN, f"say in `programs` how the operator {name} is written"
     row = OPERATORS[name]
     if row.operands == ("bool",):
@@ -66,7 +66,7 @@ def test_arithmetic(name, probe, programs, folder):
     tried = 0
     for operands in itertools.product(corners, repeat=len(row.operands)):
         if name == "lshift" and operands[1] > 1000:
-            continue  # Python runs out of memory
+            continue  # Python would run out of memory
         try:
             exact = row.python(*operands)
         except (ZeroDivisionError, ValueError):
@@ -84,7 +84,7 @@ def test_arithmetic(name, probe, programs, folder):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", OPERATORS)
 def test_arithmetic_in_narrow_ranges(name, probe, programs, folder):
-    """With ranges that are known the kernel leaves checks out; the results stay what they are."""
+    """The kernel omits checks when it knows the operand ranges, which must not change the results."""
     row = OPERATORS[name]
     if row.operands == ("bool",):
         pytest.skip("a boolean has no other range")
@@ -112,7 +112,7 @@ def _value(row, operands):
         return 0
 
 
-# a set of the first has its bits in one word, of the second in several; the others are packed as the first
+# A bit set of the first type fits in one word, and of the second needs several. The rest pack like the first.
 KINDS = [
     "Int(0, 4)",
     "Int(-2, 70)",
@@ -124,7 +124,7 @@ KINDS = [
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("name", COLLECTION_OPERATORS)
-def test_collections(name, kind, probe, folder):
+def test_collection_operators_match_python(name, kind, probe, folder):
     assert name in COLLECTIONS, f"say here how the operator {name} is written"
     lines = ["class M(Model):", f"    Item = {kind}"]
     lines += [f"    {letter} = Set(Item, init=set())" for letter in "ab"]
@@ -133,20 +133,20 @@ def test_collections(name, kind, probe, folder):
     lines += ["    x = Option(Item, init=None)" if "Option" not in kind else "    x = Var(Item, init=None)"]
     lines += ["    size = Int(0, 50, init=0)", "    @action()", "    def step(self):", "        pass"]
     conditions = []
-    for one, other in [("n.a", "n.b"), ("n.c", "n.d"), ("n.a", "n.c"), ("n.d", "n.b")]:
+    for left, right in [("n.a", "n.b"), ("n.c", "n.d"), ("n.a", "n.c"), ("n.d", "n.b")]:
         for written in COLLECTIONS[name]:
             for s, t in [("n.s", "n.t"), ("n.t", "n.s")]:
-                conditions.append(written.format(one, other, "n.x", "n.size", s, t))
+                conditions.append(written.format(left, right, "n.x", "n.size", s, t))
     text = "\n".join([*lines, *properties(dict.fromkeys(conditions))])
     kernel = probe.Probe(probe.load(text, folder)())
     model, start = kernel.model, kernel.model.initial_states()[0]
     items = list(model.types["Item"].values())
     items = [*items[:3], *items[-2:]]
-    few = [[], items[:1], items[1:3], [items[0], items[-1]], items[:4]]
-    for one, other in itertools.product(few, repeat=2):
+    samples = [[], items[:1], items[1:3], [items[0], items[-1]], items[:4]]
+    for left, right in itertools.product(samples, repeat=2):
         for x in (None, items[0], items[-1]):
-            for size in {len(one), len({*one, *other})}:
-                given = {"a": one, "b": other, "c": one, "d": other, "s": one[:3], "t": [*other, *other]}
+            for size in {len(left), len({*left, *right})}:
+                given = {"a": left, "b": right, "c": left, "d": right, "s": left[:3], "t": [*right, *right]}
                 values = [set(v) if n in "abcd" else v for n, v in given.items()]
                 checked = [kind.check(v) for kind, v in zip(model.variables.values(), [*values, x, size], strict=True)]
                 compare(probe, kernel, type(start)(model.variables, tuple(checked)))

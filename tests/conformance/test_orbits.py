@@ -1,5 +1,7 @@
-"""A search with symmetry keeps as many states as there are structures but for the names of their nodes, in a browser
-too. There the function that tries all orders calls itself, and once had one place for the states of all its calls."""
+"""Symmetry reduction stores one state per isomorphism class. These tests also run in the browser.
+
+Regression: in the browser, the recursive function that tries all node orders shared one buffer between its calls.
+"""
 
 import sys
 
@@ -12,7 +14,7 @@ from quorate.search.symmetry import canonical_codegen, reduction
 
 @pytest.fixture(autouse=True)
 def from_the_first_state_on(monkeypatch):
-    monkeypatch.setattr(reduction, "LARGE", 1)
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
 
 
 class Digraphs(Model):
@@ -45,25 +47,25 @@ class Functions(Model):
 
 
 def test_graphs_up_to_isomorphism():
-    """2**12 graphs on 4 nodes; 218 but for the names of the nodes (OEIS A000273)."""
-    found = check(Digraphs)
-    assert (found.states.distinct, found.symmetry.kept) == (2**12, 218)
-    assert found.states.generated == 1 + 12 * 2**11
+    """The 2**12 digraphs on 4 nodes form 218 isomorphism classes (OEIS A000273)."""
+    result = check(Digraphs)
+    assert (result.states.distinct, result.symmetry.kept) == (2**12, 218)
+    assert result.states.generated == 1 + 12 * 2**11
 
 
 def test_partial_functions_up_to_isomorphism():
-    """6**5 partial functions on 5 nodes; 121 but for their names (OEIS A126285)."""
-    found = check(Functions)
-    assert (found.states.distinct, found.symmetry.kept) == (6**5, 121)
+    """The 6**5 partial functions on 5 nodes form 121 isomorphism classes (OEIS A126285)."""
+    result = check(Functions)
+    assert (result.states.distinct, result.symmetry.kept) == (6**5, 121)
 
 
-def test_it_is_given_up_where_too_many_nodes_look_alike(monkeypatch, tmp_path):
-    """In a ring of five each node points to one and one points to it, and exchanging two changes the ring."""
-    monkeypatch.setattr(canonical_codegen, "MOST_ORDERS", 100)
-    found = check(Functions, cache_dir=tmp_path)
-    assert found.states.distinct == found.symmetry.kept == 6**5
-    assert not found.symmetry.nodes
-    assert found.symmetry.reason
+def test_reduction_is_abandoned_when_too_many_nodes_share_a_signature(monkeypatch, tmp_path):
+    """In a ring of five, all nodes have the same signature, yet swapping any two changes the state."""
+    monkeypatch.setattr(canonical_codegen, "MAX_ORDERS", 100)
+    result = check(Functions, cache_dir=tmp_path)
+    assert result.states.distinct == result.symmetry.kept == 6**5
+    assert not result.symmetry.nodes
+    assert result.symmetry.reason
 
 
 class Notes(Model):
@@ -84,15 +86,15 @@ class Notes(Model):
         self.marks[i] = 4711
 
 
-def test_graphs_with_loops_whose_colours_are_kept():
-    """2**9 relations on 3 nodes; 104 but for the names of the nodes (OEIS A000595)."""
-    found = check(Notes, deadlock=True)
-    assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)
+def test_relations_in_wide_messages_up_to_isomorphism():
+    """The 2**9 relations on 3 nodes form 104 isomorphism classes (OEIS A000595)."""
+    result = check(Notes, deadlock=True)
+    assert (result.states.distinct, result.symmetry.kept) == (2**9, 104)
 
 
 @pytest.mark.skipif(sys.platform == "emscripten", reason="a browser has no LLVM")
-def test_a_processor_without_wide_vectors_finds_the_same(monkeypatch, tmp_path):
+def test_generic_cpu_without_wide_vectors_finds_the_same_orbits(monkeypatch, tmp_path):
     generic = backend().host_target()._replace(cpu="generic", features="")
     monkeypatch.setattr(backend(), "host_target", lambda: generic)
-    found = check(Notes, deadlock=True, cache_dir=tmp_path)
-    assert (found.states.distinct, found.symmetry.kept) == (2**9, 104)
+    result = check(Notes, deadlock=True, cache_dir=tmp_path)
+    assert (result.states.distinct, result.symmetry.kept) == (2**9, 104)

@@ -1,8 +1,6 @@
-"""`max(self.Server)` was refused, though servers with an order compare, and so was `self.leader.index` of a leader that
-may be None.
+"""Comparisons, `min`, `max` and `.index` on ordered nodes match native Python, including runtime errors.
 
-All ways to choose a node by its order are compared with others, and mean what native Python makes of them, faults
-included.
+Regression: the compiler rejected `max(self.Server)`, and `self.leader.index` for an optional leader.
 """
 
 import itertools
@@ -47,15 +45,15 @@ def model_of(texts, probe, folder, order=", symmetric=False"):
 
 
 @pytest.mark.slow
-def test_the_order_of_nodes_is_that_of_python(probe, folder):
+def test_node_ordering_matches_python(probe, folder):
     texts = [form.format(*pair) for form in FORMS for pair in itertools.product(NODES, NODES[:2])]
-    # nobody is up, or some are, one of them came last, and any is the other one
+    # 3 values of `other`, times: no node is up, or one of 3 leaders with any subset of the 2 remaining nodes.
     assert probe.agree(probe.Probe(model_of(texts, probe, folder))) == 3 * (1 + 3 * 4)
 
 
-def test_nodes_without_an_order_have_no_greatest(probe, folder):
+def test_ordering_symmetric_nodes_is_rejected(probe, folder):
     texts = ["max(m.Rank) == m.other", "min(m.other, m.leader) == m.other", "m.leader < m.other"]
     with pytest.raises(LoadError) as caught:
         probe.compile_model(model_of(texts, probe, folder, order=""))
-    assert [one.code for one in caught.value.diagnostics] == ["Q305", "Q305", "Q307"]
-    assert all("symmetric=False" in one.hint for one in caught.value.diagnostics)
+    assert [error.code for error in caught.value.diagnostics] == ["Q305", "Q305", "Q307"]
+    assert all("symmetric=False" in error.hint for error in caught.value.diagnostics)

@@ -1,6 +1,7 @@
-"""A process means what CPython makes of the generator, and has the states of the same model written by hand.
+"""A process behaves like its CPython generator, and has the same states as an equivalent model with actions.
 
-The generators run beside the steps along random walks: both must change the same, and come to the same place.
+On random walks the generators run alongside the derived steps. Both must make the same changes and stop at the same
+`yield`.
 """
 
 import contextlib
@@ -12,7 +13,7 @@ import pytest
 
 from quorate import Bool, Int, Map, Message, Model, Network, Node, action, check, process, receive, require, with_faults
 from quorate.data.errors import LoadError
-from quorate.execution.process_replay import RunningGenerators
+from quorate.execution.process_replay import GeneratorReplay
 from quorate.language.processes.declarations import Process
 
 LEASES = runpy.run_path(str(Path(__file__).with_name("leases.py")))
@@ -135,16 +136,16 @@ class Counting(BY_PROCESS):
 
 
 def walk(model, seed, length=60):
-    """The steps that generators took along a random walk, and those that they could not know of."""
+    """Walk randomly. Return the steps that the generators replayed, and the number that they could not replay."""
     draw, state = random.Random(seed), model.initial_states()[0]
-    processes = {name: one for name, one in model._declared.items() if isinstance(one, Process)}
-    generators, taken, unknown = RunningGenerators(model, processes), [], 0
+    processes = {name: member for name, member in model._declared.items() if isinstance(member, Process)}
+    generators, taken, unknown = GeneratorReplay(model, processes), [], 0
     for _ in range(length):
         steps = model.successors(state)
         if not steps:
             break
         step = draw.choice(steps)
-        if generators.take(step, state):
+        if generators.replay_step(step, state):
             taken.append(step.action)
         else:
             unknown += step.action in generators.owners
@@ -154,27 +155,27 @@ def walk(model, seed, length=60):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("made", [BY_PROCESS, with_faults(BY_PROCESS, crash=2), Everything, VotesByProcess, Counting])
-def test_generators_do_what_the_steps_do(made):
-    model, found = made(), set()
+def test_process_steps_match_cpython_generators(made):
+    model, covered = made(), set()
     for seed in range(40):
         taken, unknown = walk(model, seed)
         assert not unknown
-        found.update(taken)
-    steps = {step for one in model._declared.values() if isinstance(one, Process) for step in one.steps}
-    assert found == steps
+        covered.update(taken)
+    steps = {step for member in model._declared.values() if isinstance(member, Process) for step in member.steps}
+    assert covered == steps
 
 
 @pytest.mark.slow
-def test_generators_of_random_models_do_what_the_steps_do(probe, programs, folder):
-    """A process may have all that a body may have in it, between any two yields."""
+def test_process_steps_of_random_models_match_cpython_generators(probe, programs, folder):
+    """Any statement allowed in an action may appear between two yields."""
     taken = unknown = 0
     for seed in range(150):
         text = programs.Writer(random.Random(seed)).model()
         if "@process" in text:
             model = probe.load(text, folder)()
             with contextlib.suppress(LoadError):
-                found, more = walk(model, seed, length=20)
-                taken, unknown = taken + len(found), unknown + more
+                replayed, skipped = walk(model, seed, length=20)
+                taken, unknown = taken + len(replayed), unknown + skipped
     assert taken > 50
     assert not unknown
 
@@ -182,22 +183,22 @@ def test_generators_of_random_models_do_what_the_steps_do(probe, programs, folde
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("faults", [{}, {"crash(Worker)": 1}])
 @pytest.mark.parametrize("parameters", [{}, {"tries": 0}, {"workers": 1, "jobs": 3}])
-def test_a_process_has_the_states_of_the_model_written_by_hand(faults, parameters):
-    one, other = (
+def test_process_has_the_same_states_as_handwritten_actions(faults, parameters):
+    actual, expected = (
         check(with_faults(form, **faults)(**parameters), keep_going=True, z3_time=0).states
         for form in (BY_PROCESS, BY_HAND)
     )
-    assert (one.distinct, one.generated, one.depth) == (other.distinct, other.generated, other.depth)
-    assert one.distinct > 1
+    assert (actual.distinct, actual.generated, actual.depth) == (expected.distinct, expected.generated, expected.depth)
+    assert actual.distinct > 1
 
 
-def test_a_message_is_received_by_whom_it_is_for():
-    one, other = (check(form, keep_going=True, z3_time=0).states for form in (VotesByProcess, VotesByHand))
-    assert (one.distinct, one.generated) == (other.distinct, other.generated)
-    assert one.distinct > 10
+def test_process_receives_only_messages_addressed_to_it():
+    actual, expected = (check(form, keep_going=True, z3_time=0).states for form in (VotesByProcess, VotesByHand))
+    assert (actual.distinct, actual.generated) == (expected.distinct, expected.generated)
+    assert actual.distinct > 10
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("made", [BY_PROCESS, Everything])
-def test_machine_code_takes_the_same_steps_as_python(made, probe):
+def test_kernel_matches_native_python_on_processes(made, probe):
     assert probe.agree(probe.Probe(made()), 150) == 150

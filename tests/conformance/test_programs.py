@@ -1,4 +1,4 @@
-"""Random models mean the same natively and in the kernel: successors in order, cuts, faults, properties."""
+"""The kernel matches native Python on random models: successor order, pruned steps, runtime errors and properties."""
 
 import pytest
 from hypothesis import HealthCheck, given, note, settings
@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from quorate.data.errors import LoadError
 
-# Each example compiles a model; a shrunken one would be no easier to read than its text, which the failure shows.
+# Each example compiles a model. Shrinking would not help, since a failure already prints the source.
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 
 
@@ -15,7 +15,7 @@ def check(text, probe, folder, most):
     try:
         kernel = probe.Probe(model)
     except LoadError as refused:
-        # seldom: what a random helper returns has no type, a random loop no bound
+        # Rarely, a random helper has no inferable return type, or a random loop has no bound.
         if refused.diagnostics:
             return
         raise
@@ -25,19 +25,19 @@ def check(text, probe, folder, most):
 
 @settings(max_examples=2, **SETTINGS)
 @given(data=st.data())
-def test_two_random_models(data, probe, programs, folder):
+def test_kernel_matches_python_on_two_random_models(data, probe, programs, folder):
     check(data.draw(programs.models), probe, folder, most=15)
 
 
 @pytest.mark.slow
 @settings(max_examples=12, **SETTINGS)
 @given(data=st.data())
-def test_random_models(data, probe, programs, folder):
+def test_kernel_matches_python_on_random_models(data, probe, programs, folder):
     check(data.draw(programs.models), probe, folder, most=15)
 
 
 @pytest.mark.full
 @settings(max_examples=400, **SETTINGS)
 @given(data=st.data())
-def test_many_random_models(data, probe, programs, folder):
+def test_kernel_matches_python_on_many_random_models(data, probe, programs, folder):
     check(data.draw(programs.models), probe, folder, most=60)

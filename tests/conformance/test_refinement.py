@@ -1,4 +1,4 @@
-"""Random small models that are to refine others, against all their steps and short lassos tried one by one."""
+"""Refinement between small random models, against brute-force enumeration of steps and short lassos."""
 
 import random
 
@@ -49,7 +49,7 @@ class M(Model):
 
 
 def drawn(dice):
-    """The edges of both models and the mapping. Most steps below are steps above, so that fairness matters, too."""
+    """Draw both models' edges and the mapping. Most concrete steps map to abstract ones, so fairness often decides."""
     pairs = [(a, b) for a in range(SIZE) for b in range(SIZE) if a != b]
     image = (0 if dice.random() < 0.9 else 1, *(dice.randrange(3) for _ in range(SIZE - 1)))
     case = {name: set(dice.sample(pairs, dice.randint(1, 4))) for name in ("free", "fair")}
@@ -61,30 +61,30 @@ def drawn(dice):
 
 
 def is_fair(loop, steps, edges, strength):
-    """True if a loop through some states, by some steps, puts no fair edge off for ever."""
+    """Return True if a loop that takes `steps` satisfies weak or strong fairness on `edges`."""
     enabled = [any(a == here for a, _ in edges) for here in loop]
     return any(step in edges for step in steps) or not (any(enabled) if strength == "strong" else all(enabled))
 
 
 def refines(case):
-    """True if each run below is one above: by its start, its steps and its fairness."""
-    image, known = case["image"], case["above_free"] | case["above_fair"]
+    """Return True if every concrete execution maps to an abstract one, in its initial state, steps and fairness."""
+    image, abstract_edges = case["image"], case["above_free"] | case["above_fair"]
     if image[0] != 0:
         return False
     todo = [((0,), ())]
     while todo:
         states, steps = todo.pop()
-        ways = [(states[-1], name) for name in ("rest",)]
-        ways += [(b, name) for name in ("free", "fair") for a, b in case[name] if a == states[-1]]
-        for target, name in ways:
-            if image[states[-1]] != image[target] and (image[states[-1]], image[target]) not in known:
+        moves = [(states[-1], name) for name in ("rest",)]
+        moves += [(b, name) for name in ("free", "fair") for a, b in case[name] if a == states[-1]]
+        for target, name in moves:
+            if image[states[-1]] != image[target] and (image[states[-1]], image[target]) not in abstract_edges:
                 return False
             for back in range(len(states)):
                 if states[back] != target:
                     continue
                 loop, taken = states[back:], (*steps[back:], name)
                 moved = list(zip(loop, (*loop[1:], target), strict=True))
-                fair = [pair for pair, one in zip(moved, taken, strict=True) if one == "fair"]
+                fair = [pair for pair, label in zip(moved, taken, strict=True) if label == "fair"]
                 if not is_fair(loop, fair, case["fair"], case["strength"]):
                     continue
                 mapped = [(image[a], image[b]) for a, b in moved if image[a] != image[b]]
@@ -99,7 +99,7 @@ def compared(seeds, probe, folder):
     seen = set()
     for seed in seeds:
         case = drawn(random.Random(seed))
-        # a table is not empty, and a step to itself is none
+        # A table must not be empty, so add a self-loop, which is only a stuttering step.
         shown = {name: sorted({*value, (3, 3)}) if isinstance(value, set) else value for name, value in case.items()}
         verdict = check(probe.load(TEXT.format(**shown), folder)(), cache_dir=folder).properties[0].verdict
         assert isinstance(verdict, Violated) != refines(case), (seed, case)
@@ -108,10 +108,10 @@ def compared(seeds, probe, folder):
 
 
 @pytest.mark.slow
-def test_random_models_refine_others_as_brute_force_finds(probe, folder):
+def test_refinement_of_random_models_matches_brute_force(probe, folder):
     assert compared(range(16), probe, folder) == {(Holds, False), (Violated, False), (Violated, True)}
 
 
 @pytest.mark.full
-def test_many_random_models_refine_others_as_brute_force_finds(probe, folder):
+def test_refinement_of_many_random_models_matches_brute_force(probe, folder):
     compared(range(16, 300), probe, folder)

@@ -1,5 +1,5 @@
-"""A program that really runs, with servers, sockets and clocks, is followed by the model of Raft: what it logs is a
-behaviour of `raft-tla`, message for message; and a fault in it is found at the line where it shows."""
+"""Trace validation of a real Raft implementation against `raft-tla`: its log must conform message by message, and an
+injected bug must be reported at the first line that reveals it."""
 
 import json
 import logging
@@ -11,7 +11,7 @@ import pytest
 
 from quorate import schedules
 from quorate.analyses.conformance.simulation.event_loop import NeverEnds
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR
 from quorate.data.errors import Exit
 
 HERE = Path(__file__).parent
@@ -19,11 +19,11 @@ HERE = Path(__file__).parent
 
 @pytest.fixture
 def followed(tmp_path):
-    """A run of the program with a fault, or none, and what its model says of the log."""
+    """A function that runs the program, optionally with an injected bug, and then runs `check-log` on its log."""
 
     def run(fault=""):
         log = tmp_path / "log.ndjson"
-        # all warnings, but not `-X dev`: asyncio would complain of each step that a busy machine makes slow
+        # Enable all warnings, but not `-X dev`: asyncio would warn about slow callbacks on a busy machine.
         program = [sys.executable, "-W", "default", str(HERE / "replicated_log.py"), str(log), "--fault", fault]
         done = subprocess.run(program, capture_output=True, text=True, check=False)
         assert done.stderr == ""
@@ -37,40 +37,40 @@ def followed(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_log_is_a_behaviour_of_raft_with_no_doubt_about_the_state(followed):
-    ended, lines, code, answer = followed()
-    assert ended == 0
-    assert (code, answer["conforms"], answer["events"]) == (0, True, len(lines))
-    assert answer["most_possible"] == 1
-    # all that matters has happened: a leader was lost, and what was committed before and after is on those who live
+def test_log_conforms_to_raft_and_determines_the_state(followed):
+    program_code, lines, code, report = followed()
+    assert program_code == 0
+    assert (code, report["conforms"], report["events"]) == (0, True, len(lines))
+    assert report["most_possible"] == 1
+    # The run includes a leader change, and entries from both before and after it.
     assert sum(line["event"] == "lead" for line in lines) >= 2
     assert {entry["value"] for line in lines for entry in line.get("log", [])} == {"v1", "v2", "v3", "v4"}
 
 
-def test_a_server_that_votes_twice_is_found_where_it_does(followed):
-    _, lines, code, answer = followed("double-vote")
+def test_double_vote_is_reported_at_its_log_line(followed):
+    _, lines, code, report = followed("double-vote")
     assert code == Exit.SAFETY
-    line = lines[answer["line"] - 1]
-    assert (line["event"], answer["unlike"]) == ("vote", ["voted_for"])
-    earlier = [one for one in lines[: answer["line"] - 1] if one["event"] == "vote" and one["server"] == line["server"]]
+    line = lines[report["line"] - 1]
+    assert (line["event"], report["unlike"]) == ("vote", ["voted_for"])
+    earlier = [row for row in lines[: report["line"] - 1] if row["event"] == "vote" and row["server"] == line["server"]]
     assert earlier[-1]["voted_for"] not in (None, line["voted_for"])
     assert earlier[-1]["term"] == line["term"]
 
 
 @pytest.mark.slow
-def test_a_leader_that_commits_too_early_is_found_where_it_does(followed):
-    _, lines, code, answer = followed("eager-commit")
+def test_early_commit_is_reported_at_its_log_line(followed):
+    _, lines, code, report = followed("eager-commit")
     assert code == Exit.SAFETY
-    assert lines[answer["line"] - 1]["event"] == "commit"
-    assert answer["unlike"] == ["commit_index"]
+    assert lines[report["line"] - 1]["event"] == "commit"
+    assert report["unlike"] == ["commit_index"]
 
 
-# -- the same program, in other circumstances each time
+# -- the same program under deterministic simulation
 
 
 @pytest.fixture(scope="module")
 def replicated(module):
-    """A test of the program with a fault, or none, under schedules."""
+    """A function that tests the program under `schedules`, optionally with an injected bug."""
     program, adapter = module("replicated_log"), module("replicated_log_adapter")
 
     class Out:
@@ -87,27 +87,27 @@ def replicated(module):
 
 
 @pytest.mark.full
-def test_a_client_that_asks_only_once_may_wait_for_ever(replicated, monkeypatch, tmp_path):
-    """A leader does not commit an entry of an earlier term before it has one of its own. Nobody gave it one, and it
-    beat on and on. That takes three messages that are late."""
+def test_client_without_retries_hangs_in_a_recorded_schedule(replicated, monkeypatch, tmp_path):
+    """A leader commits entries of earlier terms only together with one of its own term. With three delayed messages and
+    no retry, it never gets one and sends heartbeats forever."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv(REPLAY, "25:3,52:3,56:3")
+    monkeypatch.setenv(REPLAY_VAR, "25:3,52:3,56:3")
     with pytest.raises(NeverEnds):
         replicated("asks-once")
     replicated()
 
 
 @pytest.mark.slow
-def test_the_log_is_a_behaviour_of_raft_whatever_is_late(replicated):
+def test_log_conforms_to_raft_under_injected_delays(replicated):
     replicated(runs=15)
 
 
 @pytest.mark.full
-def test_the_log_is_a_behaviour_of_raft_in_500_schedules(replicated):
+def test_log_conforms_to_raft_in_500_schedules(replicated):
     replicated(runs=500)
 
 
 @pytest.mark.full
-def test_a_schedule_is_found_in_which_a_client_waits_for_ever(replicated):
+def test_simulation_finds_the_hang_of_a_client_without_retries(replicated):
     with pytest.raises(NeverEnds):
         replicated("asks-once", runs=100)

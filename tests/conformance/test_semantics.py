@@ -1,6 +1,6 @@
-"""Corners of the language, one small model each: what Python means by them is what the kernel does.
+"""Corner cases of the language, one small model each: the kernel must match native Python.
 
-Each case is the body of an action (and what it needs); the engines are compared on all states that it reaches.
+Most cases are the body of an action. The engines are compared on the states that it reaches.
 """
 
 import textwrap
@@ -291,7 +291,7 @@ for v in (None, None):
 
 
 def cases(text):
-    """The bodies in a text, by the comment above each."""
+    """Split source text into action bodies, keyed by the comment above each."""
     parts = text.strip().removeprefix("# ").split("\n# ")
     return dict(part.split("\n", 1) for part in parts)
 
@@ -305,7 +305,7 @@ def written(body="pass", prop="True"):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", BODIES)
-def test_bodies(name, probe, folder):
+def test_action_body_matches_python(name, probe, folder):
     kernel = probe.Probe(probe.load(written(BODIES[name]), folder)())
     assert probe.agree(kernel, most=60) >= 1
 
@@ -328,12 +328,12 @@ PROPERTIES = [
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("prop", PROPERTIES)
-def test_properties(prop, probe, folder):
+def test_property_expression_matches_python(prop, probe, folder):
     kernel = probe.Probe(probe.load(written(prop=prop), folder)())
     assert probe.agree(kernel) == 1
 
 
-# What Python leaves open, or means by it something that a state cannot hold: refused, never compiled to something else.
+# Code that is unspecified in Python or has a value that no state can hold. It must be rejected, never miscompiled.
 REFUSED = {
     "for v in {1, 2}:\n    self.x = v": "Q111",
     "s = {3, 1}\nfor v in s:\n    self.x = v": "Q111",
@@ -352,7 +352,7 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("body", REFUSED)
-def test_refused(body, probe, folder):
+def test_unsupported_body_is_rejected_with_its_error_code(body, probe, folder):
     with pytest.raises(LoadError) as caught:
         probe.Probe(probe.load(written(body), folder)())
     assert REFUSED[body] in {diagnostic.code for diagnostic in caught.value.diagnostics}
@@ -394,7 +394,7 @@ class M(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("form", ["set", "slots", "bag", "loss"])
-def test_two_networks(form, probe, folder):
+def test_two_unordered_networks_match_python(form, probe, folder):
     options = {
         "set": "", "slots": ", capacity=4", "bag": ", duplicates=False, capacity=4",
         "loss": ", duplicates=False, capacity=3, loss=True",
@@ -404,7 +404,7 @@ def test_two_networks(form, probe, folder):
 
 
 @pytest.mark.slow
-def test_two_queues(probe, folder):
+def test_two_fifo_networks_match_python(probe, folder):
     fifo = ', order="fifo", capacity=2, loss=True'
     text = NETWORKS.format(options=fifo, more=fifo, hello="src=i, dst=j", drop="pass")
     text = text.replace("Hello = Message()", "Hello = Message(src=Server, dst=Server)")
@@ -413,21 +413,22 @@ def test_two_queues(probe, folder):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("order", "other"), [("any", "duplicates=False"), ("fifo", 'order="fifo"')])
-def test_a_parameter_chooses_the_order(order, other, probe, folder):
-    """It is the network that is declared with this order in its text."""
+def test_network_order_from_a_parameter_equals_a_literal_order(order, other, probe, folder):
     rest = ", duplicates=False, loss=True, capacity=2"
     text = NETWORKS.replace("Hello = Message()", "Hello = Message(src=Server, dst=Server)")
-    chosen = text.format(options=", order=order" + rest, more=", order=order" + rest, hello="src=i, dst=j", drop="pass")
-    chosen = chosen.replace("class M(Model):", ORDER)
+    parameterized = text.format(
+        options=", order=order" + rest, more=", order=order" + rest, hello="src=i, dst=j", drop="pass"
+    )
+    parameterized = parameterized.replace("class M(Model):", ORDER)
     fixed = f", {other}, loss=True, capacity=2"
-    written = text.format(options=fixed, more=fixed, hello="src=i, dst=j", drop="pass")
-    model = probe.load(chosen, folder)(order=order)
+    literal = text.format(options=fixed, more=fixed, hello="src=i, dst=j", drop="pass")
+    model = probe.load(parameterized, folder)(order=order)
     assert probe.agree(probe.Probe(model), most=120) > 20
-    plain = probe.load(written, folder)()
+    literal_model = probe.load(literal, folder)()
     assert [s.state.to_data() for s in model.transitions(model.initial_states()[0])] == [
-        s.state.to_data() for s in plain.transitions(plain.initial_states()[0])
+        s.state.to_data() for s in literal_model.transitions(literal_model.initial_states()[0])
     ]
-    assert model.types["one"].form == plain.types["one"].form
+    assert model.types["one"].form == literal_model.types["one"].form
 
 
 ORDER = """
@@ -466,7 +467,7 @@ class M(Base):
 """
 
 
-def test_super(probe, folder):
+def test_super_in_helpers_and_actions_matches_python(probe, folder):
     assert probe.agree(probe.Probe(probe.load(SUPER, folder)())) == 5
 
 
@@ -514,7 +515,7 @@ class M({bases}):
     [("Sister", "pass"), ("Sister, Base", "act = Sister.act"), ("Base", "most = Base.most"),
      ("Sister", "total = invariant(lambda_)")],
 )  # fmt: skip
-def test_super_is_python_s(bases, body, probe, folder):
+def test_super_follows_the_method_resolution_order(bases, body, probe, folder):
     text = ABOVE.format(bases=bases, body=body.replace("total = invariant(lambda_)", TOTAL))
     assert probe.agree(probe.Probe(probe.load(text, folder)())) >= 5
 
@@ -523,7 +524,7 @@ TOTAL = """@invariant
     def total(self):
         return sum(v for v in super().parts()) < 9"""
 
-# each raises an exception in native Python, at least before 3.12
+# Each of these raises in native Python, at least before 3.12.
 NO_SUPER = {
     "act = Sister.act": "Q203",
     "grows = Sister.grows": "Q203",
@@ -533,15 +534,14 @@ NO_SUPER = {
 
 
 @pytest.mark.parametrize("body", NO_SUPER)
-def test_super_that_python_refuses(body, probe, folder):
-    """A method taken from a sister class passed `lint`, and ended in a disagreement of two engines."""
+def test_super_call_that_raises_in_python_is_rejected(body, probe, folder):
+    """Regression: a method borrowed from a sibling class passed `lint`, and then two engines disagreed on it."""
     with pytest.raises(LoadError) as caught:
         probe.compile_model(probe.load(ABOVE.format(bases="Base", body=body), folder)())
     assert NO_SUPER[body] in {diagnostic.code for diagnostic in caught.value.diagnostics}
 
 
-def test_a_state_of_one_full_word(folder, probe):
-    """All 64 bits used: the states of all zeros and of all ones are states like any other."""
+def test_all_zero_and_all_one_64_bit_states_are_ordinary_states(folder, probe):
     from quorate import check
 
     text = """
@@ -617,8 +617,8 @@ class M(Model):
 
 
 @pytest.mark.slow
-def test_collections_in_other_types(probe, solved, folder):
-    """What is in them may be too large, and there may be too much of it."""
+def test_assignment_between_collection_types_matches_python(probe, solved, folder):
+    """The elements may exceed the target's range, and their number its capacity."""
     model = probe.load(OTHER_TYPES, folder)()
     assert probe.agree(probe.Probe(model), most=300) == 300
     assert solved.agree(probe, solved.Solved(model), 30) == 30
@@ -647,6 +647,6 @@ class M(Model):
 """
 
 
-def test_what_no_queue_carries_is_a_fault(probe, folder):
-    """A note has no receiver, and the compiler ended in a KeyError."""
+def test_sending_a_non_message_on_a_fifo_network_is_a_runtime_error(probe, folder):
+    """Regression: the compiler raised `KeyError`, because a `Note` has no receiver."""
     assert probe.agree(probe.Probe(probe.load(STRANGE_LETTERS, folder)())) > 10

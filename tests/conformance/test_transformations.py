@@ -17,7 +17,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate import check, with_faults
-from quorate.search.scenario_search import Along
+from quorate.search.scenario_search import ScenarioRestriction
 
 NODES = (0, 1)
 COMPARISONS = {"<": operator.lt, "!=": operator.ne, ">=": operator.ge}
@@ -56,7 +56,6 @@ class Spec:
 
 
 def random_spec(seed):
-    """Draw a model."""
     draw = random.Random(seed)
 
     def rule():
@@ -83,7 +82,7 @@ from quorate_invariants import at_most_once
 
 
 def source(spec, call="inline", name="Random", base=None):
-    """Print a model. With `base`, print a subclass of that class that overrides all that a `Spec` determines."""
+    """Return a model's source. With `base`, return a subclass that overrides everything that the `Spec` determines."""
     nodes, declare = ("N", True) if base is None else (f"{base}.N", False)
     inner = spec.first.lines("k", "j") if CALLS[call] is None else [CALLS[call]]
     inner = ["for k in self.N:", *(f"    {line}" for line in inner)]
@@ -102,7 +101,7 @@ def source(spec, call="inline", name="Random", base=None):
         *(["once = at_most_once(x)"] if declare else []),
         *method("", "apply(self, i, j)", spec.first.lines("i", "j")),
         *method("@action(i=N, j=N)", "first(self, i, j)", spec.first.lines("i", "j")),
-        # the decorator lists the arguments in another order than the method
+        # The decorator deliberately lists the arguments in a different order than the method.
         *method("@action(j=N, i=N)", "second(self, i, j)", [*spec.second.lines("i", "j"), *inner]),
         *method("@action(i=N)", "ring(self, i)", ["require(self.clock[i] == 0)", "self.clock[i] = None"]),
         *method(
@@ -115,13 +114,13 @@ def source(spec, call="inline", name="Random", base=None):
 
 
 def overridden(spec, other):
-    """Print a model as a subclass of an unrelated one. Overriding a process keeps its `durable`."""
+    """Return the source of a model as a subclass of an unrelated one. Overriding a process keeps its `durable`."""
     durable = (other.durable - {"work"}) | (spec.durable & {"work"})
     return source(replace(other, durable=durable), name="Other") + source(spec, base="Other")
 
 
 class State(NamedTuple):
-    """The variables of a model with faults. A map is a tuple, a set is a frozenset of node numbers."""
+    """The variables of a model with faults. Maps are tuples, and sets are frozensets of node numbers."""
 
     x: tuple
     y: tuple
@@ -182,7 +181,7 @@ class Oracle:
 
 
 def matches(scenario, run):
-    """Return whether a run can be extended to one that a scenario describes, and whether it is one already.
+    """Return `(is_prefix, is_complete)`: whether the run can be extended to match the scenario, and whether it matches.
 
     A scenario lists `...` and pairs of an action and its first arguments; a run lists pairs with all arguments.
     """
@@ -229,7 +228,7 @@ def build(folder, spec, spelling, **faults):
 
 
 def plain(value):
-    """Convert a value of Quorate to one of the oracle."""
+    """Convert a Quorate value to the oracle's representation."""
     if hasattr(value, "values"):
         return tuple(map(plain, value.values()))
     if value is None or isinstance(value, int | str):
@@ -287,20 +286,20 @@ def test_the_compiled_search_finds_the_states_of_the_oracle(tmp_path, spelling):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("spelling", SPELLINGS)
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_scenario_allows_the_runs_that_match_it(tmp_path, seed, spelling):
+def test_scenario_allows_exactly_the_matching_executions(tmp_path, seed, spelling):
     spec, draw = random_spec(seed), random.Random(seed)
     model, oracle = build(tmp_path, spec, spelling, crash=1), Oracle(spec, crashes=1)
-    # taken from a real run, so that it can be completed; `second` is the action that calls another
+    # Draw the scenario from a real execution, so that it can be completed. Prefer `second`, which calls another action.
     scenario, state = [], oracle.initial
     for _ in range(3):
         steps = [*oracle.steps(state)]
         action, arguments, state = draw.choice([step for step in steps if step[0] == "second"] or steps)
         scenario += [...] * (draw.random() < 0.4) + [(action, arguments[: draw.randrange(3)])]
-    along = Along(model, ", ".join(map(printed, scenario)))
+    along = ScenarioRestriction(model, ", ".join(map(printed, scenario)))
     pending = [((), along.model.initial_states()[0])]
     for _ in range(40):
         run, state = pending.pop(draw.randrange(len(pending)))
-        assert along.taken[-1](along.model.at(state)) == matches(scenario, run)[1]
+        assert along.goals[-1](along.model.at(state)) == matches(scenario, run)[1]
         steps = labelled_steps(along.model, state)
         possible = (step[:2] for step in oracle.steps(plain_state(state)))
         assert steps.keys() == {label for label in possible if matches(scenario, (*run, label))[0]}
@@ -310,7 +309,7 @@ def test_a_scenario_allows_the_runs_that_match_it(tmp_path, seed, spelling):
 
 
 def printed(entry):
-    """Print an entry of a scenario as `--along` reads it."""
+    """Format a scenario entry in the syntax of `--along`."""
     if entry is ...:
         return "..."
     action, arguments = entry

@@ -1,7 +1,7 @@
-"""Random models in which one is added to versions, compared with plain Python, whose numbers grow for ever.
+"""Random models that add 1 to `Version` values, against plain Python with unbounded integers.
 
-A search keeps the order of versions, and how far they are apart up to what is added. That this is enough is seen here:
-each promise is broken after as many steps as in plain Python.
+The search stores only the order of versions and their distances up to the added constant. The tests show that this
+suffices: each invariant is first violated at the same depth as in plain Python.
 """
 
 import random
@@ -17,7 +17,7 @@ ORDER = ("<", "<=", "==", "!=")
 
 
 class OffError(Exception):
-    """A `require` that is false."""
+    """Raised by a failed `require`."""
 
 
 def require(condition):
@@ -26,7 +26,7 @@ def require(condition):
 
 
 class Plain:
-    """A state in plain Python, and what the bodies use of it: `self.Ver.new()` is the next number."""
+    """A state in plain Python, where `self.Ver.new()` returns the next integer."""
 
     def __init__(self, a=0, b=0, c=0, d=0, given=1):
         self.a, self.b, self.c, self.d, self.given = a, b, c, d, given
@@ -41,19 +41,19 @@ class Plain:
 
 
 def written(choose):
-    """The bodies of a few actions, and conditions that are promised never to be true."""
+    """Draw a few action bodies, and conditions whose negations become the invariants."""
 
     def value():
-        return choose.choice([*GIVEN, *SUMS, *(f"{one} + 1" for one in GIVEN)])
+        return choose.choice([*GIVEN, *SUMS, *(f"{variable} + 1" for variable in GIVEN)])
 
     def statement():
-        one = choose.choice(GIVEN)
+        variable = choose.choice(GIVEN)
         return choose.choice(
             [
-                f"{one} = self.Ver.new()",
-                f"{one} = {choose.choice(GIVEN)}",
+                f"{variable} = self.Ver.new()",
+                f"{variable} = {choose.choice(GIVEN)}",
                 f"{choose.choice(SUMS)} = {value()}",
-                f"{choose.choice(SUMS)} = {one} + 1",
+                f"{choose.choice(SUMS)} = {variable} + 1",
                 f"{choose.choice(SUMS)} = max({value()}, {value()})",
                 f"require({value()} {choose.choice(ORDER)} {value()})",
             ]
@@ -61,21 +61,21 @@ def written(choose):
 
     bodies = [[statement() for _ in range(choose.randint(1, 3))] for _ in range(3)]
     bodies.append([f"{choose.choice(GIVEN)} = self.Ver.new()"])
-    # a step that only skips a version was once taken for one that changes nothing
+    # Regression: a step that only skips a version was treated as stuttering.
     bodies += [["skipped = self.Ver.new()"]] * (choose.random() < 0.5)
     conditions = [f"{value()} {choose.choice(('<', '=='))} {value()} < {value()}" for _ in range(6)]
     return bodies, conditions
 
 
 def first_true(bodies, conditions):
-    """For each condition after how many steps it is true for the first time, in plain Python."""
-    found, level, seen = {}, {Plain().key()}, set()
+    """Map the index of each condition to the first depth at which it is true in plain Python."""
+    depths, level, seen = {}, {Plain().key()}, set()
     actions = [compile("\n".join(body), "body", "exec") for body in bodies]
     for depth in range(DEPTH + 1):
         seen |= level
         for number, condition in enumerate(conditions):
-            if number not in found and any(eval(condition, {"self": Plain(*key)}) for key in level):
-                found[number] = depth
+            if number not in depths and any(eval(condition, {"self": Plain(*key)}) for key in level):
+                depths[number] = depth
         after = set()
         for key in level:
             for action in actions:
@@ -86,11 +86,11 @@ def first_true(bodies, conditions):
                     continue
                 after.add(state.key())
         level = after - seen
-    return found
+    return depths
 
 
 def model(bodies, conditions):
-    """The same as a model."""
+    """Return the source of the equivalent Quorate model."""
     lines = ["class M(Model):", "    Ver = Version(9, plus=1)"]
     lines += [f"    {name[5:]} = Var(Ver, init=0)" for name in GIVEN]
     lines += [f"    {name[5:]} = Var(Ver + 1, init=0)" for name in SUMS]
@@ -112,10 +112,10 @@ def agree(seed, probe, folder):
     return len(early)
 
 
-def test_random_sums_of_versions(probe, folder):
+def test_version_sums_match_unbounded_integers(probe, folder):
     assert sum(agree(seed, probe, folder) for seed in range(12)) > 10
 
 
 @pytest.mark.full
-def test_many_random_sums_of_versions(probe, folder):
+def test_version_sums_match_unbounded_integers_in_many_models(probe, folder):
     assert sum(agree(seed, probe, folder) for seed in range(12, 300)) > 200

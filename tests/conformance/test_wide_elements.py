@@ -1,6 +1,6 @@
-"""Elements of bags, sets, queues and sequences may have any width: the search finds the states that native Python does.
+"""The search matches native Python on bags, sets, queues and sequences with elements of any width.
 
-Messages and elements of more than 63 bits were refused; a message of etcd's Raft takes 141.
+Regression: messages and elements wider than 63 bits were rejected, but a message of etcd's Raft takes 141.
 """
 
 import pytest
@@ -155,7 +155,7 @@ class Neighbours(Model):
 
 
 def native(model):
-    """The states and steps that native Python finds."""
+    """Count the reachable states and the transitions in native Python."""
     seen = dict.fromkeys(model.initial_states())
     steps = 0
     for state in (queue := list(seen)):
@@ -172,9 +172,9 @@ def native(model):
     "model",
     [InASet, Collections, *(pytest.param(one, marks=pytest.mark.full) for one in (InABag, InQueues, Neighbours))],
 )
-def test_as_many_states_and_steps_as_natively(model):
-    found = native(model())
+def test_state_and_transition_counts_match_native_python(model):
+    expected = native(model())
     for symmetry in (True, False):
         result = check(model(), symmetry=symmetry)
         assert result.verdict.name == "holds"
-        assert (result.states.distinct, result.states.generated - 1) == found
+        assert (result.states.distinct, result.states.generated - 1) == expected

@@ -1,4 +1,4 @@
-"""What the tests of the shipped models share: an oracle that is no engine, and the pinned verdicts."""
+"""Fixtures for testing the shipped models: brute-force oracles independent of the engines, and pinned verdicts."""
 
 import itertools
 import tomllib
@@ -7,17 +7,19 @@ from importlib.resources import files
 
 import pytest
 
-from quorate.language.loading.finder import shipped_models, variants
+from quorate.language.loading.finder import find_variants, load_installed_models
 from quorate_models.gossip import Convergence
 
-SHIPPED = dict(shipped_models())
+SHIPPED = dict(load_installed_models())
 VARIANTS = {
-    f"{name}:{v.__name__}": v for name, model in [*SHIPPED.items(), ("gossip", Convergence)] for v in variants(model)
+    f"{name}:{v.__name__}": v
+    for name, model in [*SHIPPED.items(), ("gossip", Convergence)]
+    for v in find_variants(model)
 }
 EXPECTED = tomllib.loads(files("quorate_models").joinpath("expected.toml").read_text())["check"]
 
 
-# Which searches run in which pinned verdict's tests: True always, False in the full run only.
+# The sizes of pinned verdicts that each search covers: True in every test run, False only in the full run.
 PLAIN = {"tiny": True, "small": False}
 CHECKED = {"tiny": True, "small": True, "medium": False, "big": False}
 SLOW = {
@@ -29,13 +31,12 @@ SLOW = {
     "raft:CommitsOlderTerms",
     "paxos-roles:CountsStalePromises",
 }
-"""Variants whose bug takes seconds to find. Others of the same protocols are searched in every run."""
+"""Variants whose bug takes seconds to find. Other variants of the same protocols are searched in every test run."""
 SMALLER = {entry["model"] for entry in EXPECTED if CHECKED[entry["size"]]}
 
 
 def pytest_generate_tests(metafunc):
-    """A test that takes `expected_of_plain_search` runs for each pinned verdict that is small enough; one that takes
-    `said` for each search of which something is said."""
+    """Parametrize `expected_of_plain_search` over small pinned verdicts, and `said` over searches with expectations."""
     if "expected_of_plain_search" in metafunc.fixturenames:
         small = [entry for entry in EXPECTED if entry["size"] in PLAIN]
         metafunc.parametrize(
@@ -49,15 +50,14 @@ def pytest_generate_tests(metafunc):
 
 
 def case(value, name, parameters, *, always):
-    """A test parameter, named as the search is on the command line."""
+    """Return a test parameter whose ID is the search's command-line arguments."""
     words = [name, *(f"-p {key}={getattr(value, 'value', value)}" for key, value in parameters.items())]
     return pytest.param(value, id=" ".join(words), marks=[] if always else [pytest.mark.full])
 
 
 @dataclass
 class Said:
-    """What is said of one search: by an entry of `expected.toml`, by a broken variant that is caught there, or that is
-    hidden there."""
+    """The expectations for one search: an entry of `expected.toml`, or that a variant's bug is caught or hidden."""
 
     name: str
     parameters: dict
@@ -67,20 +67,20 @@ class Said:
 
     @property
     def always(self):
-        """Whether it is searched in every run: where a variant is caught, and what is pinned and small. A model that
-        has no smaller search is searched with what it has."""
+        """True if every test run includes this search: a quickly caught variant, a small pinned verdict, or a medium
+        one whose model has none smaller."""
         if self.catches or self.pinned is None:
             return self.catches and self.name not in SLOW
         return CHECKED[self.pinned["size"]] or (self.pinned["size"] == "medium" and self.name not in SMALLER)
 
 
 def searches():
-    """Each search of which something is said, once."""
-    found = {}
+    """Return the expectations for each distinct search."""
+    by_key = {}
 
     def at(name, parameters):
         values = (SHIPPED | VARIANTS)[name](**parameters).parameter_values
-        return found.setdefault((name, *values.items()), Said(name, parameters))
+        return by_key.setdefault((name, *values.items()), Said(name, parameters))
 
     for entry in EXPECTED:
         at(entry["model"], entry["parameters"]).pinned = entry
@@ -88,13 +88,13 @@ def searches():
         at(name, variant.expected.found_at).catches = True
         if variant.expected.hidden_at is not None:
             at(name, variant.expected.hidden_at).hides = True
-    return found.values()
+    return by_key.values()
 
 
 @dataclass
 class Space:
-    """What a search found, in TLC's words. `violated` maps the name of each property that failed to the number of
-    states on a shortest trace that shows it; `reached` holds the names of the `@reachable` ones that were seen."""
+    """A search result in TLC's terms. `violated` maps each violated property to the number of states in its shortest
+    counterexample, and `reached` names the satisfied `@reachable` properties."""
 
     distinct: int = 0
     generated: int = 0
@@ -104,7 +104,7 @@ class Space:
     reached: set[str] = field(default_factory=set)
 
     def look(self, model, properties, state):
-        """Evaluate the properties of a state that is new, at the present depth."""
+        """Evaluate the properties in a newly discovered state at the current depth."""
         for prop in properties:
             if prop.kind == "invariant" and not prop(model.at(state)):
                 self.violated.setdefault(prop.name, self.depth)
@@ -113,9 +113,9 @@ class Space:
 
 
 def search(model, *, to_the_end=True):
-    """Breadth-first over the native successors, with nothing but a set and a list: the `Space` of the model.
+    """Explore the model breadth-first in native Python and return its `Space`.
 
-    Unless `to_the_end`, it stops after the level on which a property first failed.
+    Unless `to_the_end` is set, stop after the first level with a violation.
     """
     level = model.initial_states()
     properties = model.model_properties()
@@ -126,7 +126,7 @@ def search(model, *, to_the_end=True):
     for state in level:
         space.look(model, properties, state)
     while level and (to_the_end or not space.violated):
-        found = []
+        next_level = []
         space.depth += 1
         for old in level:
             for step in model.transitions(old):
@@ -143,18 +143,17 @@ def search(model, *, to_the_end=True):
                         space.violated.setdefault(prop.name, space.depth)
                 if step.state not in seen:
                     seen.add(step.state)
-                    found.append(step.state)
+                    next_level.append(step.state)
                     space.look(model, properties, step.state)
-        level = found
+        level = next_level
     space.depth -= not level
     space.distinct = len(seen)
     return space
 
 
 class Runs:
-    """What is true of the runs of a model: the greatest fixpoint of "from here a run can go on for ever and meet each
-    demand of fairness again", by plain iteration over the native successors (Emerson & Lei, 1987). It knows no
-    components and no lassos."""
+    """A liveness oracle without SCCs or lassos. It iterates over the native successors to compute the states with a
+    fair execution as a greatest fixpoint (Emerson & Lei, 1987)."""
 
     def __init__(self, model):
         self.model = model
@@ -183,7 +182,7 @@ class Runs:
         return any(g == group and new != state for g, new in self.steps[state])
 
     def violated(self, prop):
-        """Whether a fair run violates a temporal property."""
+        """Return True if a fair execution violates the temporal property."""
         goal, every = prop.conditions[-1], set(self.steps)
         true = {state for state in every if goal(self.model.at(state))}
         if prop.kind == "recoverable":
@@ -193,13 +192,13 @@ class Runs:
         if prop.kind == "always_eventually":
             return bool(self.endless(every - true, set()))
         if prop.kind == "eventually_always":
-            # where it is never false there is nothing to come back to
+            # If the goal holds everywhere, `endless` would read the empty set as no requirement.
             return every != true and bool(self.endless(every, every - true))
         asked = {state for state in every if prop.predicate(self.model.at(state))}
         return bool(asked & self.endless(every - true, set()))
 
     def endless(self, inside, wanted):
-        """The states from which a fair run stays inside for ever, and comes to wanted ones, if any are, for ever."""
+        """Return the states with a fair execution that stays in `inside` and revisits `wanted` (if any) forever."""
         strong = [group for group in self.groups if group[0] == "strong"]
         found = set()
         for size in range(len(strong) + 1):
@@ -225,7 +224,7 @@ class Runs:
         return taken or (group[0] == "weak" and not self.enabled(group, state))
 
     def back_to(self, goal, inside):
-        """The states inside from which a path inside leads to the goal."""
+        """Return the states that can reach `goal` without leaving `inside`."""
         before = {}
         for old in inside:
             for _, new in self.steps[old]:
@@ -241,7 +240,7 @@ class Runs:
 
 @pytest.fixture(scope="session")
 def violated_by_runs():
-    """A function that names the temporal properties of a model that some fair run violates."""
+    """A function that returns the names of a model's temporal properties that a fair execution violates."""
 
     def names(model):
         runs = Runs(model)
@@ -252,19 +251,18 @@ def violated_by_runs():
 
 @pytest.fixture(scope="session")
 def brute_force():
-    """The function `search`."""
     return search
 
 
 @pytest.fixture(scope="session")
 def model_of():
-    """A function from a name on the command line to the model class."""
+    """A function that maps a command-line name to its model class."""
     return (SHIPPED | VARIANTS).__getitem__
 
 
 @pytest.fixture(scope="session")
 def variant_names():
-    """The broken variants, as on the command line."""
+    """The command-line names of the broken variants."""
     return list(VARIANTS)
 
 

@@ -1,4 +1,4 @@
-"""Byzantine generals: how many of them it takes (Lamport, Shostak, Pease 1982, section 3, theorem 1)."""
+"""The number of Byzantine generals needed for agreement (Lamport, Shostak, Pease 1982, section 3, theorem 1)."""
 
 import pytest
 
@@ -9,13 +9,13 @@ from quorate_models.byzantine_generals import ByzantineGenerals
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("generals", [3, 4, 5, pytest.param(6, marks=pytest.mark.full)])
-def test_one_round_of_telling_takes_more_than_three_generals_a_traitor(generals, cache):
+def test_one_traitor_requires_at_least_four_generals(generals, cache):
     verdict = check(ByzantineGenerals(generals=generals, traitors=1), cache_dir=cache).verdict
     assert isinstance(verdict, Violated) == (generals <= 3)
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("generals", [6, 7])
-def test_two_traitors_take_two_rounds_of_telling(generals, cache):
-    """OM(2) copes with two traitors among seven; OM(1) does not."""
+def test_one_relay_round_does_not_tolerate_two_traitors(generals, cache):
+    """OM(2) tolerates two traitors among seven generals; OM(1) does not."""
     assert isinstance(check(ByzantineGenerals(generals=generals, traitors=2), cache_dir=cache).verdict, Violated)

@@ -1,7 +1,6 @@
-"""Dijkstra's mutual exclusion has the states and the steps that TLC counts, as a process and written by hand.
+"""Dijkstra's mutual exclusion matches TLC's counts, both as a process and with an explicit program counter.
 
-TLC's numbers are those of LSpec-model/MC.out beside DijkstraMutex.tla in the TLA+ Examples: at its end how many states
-there are, and in its coverage how often each label was gone through.
+The state counts and per-label coverage come from LSpec-model/MC.out, next to DijkstraMutex.tla in the TLA+ Examples.
 """
 
 from enum import Enum
@@ -20,7 +19,7 @@ TAKEN = {
     "take_turn": 6_648,
     "try_again": 17_496,
     "approach": 41_709,
-    # Li4b, with somebody left to look at, and with nobody
+    # Label Li4b, split by whether any process remains to be checked.
     "check": 37_458,
     "pass_door": 7_416,
     "inside": 7_416,
@@ -106,11 +105,11 @@ class ByHand(Model):
 
 
 @pytest.mark.parametrize("model", [Dijkstra, ByHand])
-def test_the_states_are_those_of_tlc(model):
+def test_state_counts_match_tlc(model):
     states = check(model, properties=["alone"], z3_time=0).states
     assert (states.distinct, states.generated, states.depth) == (90_882, 282_810, 54)
 
 
-def test_each_step_is_taken_as_often_as_in_tlc():
+def test_action_counts_match_tlc():
     actions = check(Dijkstra, properties=["alone"], z3_time=0).actions
     assert {action.name: action.generated for action in actions} == TAKEN

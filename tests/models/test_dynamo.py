@@ -1,4 +1,4 @@
-"""Dynamo: reads are fresh exactly if read and write quorums meet, at all sizes up to three replicas."""
+"""Dynamo with up to three replicas: reads are fresh if and only if read and write quorums intersect."""
 
 import itertools
 
@@ -13,11 +13,11 @@ QUORUMS = [(n, r, w) for n in (1, 2, 3) for r, w in itertools.product(range(1, n
 @pytest.mark.parametrize(
     ("n", "r", "w"), [pytest.param(*one, marks=[pytest.mark.full] if one[0] == 3 else []) for one in QUORUMS]
 )
-def test_no_read_is_stale_exactly_if_quorums_meet(n, r, w, brute_force):
-    """Gifford, section 2; DeCandia et al., section 4.5: R + W > N."""
+def test_reads_are_fresh_iff_quorums_intersect(n, r, w, brute_force):
+    """The condition is R + W > N (Gifford, section 2; DeCandia et al., section 4.5)."""
     space = brute_force(Dynamo(N=n, R=r, W=w, writes=1))
     assert space.violated.keys() == (set() if r + w > n else {"no_stale_read"})
-    # a write that need not reach all is read before it has
+    # With W < N, a write can be read before it has reached every replica.
     assert space.reached == ({"fresh_read"} if w < n else set())
 
 
@@ -35,6 +35,6 @@ class Remembering(Dynamo):
         return self.result is None or self.result >= self.best
 
 
-def test_a_read_during_a_write_may_be_newer_than_the_next(brute_force):
-    """Quorums make a regular register, not an atomic one: read repair comes after the answer (section 5)."""
+def test_reads_are_not_monotonic_during_a_write(brute_force):
+    """Quorums give a regular register, not an atomic one, because read repair follows the reply (section 5)."""
     assert brute_force(Remembering(N=2, R=1, W=2, writes=1)).violated.keys() == {"reads_go_forward"}

@@ -1,4 +1,4 @@
-"""etcd's raft, by a second text: plain functions on tuples that share nothing with the model, searched with a set."""
+"""The etcd-raft model, compared with an independent reference implementation and with logs of the real library."""
 
 import gzip
 from collections import namedtuple
@@ -8,18 +8,18 @@ from pathlib import Path
 import pytest
 
 from quorate import check
-from quorate.analyses.conformance.event import Diverges
+from quorate.analyses.conformance.event import ConformanceFailure
 from quorate.analyses.conformance.logs.reader import LogReader
-from quorate.analyses.conformance.logs.trace_validation import Conforms, follow
+from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
 from quorate.language.loading.finder import find_model
 from quorate_models.etcd_log import EtcdLog
 
 Server = namedtuple("Server", "term vote role votes log commit applied config match")
-"""A log is a tuple of (term, config or None), a config a pair of sets: the voters, and the outgoing ones."""
+"""A log is a tuple of (term, config or None). A config is a pair of sets: the voters and the outgoing voters."""
 
 
 class Text:
-    """The protocol as functions. With `hasty` a server campaigns whatever it has not applied."""
+    """A reference implementation on tuples. With `hasty`, a server campaigns despite unapplied config changes."""
 
     def __init__(self, servers, members, terms, crashes, entries, *, hasty=False):
         self.all, self.members, self.hasty = range(servers), members, hasty
@@ -34,7 +34,7 @@ class Text:
                 yield tuple(member if i in group else first for i in self.all), 0
 
     def follower(self, server, term):
-        """A server that follows in this term, and forgets its vote if it is a new one."""
+        """Return the server as a follower in `term`, with its vote cleared if the term is new."""
         vote = None if term > server.term else server.vote
         return server._replace(term=term, vote=vote, role="follower", votes=frozenset(), match=(0,) * len(self.all))
 
@@ -46,7 +46,7 @@ class Text:
         return server._replace(role="leader", votes=frozenset()) if self.wins(server.config, server.votes) else server
 
     def candidate(self, i, server):
-        """The world after a server campaigns; None beyond the last term."""
+        """Return the server after it starts a campaign, or None if that exceeds the term bound."""
         if server.term == self.terms:
             return None
         new = self.follower(server, server.term + 1)
@@ -57,7 +57,7 @@ class Text:
         return i in server.config[0] | server.config[1] and (self.hasty or not late)
 
     def steps(self, world):
-        """The next worlds, as often as there are steps; None for one that a bound cuts."""
+        """Yield one successor per transition, or None for a transition that a bound prunes."""
         servers, crashed = world
 
         def put(changed):
@@ -90,7 +90,7 @@ class Text:
                         yield from map(put, self.told(i, j, me, other))
 
     def proposals(self, me):
-        """A request, and each change that may follow the last one."""
+        """Yield None for a client request, then each config change that is currently allowed."""
         yield None
         now, outgoing = me.config
         if any(change for _, change in me.log[me.applied :]):
@@ -103,7 +103,7 @@ class Text:
                 yield group, (now if len(group ^ now) > 1 else frozenset())
 
     def asked(self, i, j, me, other):
-        """The worlds after i asks j for its vote: the answer lost, and the answer heard."""
+        """Yield the updates after i requests j's vote: first with the reply lost, then with it delivered."""
         if me.term > other.term:
             other = self.follower(other, me.term)
         last = [(s.log[-1][0] if s.log else 0, len(s.log)) for s in (me, other)]
@@ -116,8 +116,7 @@ class Text:
         yield {i: self.poll(me._replace(votes=me.votes | {j})) if granted else me, j: other}
 
     def told(self, i, j, me, other):
-        """The worlds after leader i reaches j: with its entries up to some index, with a snapshot, or with the wish
-        that j takes over."""
+        """Yield the updates after leader i sends j a log prefix, a snapshot or a leadership transfer."""
         votes = j in me.config[0] | me.config[1]
         if votes and other.term == me.term and me.match[j] == len(me.log) and self.ready(j, other):
             yield {j: self.candidate(j, other)}
@@ -135,12 +134,12 @@ class Text:
 
 
 def search(text):
-    """Distinct, generated, cut and depth; or the number of states on a shortest path to two leaders of one term."""
+    """Return the state counts and depth, or the number of states in a shortest trace to two leaders in one term."""
     level = list(text.starts())
     seen, generated, cut, depth = set(level), len(level), 0, 0
     while level:
         depth += 1
-        found = []
+        next_level = []
         for world in level:
             terms = [server.term for server in world[0] if server.role == "leader"]
             if len(terms) > len(set(terms)):
@@ -152,8 +151,8 @@ def search(text):
                 generated += 1
                 if new not in seen:
                     seen.add(new)
-                    found.append(new)
-        level = found
+                    next_level.append(new)
+        level = next_level
     return {"distinct": len(seen), "generated": generated, "cut": cut, "depth": depth}
 
 
@@ -170,41 +169,41 @@ FULL = pytest.mark.full
     ],
     ids=str,
 )
-def test_a_second_text_has_the_same_states(bounds):
+def test_state_counts_match_reference(bounds):
     result = check(find_model("etcd-raft")(**bounds))
     assert result.verdict.name == "holds within bounds"
-    second = search(Text(*bounds.values()))
-    assert {name: getattr(result.states, name) for name in second} == second
+    reference = search(Text(*bounds.values()))
+    assert {name: getattr(result.states, name) for name in reference} == reference
 
 
 LOGS = Path(__file__).parent / "etcd"
 
 
 def judged(name, without="no such line"):
-    """The answer of the model to a log."""
+    """Validate a recorded log against the model, omitting the lines that contain `without`."""
     with gzip.open(LOGS / f"{name}.ndjson.gz", "rt") as lines:
         events = LogReader(EtcdLog(), (line for line in lines if without not in line), name)
-        return follow(EtcdLog.model, events, hidden=EtcdLog.hidden)
+        return validate_log(EtcdLog.model, events, hidden=EtcdLog.hidden)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "events"), [pytest.param("example", 840, marks=pytest.mark.full), ("joint", 809)])
-def test_a_log_of_the_library_is_a_behaviour(name, events):
+def test_recorded_etcd_log_conforms(name, events):
     answer = judged(name)
-    assert isinstance(answer, Conforms)
-    assert answer.events == events
+    assert isinstance(answer, ConformingLog)
+    assert answer.event_count == events
 
 
 @pytest.mark.slow
-def test_a_leader_without_votes_is_none():
+def test_log_without_vote_requests_diverges():
     answer = judged("joint", without='"ReceiveRequestVoteRequest"')
-    assert isinstance(answer, Diverges)
+    assert isinstance(answer, ConformanceFailure)
     assert '"BecomeLeader"' in answer.event.text
 
 
 @FULL
-def test_who_campaigns_with_old_voters_is_found_in_the_log():
-    """The bug of issue 7280, in the library itself: a program may still apply changes later than it says."""
+def test_campaign_with_stale_config_diverges():
+    """Reproduces etcd issue 7280 in the real library: an application can apply config changes later than it reports."""
     answer = judged("late")
-    assert isinstance(answer, Diverges)
+    assert isinstance(answer, ConformanceFailure)
     assert (answer.event.action, answer.event.line) == ("time_out", 1210)

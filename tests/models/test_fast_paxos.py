@@ -1,4 +1,4 @@
-"""Fast Paxos, beside what `test_expected.py` pins: a second text of it, and the quorums that it needs."""
+"""Fast Paxos: comparison with a reference implementation, and the required quorum sizes."""
 
 import itertools
 
@@ -9,9 +9,9 @@ from quorate_models.fast_paxos import FastPaxos, MajorityIsFast, PicksAnyReporte
 
 
 class SecondText:
-    """Fast Paxos once more, of tuples and integers, and with none of Quorate. A state is what each acceptor has
-    promised, its latest vote, and the messages sent: ("1a", round), ("1b", acceptor, round, vote), ("2a", round, value)
-    with the value None for any, and ("2b", acceptor, round, value). A vote is (round, value), (-1, -1) for none."""
+    """A reference implementation of Fast Paxos that does not use Quorate. A state holds each acceptor's promise and
+    latest vote, and the messages sent: ("1a", round), ("1b", acceptor, round, vote), ("2a", round, value) with None for
+    any value, and ("2b", acceptor, round, value). A vote is (round, value), or (-1, -1) for none."""
 
     def __init__(self, acceptors, rounds, fast_rounds, classic, fast, bug=None):
         self.acceptors, self.values, self.rounds = range(acceptors), range(2), range(rounds)
@@ -35,7 +35,7 @@ class SecondText:
                         yield put(promised, a, r), put(votes, a, (r, value)), sent | {("2b", a, r, value)}
 
     def picks(self, r, quorum, sent):
-        """What the coordinator of a round may ask votes for, once it has heard a quorum."""
+        """Return the values that the coordinator of round `r` may propose after hearing from `quorum`."""
         heard = {m[1]: m[3] for m in sent if m[0] == "1b" and m[2] == r}
         if r - 1 < self.fast_rounds:
             heard |= {m[1]: m[2:] for m in sent if m[0] == "2b" and m[2] == r - 1}
@@ -56,7 +56,7 @@ class SecondText:
         return {value for r, value in votes if votes.count((r, value)) >= self.sizes[r]}
 
     def search(self):
-        """The number of states, and of those on a shortest path; of a violated one 0, and those on its path."""
+        """Return (distinct states, depth), or (0, states in a shortest counterexample)."""
         level = {((-1,) * len(self.acceptors), ((-1, -1),) * len(self.acceptors), frozenset())}
         seen, depth = set(level), 0
         while level:
@@ -69,12 +69,11 @@ class SecondText:
 
 
 def put(items, at, item):
-    """The tuple with another item in one place."""
     return (*items[:at], item, *items[at + 1 :])
 
 
 CASES = [
-    # acceptors, rounds, fast rounds, classic and fast quorum, bug, the model
+    # acceptors, rounds, fast rounds, classic quorum, fast quorum, bug, model
     (3, 2, 0, 2, 3, None, FastPaxos),
     (3, 2, 1, 2, 3, None, FastPaxos),
     (3, 2, 1, 2, 2, None, MajorityIsFast),
@@ -97,18 +96,18 @@ def named(case, *marks):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("case", [*map(named, CASES), *(named(case, pytest.mark.full) for case in LONG)])
-def test_a_second_text_of_fast_paxos_agrees(case):
+def test_fast_paxos_matches_reference(case):
     *numbers, model = case
     result = check(model(**dict(zip(NAMES, numbers, strict=False))))
     trace = getattr(result.verdict, "trace", None)
-    found = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
-    assert SecondText(*numbers).search() == found
+    counts = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
+    assert SecondText(*numbers).search() == counts
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("acceptors", [2, 3, 4])
-def test_fast_paxos_needs_two_fast_quorums_and_a_classic_one_to_meet_and_no_more(acceptors):
-    """Fast Paxos, section 3.1, by experiment, of a fast and a classic round: agreement for exactly these sizes."""
+def test_agreement_iff_two_fast_quorums_and_a_classic_quorum_intersect(acceptors):
+    """Checks the quorum requirement of Fast Paxos, section 3.1, with one fast and one classic round."""
     for classic, fast in itertools.product(range(1, acceptors + 1), repeat=2):
         model = FastPaxos(acceptors=acceptors, classic_quorum=classic, fast_quorum=fast)
         agrees = check(model).verdict.name != "violated"

@@ -1,4 +1,4 @@
-"""Gossip: the counts of a second text of the protocol, and mutants that its properties must catch."""
+"""Gossip: comparison with a reference implementation, mutants, faults and convergence."""
 
 import itertools
 
@@ -10,7 +10,7 @@ from quorate_models.gossip import Convergence, Gossip
 
 
 def second_text(nodes, highest, mode):
-    """Anti-entropy on tuples of tuples, from the paper and not from the model: (distinct, generated, depth)."""
+    """Return (distinct, generated, depth) of anti-entropy, implemented from the paper independently of the model."""
 
     def steps(state):
         for i in range(nodes):
@@ -36,7 +36,7 @@ def second_text(nodes, highest, mode):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", ["push", "pull", "push-pull"])
 @pytest.mark.parametrize(("nodes", "highest"), [(1, 2), (2, 1), (2, 3), (3, 1)])
-def test_a_second_text_of_the_protocol_has_the_same_counts(nodes, highest, mode, brute_force):
+def test_state_counts_match_reference(nodes, highest, mode, brute_force):
     space = brute_force(Gossip(nodes=nodes, max_version=highest, mode=mode))
     assert (space.distinct, space.generated, space.depth) == second_text(nodes, highest, mode)
     assert not space.violated
@@ -44,18 +44,18 @@ def test_a_second_text_of_the_protocol_has_the_same_counts(nodes, highest, mode,
 
 
 @pytest.mark.parametrize("nodes", [3, pytest.param(4, marks=pytest.mark.full)])
-def test_the_pinned_counts_are_those_of_the_second_text(nodes, pinned):
+def test_pinned_counts_match_reference(nodes, pinned):
     entries = [entry for entry in pinned if entry["model"] == "gossip" and entry["parameters"]["nodes"] == nodes]
     assert entries
     for entry in entries:
         parameters = {"mode": "push-pull", "max_version": 2} | entry["parameters"]
-        found = second_text(nodes, parameters["max_version"], parameters["mode"])
-        assert found == (entry["distinct"], entry["generated"], entry["depth"])
+        counts = second_text(nodes, parameters["max_version"], parameters["mode"])
+        assert counts == (entry["distinct"], entry["generated"], entry["depth"])
 
 
 @pytest.mark.slow
-def test_convergence_takes_fewest_conversations_when_entries_travel_both_ways(brute_force):
-    """Demers et al., section 1.3: push-pull is never slower. The deepest state is the last to hear of an update."""
+def test_push_pull_converges_in_fewer_exchanges_than_push(brute_force):
+    """Push-pull is never slower (Demers et al., section 1.3). The depth measures the slowest spread of an update."""
     depths = {mode: brute_force(Gossip(nodes=3, max_version=1, mode=mode)).depth for mode in ("push", "push-pull")}
     assert depths["push-pull"] < depths["push"]
 
@@ -68,20 +68,20 @@ class Inventive(Gossip):
             self.known[i][k] = min(offered[k] + 1, self.max_version)
 
 
-def test_an_invented_version_is_caught(brute_force):
+def test_invented_version_violates_owner_is_ahead(brute_force):
     assert "owner_is_ahead" in brute_force(Inventive(nodes=2)).violated
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("faults", [{"crash": 1}, {"partition": 1}])
-def test_crashes_and_partitions_undo_nothing(faults, brute_force):
+def test_crashes_and_partitions_preserve_safety(faults, brute_force):
     space = brute_force(with_faults(Gossip, **faults)(nodes=3, max_version=1))
     assert space.reached == {"converged"}
     assert not space.violated
 
 
-def test_a_partition_delays_an_update_and_a_node_that_stays_down_keeps_its_own(violated_by_runs):
-    """A partition heals. A crashed node need not come back, and yet all can still be told."""
+def test_liveness_survives_a_partition_but_not_a_crash(violated_by_runs):
+    """A partition heals, but a crashed node may never restart. Informing every node still remains possible."""
     assert violated_by_runs(with_faults(AntiEntropy, partition=1)()) == set()
     assert violated_by_runs(with_faults(AntiEntropy, crash=1)()) == {"all_informed"}
 
@@ -93,7 +93,6 @@ def test_every_fair_run_converges_despite_lost_exchanges(mode, violated_by_runs)
 
 
 @pytest.mark.slow
-def test_a_lost_reply_leaves_a_push(brute_force):
-    """Push-pull with lost replies reaches exactly as many states as push; without losses, as many as push-pull."""
+def test_push_pull_with_lost_replies_has_the_state_count_of_push(brute_force):
     assert brute_force(Convergence(max_version=1)).distinct == second_text(3, 1, "push")[0]
     assert brute_force(Convergence(max_version=1, lossy=False)).distinct == second_text(3, 1, "push-pull")[0]

@@ -1,6 +1,6 @@
-"""Kafka's replication, by a second text: functions on tuples that share nothing with the model, searched with a set.
+"""Kafka replication, compared with an independent reference implementation.
 
-Leader epochs are numbers here, and a state is stored with their ranks: only their order matters.
+The reference uses integer leader epochs and normalizes them to ranks, because only their order matters.
 """
 
 from collections import namedtuple
@@ -12,13 +12,13 @@ from quorate import check
 from quorate.language.loading.finder import find_model
 
 Broker = namedtuple("Broker", "sessions follows epoch log known mark seen")
-"""A broker: how often it was started anew, whom it follows since when, its log, the ISR and high watermark that it
-knows as a leader, and its last fetch: the epoch, and the end of its log."""
+"""A broker's restart count, leader and leader epoch, log, ISR and high watermark (as known to it when it leads), and
+last fetch as (epoch, log end)."""
 World = namedtuple("World", "leader epoch isr elr request acked brokers")
 
 
 def ranked(world):
-    """The same state with ranks for epochs."""
+    """Return the state with each epoch replaced by its rank."""
     used = {world.epoch, *world.acked}
     for b in world.brokers:
         used |= {b.epoch, *b.log, b.seen[0]}
@@ -34,7 +34,8 @@ def ranked(world):
 
 
 class Text:
-    """The protocol as functions. `trusting`: whoever has caught up once may join. `last_stays`: in the ISR."""
+    """A reference implementation on tuples. With `trusting`, any broker that once caught up may join the ISR. With
+    `last_stays`, the last replica never leaves it."""
 
     def __init__(self, replicas, enough, records, losses, *, trusting=False, last_stays=False):
         self.all, self.enough, self.records, self.losses = frozenset(range(replicas)), enough, records, losses
@@ -74,7 +75,7 @@ class Text:
         return end if epoch == world.brokers[leader].epoch else 0
 
     def advanced(self, world, leader):
-        """A leader moves its high watermark, and acknowledges what is below it."""
+        """Advance the leader's high watermark and acknowledge the records below it."""
         me = world.brokers[leader]
         if len(me.known) < self.enough:
             return world
@@ -84,7 +85,7 @@ class Text:
         return world._replace(acked=me.log[:mark]) if me.mark < mark > len(world.acked) else world
 
     def steps(self, world):
-        """The next states, as often as there are steps."""
+        """Yield one successor per transition."""
         for b, me in enumerate(world.brokers):
             if b in world.isr:
                 yield self.without(world, b)
@@ -128,12 +129,12 @@ class Text:
 
 
 def search(text):
-    """Distinct, generated and depth; or the number of states on a shortest path to a leader who lacks something."""
+    """Return the state counts and depth, or the number of states in a shortest trace that loses an acked record."""
     level = list(text.starts())
     seen, generated, depth = set(level), len(level), 0
     while level:
         depth += 1
-        found = []
+        next_level = []
         for world in level:
             if world.leader is not None and world.brokers[world.leader].log[: len(world.acked)] != world.acked:
                 return depth
@@ -141,8 +142,8 @@ def search(text):
                 generated += 1
                 if new not in seen:
                     seen.add(new)
-                    found.append(new)
-        level = found
+                    next_level.append(new)
+        level = next_level
     return {"distinct": len(seen), "generated": generated, "depth": depth}
 
 
@@ -159,18 +160,18 @@ FULL = pytest.mark.full
     ],
     ids=str,
 )
-def test_a_second_text_has_the_same_states(bounds):
+def test_state_counts_match_reference(bounds):
     result = check(find_model("kafka")(**bounds))
     assert result.verdict.name == "holds"
-    second = search(Text(*bounds.values()))
-    assert {name: getattr(result.states, name) for name in second} == second
+    reference = search(Text(*bounds.values()))
+    assert {name: getattr(result.states, name) for name in reference} == reference
 
 
 @pytest.mark.slow
-def test_the_last_replica_stands_after_as_many_steps():
+def test_reference_trace_length_for_last_replica_standing():
     assert search(Text(3, 2, 1, 1, last_stays=True)) == 7
 
 
 @FULL
-def test_a_broker_without_its_log_leads_after_as_many_steps():
+def test_reference_trace_length_for_leader_with_lost_log():
     assert search(Text(3, 2, 1, 1, trusting=True)) == 10

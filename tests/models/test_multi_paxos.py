@@ -1,4 +1,4 @@
-"""Multi-Paxos, beside what `test_expected.py` pins: a second text of it."""
+"""Multi-Paxos, compared with an independent reference implementation."""
 
 import itertools
 
@@ -9,9 +9,9 @@ from quorate_models.multi_paxos import CountsStaleVotes, FillsGapsBlindly, Multi
 
 
 class SecondText:
-    """Multi-Paxos once more, of tuples and integers, and with none of Quorate. A server is (promised, role, votes,
-    log), its votes (ballot, command) or (-1, -1), its log -1 where it knows nothing; instances count from 0, command 0
-    is the no-op. Messages are tuples whose first item names them. `bug` names what is done wrongly."""
+    """A reference implementation of Multi-Paxos that does not use Quorate. `bug` selects an injected bug. A server is
+    (promised, role, votes, log). A vote is (ballot, command) or (-1, -1), and an unknown log entry is -1. Instances
+    count from 0, and command 0 is the no-op. A message is a tuple that starts with its type."""
 
     def __init__(self, servers, commands, instances, ballots, bug=None):
         self.servers, self.instances, self.ballots = range(servers), range(instances), range(ballots)
@@ -22,7 +22,7 @@ class SecondText:
         return ((-1, "follower", ((-1, -1),) * nothing, (-1,) * nothing),) * len(self.servers), frozenset()
 
     def steps(self, state):
-        """The next states, one for each way to take a step."""
+        """Yield one successor per transition."""
         nodes, sent = state
         for i, node in enumerate(nodes):
             for new, messages in self.moves(i, node, sent):
@@ -56,7 +56,7 @@ class SecondText:
                 yield (promised, role, votes, put(log, m[1], m[2])), set()
 
     def taken_over(self, b, log, reports):
-        """What a new leader proposes of its own accord."""
+        """Return the accept messages that a new leader sends to complete earlier instances."""
         latest = [max(votes[n] for votes in reports) for n in self.instances]
         last = max((n for n in self.instances if log[n] >= 0 or latest[n][0] >= 0), default=-1)
         commands = {n: max(latest[n][1], 0) for n in range(last + 1) if log[n] < 0}
@@ -71,7 +71,7 @@ class SecondText:
         return {m[1] for m in sent if m[0] == "accepted" and m[2:] == (b, n, c)}
 
     def is_wrong(self, state):
-        """Whether two commands are chosen in an instance, or two logs differ there."""
+        """Return whether some instance has two chosen commands or two differing log entries."""
         nodes, sent = state
         votes = [m[2:] for m in sent if m[0] == "accepted"]
         chosen = {(n, c) for b, n, c in votes if votes.count((b, n, c)) >= self.quorum}
@@ -79,7 +79,7 @@ class SecondText:
         return any(len({c for k, c in pairs if k == n}) > 1 for pairs in (chosen, known) for n in self.instances)
 
     def search(self):
-        """Distinct states, generated ones, and those on a shortest path; of a violated one None, None and its path."""
+        """Return (distinct, generated, depth), or (None, None, states in a shortest counterexample)."""
         level = {self.start()}
         seen, depth, generated = set(level), 0, 1
         while level:
@@ -94,12 +94,11 @@ class SecondText:
 
 
 def put(items, at, item):
-    """The tuple with another item in one place."""
     return (*items[:at], item, *items[at + 1 :])
 
 
 CASES = [
-    # servers, commands, instances, ballots, bug, the model
+    # servers, commands, instances, ballots, bug, model
     (2, 1, 2, 2, None, MultiPaxos),
     (2, 1, 2, 2, "gaps", FillsGapsBlindly),
 ]
@@ -121,10 +120,10 @@ def named(case, *marks):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("case", [*map(named, CASES), *(named(case, pytest.mark.full) for case in LONG)])
-def test_a_second_text_of_multi_paxos_agrees(case):
+def test_multi_paxos_matches_reference(case):
     servers, commands, instances, ballots, bug, model = case
     parameters = {"servers": servers, "commands": commands, "instances": instances, "ballots": ballots}
     result = check(model(**parameters))
     states, trace = result.states, getattr(result.verdict, "trace", None)
-    found = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
-    assert SecondText(servers, commands, instances, ballots, bug).search() == found
+    counts = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
+    assert SecondText(servers, commands, instances, ballots, bug).search() == counts

@@ -1,5 +1,4 @@
-"""MultiPaxos-SMR, beside what `test_expected.py` pins: a second text of the specification, which counts states both as
-Quorate does and as TLC does when it is told that the replicas are symmetric."""
+"""MultiPaxos-SMR, compared with a reference implementation that also reproduces TLC's count under symmetry."""
 
 import itertools
 
@@ -12,10 +11,9 @@ EMPTY, PREPARING, ACCEPTING, COMMITTED = range(4)
 
 
 class SecondText:
-    """The specification once more, of tuples and integers, and with none of Quorate. A node is (leader or -1, value,
-    committed up to, ballot prepared, ballot known, instances, whether done), an instance (status, command, ballot and
-    command voted); slots count from 0. `missing` is how many votes a leader does without. Messages are tuples: first
-    their name, then their source or -1."""
+    """A reference implementation that does not use Quorate. A leader commits with `missing` votes too few. A node is
+    (leader or -1, value, committed up to, ballot prepared, ballot known, instances, done). An instance is (status,
+    command, ballot voted, command voted). Slots count from 0. A message starts with its type and its source or -1."""
 
     def __init__(self, replicas, writes, reads, ballots, missing=0):
         self.replicas, self.ballots, self.quorum = range(replicas), range(1, ballots + 1), replicas // 2 + 1
@@ -42,7 +40,7 @@ class SecondText:
                 yield put(nodes, r, new), left, seen, sent | messages
 
     def moves(self, r, node, pending, sent):
-        """What a replica may do: its new state, the events observed, the messages sent."""
+        """Yield (new node state, observed events, sent messages) for each step of replica `r`."""
         leader, value, upto, prepared, known, insts, _ = node
         again = tuple((PREPARING if i[0] == ACCEPTING else i[0], *i[1:]) for i in insts)
         reply = ("reply", r, tuple(i[2:] for i in insts))
@@ -83,14 +81,14 @@ class SecondText:
                 yield applied, (), set()
 
     def prepared(self, inst, vote):
-        """An instance when its leader has heard the latest vote of the others in it."""
+        """Return the instance after its leader learns the latest vote reported for it."""
         status, _, *voted = inst
         if status == PREPARING or (status == EMPTY and vote[0] > 0):
             status = ACCEPTING
         return (status, vote[1] if vote[0] > 0 else 0, *voted)
 
     def renamed(self, state):
-        """The state under each renaming of the replicas, in a form with an order."""
+        """Yield the state under each permutation of the replicas, with the messages sorted."""
         nodes, pending, observed, sent = state
         for names in itertools.permutations(self.replicas):
             new = [()] * len(nodes)
@@ -100,7 +98,7 @@ class SecondText:
             yield tuple(new), pending, observed, tuple(messages)
 
     def is_wrong(self, observed):
-        """Whether a command was answered twice, or not with what was written last."""
+        """Return whether a command was acknowledged twice, or with a value other than the last one written."""
         written, answered = 0, set()
         for kind, c, value in observed:
             if kind == "ack":
@@ -111,8 +109,8 @@ class SecondText:
         return False
 
     def search(self):
-        """States, states up to renaming, steps from those (as TLC counts both with SYMMETRY), and the depth; of a wrong
-        one nothing but the depth of the first wrong answer."""
+        """Return (distinct states, orbits, generated, depth); the middle two are TLC's counts under SYMMETRY. On a
+        violation, return None for the three counts, and the depth of the violation."""
         level, seen = [self.start()], set(self.renamed(self.start()))
         classes, generated, depth = 1, 1, 0
         while level:
@@ -133,7 +131,6 @@ class SecondText:
 
 
 def put(items, at, item):
-    """The tuple with another item in one place."""
     return (*items[:at], item, *items[at + 1 :])
 
 
@@ -145,44 +142,44 @@ def put(items, at, item):
         *(pytest.param(*case, marks=pytest.mark.full) for case in [(1, 1, 2, 2), (2, 2, 0, 2), (3, 1, 0, 2)]),
     ],
 )
-def test_a_second_text_of_the_specification_agrees(replicas, writes, reads, ballots):
+def test_state_counts_match_reference(replicas, writes, reads, ballots):
     states = check(MultiPaxosSMR(replicas=replicas, writes=writes, reads=reads, max_ballot=ballots)).states
     distinct, _, _, depth = SecondText(replicas, writes, reads, ballots).search()
     assert (states.distinct, states.depth) == (distinct, depth)
 
 
 @pytest.mark.slow
-def test_a_second_text_finds_a_commit_that_comes_early():
+def test_early_commit_trace_length_matches_reference():
     result = check(CommitsEarly())
     assert SecondText(3, 1, 1, 2, missing=1).search() == (None, None, None, len(result.verdict.trace.steps))
 
 
 @pytest.mark.full
-def test_the_second_text_has_the_published_count_of_tlc():
-    """MultiPaxos_MC_small in the manifest of the TLA+ Examples: 343,796 distinct states, replicas being symmetric, at
-    depth 28. The manifest's 736,012 generated ones are 94 more than here, and it is not known why."""
-    distinct, up_to_renaming, _, depth = SecondText(3, 1, 1, 2).search()
-    assert (distinct, up_to_renaming, depth) == (2062561, 343796, 28)
+def test_reference_matches_published_tlc_count():
+    """The TLA+ Examples manifest gives MultiPaxos_MC_small 343,796 distinct states under replica symmetry, and depth
+    28. Its 736,012 generated states are 94 more than the reference generates, for an unknown reason."""
+    distinct, orbits, _, depth = SecondText(3, 1, 1, 2).search()
+    assert (distinct, orbits, depth) == (2062561, 343796, 28)
 
 
 STALE = [
-    # r1 is prepared in ballot 1, and r2 in ballot 2, of which r1 has not heard
+    # r1 prepares ballot 1; r2 then prepares ballot 2 without r1 noticing.
     ("become_leader", "r1", {"b": 1}),
     ("handle_prepare", "r2", {"bal": 1}),
     ("handle_prepare_replies", "r1", {}),
     ("become_leader", "r2", {"b": 2}),
     ("handle_prepare", "r3", {"bal": 2}),
     ("handle_prepare_replies", "r2", {}),
-    # r2 puts the write into slot 1, commits and answers it; then it puts the read into slot 2
+    # r2 commits and acknowledges the write in slot 1, then puts the read into slot 2.
     ("take_new_request", "r2", {"c": 1}),
     ("handle_accept", "r3", {"bal": 2, "slot": 1}),
     ("handle_accept_replies", "r2", {}),
     ("take_new_request", "r2", {"c": 2}),
-    # r1 puts the read, which is not answered yet, into slot 1; hears of r2 for slot 2 only; and commits slot 1
+    # r1 puts the pending read into slot 1, receives r2's accept for slot 2 only, and commits slot 1.
     ("take_new_request", "r1", {"c": 2}),
     ("handle_accept", "r1", {"bal": 2, "slot": 2}),
     ("handle_commit_notice", "r1", {"upto": 1}),
-    # r1 leads in ballot 3, and answers the read from its register, in which nothing was written
+    # r1 leads ballot 3 and answers the read from its register, which was never written.
     ("become_leader", "r1", {"b": 3}),
     ("handle_prepare", "r3", {"bal": 3}),
     ("handle_prepare_replies", "r1", {}),
@@ -192,9 +189,9 @@ STALE = [
 ]
 
 
-def test_with_a_third_ballot_the_specification_answers_a_read_with_an_old_value():
-    """A notice of a commit says no ballot: a follower commits what it accepted in an earlier one. The states are too
-    many to be searched; the text of the specification allows each of these steps."""
+def test_specification_allows_stale_read_with_three_ballots():
+    """A commit notice carries no ballot, so a follower can commit a command that it accepted in an earlier ballot. The
+    state space is too large to search, so the test replays steps that the specification allows."""
     model = MultiPaxosSMR(max_ballot=3)
     linearizable = next(prop for prop in model.model_properties() if prop.name == "answers_linearizable")
     [state] = model.initial_states()
@@ -206,13 +203,13 @@ def test_with_a_third_ballot_the_specification_answers_a_read_with_an_old_value(
             if step.action == name and str(step.arguments["r"]) == replica and said(step.arguments, wanted)
         }
     assert not linearizable.predicate(model.at(state))
-    # the read was asked for when the write had been answered, and does not see it
+    # The read was issued after the write was acknowledged, but does not observe it.
     assert [(event.kind.value, event.cmd, event.val) for event in model.at(state).observed] == [
         ("req", 1, 0), ("ack", 1, 0), ("req", 2, 0), ("ack", 2, 0),
     ]  # fmt: skip
 
 
 def said(arguments, wanted):
-    """Whether the arguments of a step, or the fields of its message, are as wanted."""
+    """Return whether a step's arguments, or the fields of its message, have the `wanted` values."""
     fields = {**arguments, **{name: getattr(arguments.get("m"), name, None) for name in ("bal", "slot", "upto")}}
     return all(fields[name] == value for name, value in wanted.items())

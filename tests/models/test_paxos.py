@@ -1,4 +1,4 @@
-"""Paxos, beside what `test_expected.py` pins: a second text of it, and mutants that its properties must catch."""
+"""Paxos: comparison with a reference implementation, mutants, and quorum sizes."""
 
 import itertools
 
@@ -31,9 +31,9 @@ class Disobedient(Paxos):
 
 
 class SecondText:
-    """Paxos once more, of tuples and integers, and with none of Quorate. A state is what each acceptor has promised,
-    its latest vote, and the messages sent: ("1a", ballot), ("1b", acceptor, ballot, vote), ("2a", ballot, value) and
-    ("2b", acceptor, ballot, value). A vote is (ballot, value), (-1, -1) for none. `bug` names what is left out."""
+    """A reference implementation of Paxos that does not use Quorate. `bug` selects a rule to omit. A state holds each
+    acceptor's promise and latest vote, and the messages sent: ("1a", ballot), ("1b", acceptor, ballot, vote), ("2a",
+    ballot, value) and ("2b", acceptor, ballot, value). A vote is (ballot, value), or (-1, -1) for none."""
 
     def __init__(self, acceptors, values, ballots, q1, q2, bug=None):
         self.acceptors, self.values, self.ballots = range(acceptors), range(values), range(ballots)
@@ -55,7 +55,7 @@ class SecondText:
                     yield raised, put(votes, a, (b, rest[0])), sent | {("2b", a, b, rest[0])}
 
     def proposals(self, b, sent):
-        """What may be proposed in a ballot: for each quorum of promises, the value of its latest vote or any."""
+        """Yield, for each quorum of promises in ballot `b`, the value of its latest vote, or all values if none."""
         if sum(m[:2] == ("2a", b) for m in sent) >= (2 if self.bug == "shares" else 1):
             return
         promises = {m[1]: m[3] for m in sent if m[0] == "1b" and m[2] == b}
@@ -71,7 +71,7 @@ class SecondText:
         return {value for b, value in votes if votes.count((b, value)) >= self.q2}
 
     def search(self):
-        """The number of states, and of those on a shortest path; of a violated one 0, and those on its path."""
+        """Return (distinct states, depth), or (0, states in a shortest counterexample)."""
         seen, depth = set(), 0
         for level in self.levels():
             depth += 1
@@ -81,7 +81,6 @@ class SecondText:
         return len(seen), depth
 
     def levels(self):
-        """The states, by the number of steps that lead to them."""
         level = {((-1,) * len(self.acceptors), ((-1, -1),) * len(self.acceptors), frozenset())}
         seen = set()
         while level:
@@ -90,7 +89,7 @@ class SecondText:
             level = {new for old in level for new in self.steps(old)} - seen
 
     def renamed(self, state):
-        """The state under each renaming of acceptors and values."""
+        """Yield the state under each permutation of acceptors and values."""
         promised, votes, sent = state
         for accs in itertools.permutations(self.acceptors):
             for vals in itertools.permutations(self.values):
@@ -103,12 +102,10 @@ class SecondText:
 
 
 def voted(vote, vals):
-    """A vote for the value under its new name."""
     return (vote[0], vals[vote[1]]) if vote[0] >= 0 else vote
 
 
 def renamed_message(message, accs, vals):
-    """A message under the new names of acceptors and values."""
     match message:
         case "1b", a, b, vote:
             return "1b", accs[a], b, voted(vote, vals)
@@ -120,12 +117,11 @@ def renamed_message(message, accs, vals):
 
 
 def put(items, at, item):
-    """The tuple with another item in one place."""
     return (*items[:at], item, *items[at + 1 :])
 
 
 SECOND = [
-    # acceptors, values, ballots, q1, q2, bug, the model
+    # acceptors, values, ballots, q1, q2, bug, model
     (3, 2, 2, 2, 2, None, Paxos),
     (3, 2, 1, 2, 2, "shares", SharedBallot),
     (2, 2, 2, 1, 1, None, HalfIsEnough),
@@ -153,16 +149,16 @@ def named(case, *marks):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", [*map(named, SECOND), *(named(case, pytest.mark.full) for case in LONG)])
-def test_a_second_text_of_paxos_agrees(case):
+def test_paxos_matches_reference(case):
     *numbers, model = case
     names = [name for name in ("acceptors", "values", "ballots", "q1", "q2") if name in model.parameters()]
     result = check(model(**dict(zip(names, numbers, strict=False))))
     trace = getattr(result.verdict, "trace", None)
-    found = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
-    assert SecondText(*numbers).search() == found
+    counts = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
+    assert SecondText(*numbers).search() == counts
 
 
-def test_a_vote_for_what_nobody_proposed_is_caught(brute_force):
+def test_vote_for_unproposed_value_violates_validity(brute_force):
     assert "validity" in brute_force(Disobedient(ballots=1), to_the_end=False).violated
 
 
@@ -174,24 +170,24 @@ def test_a_single_acceptor_is_a_quorum(brute_force):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("acceptors", [2, *(pytest.param(n, marks=pytest.mark.full) for n in (1, 3, 4))])
-def test_paxos_needs_quorums_of_the_two_phases_to_meet_and_no_more(acceptors):
-    """Flexible Paxos, section 3, by experiment: agreement for exactly the sizes with q1 + q2 > acceptors."""
+def test_agreement_iff_phase_1_and_phase_2_quorums_intersect(acceptors):
+    """Agreement holds exactly when q1 + q2 > acceptors (Flexible Paxos, section 3)."""
     sizes = list(itertools.product(range(1, acceptors + 1), repeat=2))
     verdicts = {(q1, q2): check(FlexiblePaxos(acceptors=acceptors, q1=q1, q2=q2)).verdict.name for q1, q2 in sizes}
     assert verdicts == {(q1, q2): "holds" if q1 + q2 > acceptors else "violated" for q1, q2 in sizes}
 
 
 @pytest.mark.full
-def test_the_states_up_to_renaming_are_those_of_simplified_paxos():
-    """SimplifiedFastPaxos/Paxos in the TLA+ Examples has Lamport's actions and a variable more: what was decided, which
-    is nothing or what is chosen. Its manifest has 1,207 distinct states, replicas and values being symmetric, and depth
-    22; four replicas, any three of them a quorum, and two ballots are what fits."""
-    text = SecondText(4, 2, 2, 3, 3)
+def test_reference_orbit_count_matches_tla_examples():
+    """SimplifiedFastPaxos/Paxos in the TLA+ Examples adds to Lamport's actions a decision variable, which is empty or
+    the chosen value. Its manifest lists 1,207 distinct states under replica and value symmetry, and depth 22. Four
+    replicas, quorums of three and two ballots are the parameters that reproduce those numbers."""
+    reference = SecondText(4, 2, 2, 3, 3)
     seen, count, depth = set(), 0, 0
-    for level in text.levels():
+    for level in reference.levels():
         depth += 1
         for state in level - seen:
             if state not in seen:
-                seen.update(text.renamed(state))
-                count += 1 + len(text.chosen(state[2]))
+                seen.update(reference.renamed(state))
+                count += 1 + len(reference.chosen(state[2]))
     assert (count, depth + 1) == (1207, 22)

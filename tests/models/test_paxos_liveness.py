@@ -1,7 +1,7 @@
-"""Paxos' proposers beside real ballot numbers.
+"""The Paxos liveness model, which stores ballot ranks, compared with a reference that uses real ballot numbers.
 
-The model keeps ranks in place of numbers. Once it took the promise of a ballot that was given up for one of the next
-lower ballot, so that the acceptor could still vote there. Two proposers do not show it: it takes a third to be between.
+Regression: a promise for an abandoned ballot counted as a promise for the next lower ballot, so the acceptor could
+still vote in that one. The bug needs three proposers.
 """
 
 import random
@@ -12,7 +12,7 @@ from quorate_models.paxos_liveness import PaxosLiveness
 
 
 class Numbers:
-    """The same proposers and acceptors, with ballot numbers that only go up."""
+    """The same proposers and acceptors, with unbounded increasing ballot numbers."""
 
     def __init__(self, model):
         self.majority = model.majority
@@ -52,19 +52,21 @@ class Numbers:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("proposers", [2, 3])
-def test_ranks_allow_what_numbers_allow(proposers):
+def test_ballot_ranks_enable_the_same_steps_as_ballot_numbers(proposers):
     model = PaxosLiveness(proposers=proposers)
-    remembered = 0
+    abandoned_promises = 0
     for seed in range(300):
-        draw = random.Random(seed)
+        rng = random.Random(seed)
         numbers, [state] = Numbers(model), model.initial_states()
         for _ in range(30):
             steps = {(step.action, tuple(step.arguments.values())): step for step in model.successors(state)}
             assert set(steps) == set(numbers.steps()), f"seed {seed}, in\n{state}"
             if not steps:
                 break
-            name, arguments = draw.choice(sorted(steps, key=str))
+            name, arguments = rng.choice(sorted(steps, key=str))
             state = steps[name, arguments].state
             numbers.take(name, *arguments)
-            remembered += any(number not in (0, *numbers.ballot.values()) for number in numbers.promised.values())
-    assert remembered
+            abandoned_promises += any(
+                number not in (0, *numbers.ballot.values()) for number in numbers.promised.values()
+            )
+    assert abandoned_promises

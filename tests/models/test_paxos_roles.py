@@ -1,4 +1,4 @@
-"""Paxos with its roles as processes, beside what `test_expected.py` pins: a second text of it."""
+"""Paxos with one process per role, compared with an independent reference implementation."""
 
 import pytest
 
@@ -7,10 +7,10 @@ from quorate_models.paxos_roles import CountsAllAcceptances, CountsStalePromises
 
 
 class SecondText:
-    """The three roles once more, of tuples and integers, and with none of Quorate. Proposers count from 0 and use the
-    numbers that leave themselves as remainder; a proposal is (number, value) or (-1, -1). A proposer is (attempts
-    begun, whether it still asks for promises, who promised, latest proposal reported), an acceptor (promised,
-    accepted), a learner (who accepted, by number, what it learned or -1). `bug` names what is not looked at."""
+    """A reference implementation of the three roles that does not use Quorate. `bug` selects a check to omit. Proposer
+    p (from 0) uses the numbers congruent to p. A proposal is (number, value) or (-1, -1). A proposer is (attempts
+    begun, collecting promises, promisers, latest reported proposal), an acceptor is (promised, accepted), and a learner
+    is (acceptors by proposal number, learned value or -1)."""
 
     def __init__(self, proposers, acceptors, learners, attempts, bug=None):
         self.proposers, self.attempts, self.bug = proposers, attempts, bug
@@ -61,13 +61,13 @@ class SecondText:
                     yield proposers, acceptors, put(learners, k, (hears, m[1])), sent
 
     def is_wrong(self, state):
-        """Whether two values are chosen, or one is learned that is not."""
+        """Return whether two values are chosen, or an unchosen value is learned."""
         votes = [m[2:] for m in state[3] if m[0] == "accepted"]
         chosen = {value for number, value in votes if votes.count((number, value)) >= self.majority}
         return len(chosen) > 1 or any(learned >= 0 and learned not in chosen for _, learned in state[2])
 
     def search(self):
-        """Distinct states, generated ones, and those on a shortest path; of a violated one None, None and its path."""
+        """Return (distinct, generated, depth), or (None, None, states in a shortest counterexample)."""
         level = {self.start()}
         seen, depth, generated = set(level), 0, 1
         while level:
@@ -82,12 +82,11 @@ class SecondText:
 
 
 def put(items, at, item):
-    """The tuple with another item in one place."""
     return (*items[:at], item, *items[at + 1 :])
 
 
 CASES = [
-    # proposers, acceptors, learners, attempts, bug, the model
+    # proposers, acceptors, learners, attempts, bug, model
     (2, 2, 2, 1, None, PaxosRoles),
     (1, 1, 3, 2, None, PaxosRoles),
 ]
@@ -106,10 +105,10 @@ def named(case, *marks):
 
 
 @pytest.mark.parametrize("case", [*map(named, CASES), *(named(case, pytest.mark.full) for case in LONG)])
-def test_a_second_text_of_the_roles_agrees(case):
+def test_paxos_roles_matches_reference(case):
     proposers, acceptors, learners, attempts, bug, model = case
     parameters = {"proposers": proposers, "acceptors": acceptors, "learners": learners, "attempts": attempts}
     result = check(model(**parameters))
     states, trace = result.states, getattr(result.verdict, "trace", None)
-    found = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
-    assert SecondText(proposers, acceptors, learners, attempts, bug).search() == found
+    counts = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
+    assert SecondText(proposers, acceptors, learners, attempts, bug).search() == counts

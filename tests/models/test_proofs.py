@@ -1,6 +1,6 @@
-"""What the shipped lemmas prove, and that each is needed.
+"""The shipped lemmas prove their properties, and each lemma is necessary.
 
-Without it there is a step from a state that the rest allow to one that they forbid, and no search reaches that state.
+Omitting any lemma yields a counterexample to induction (CTI) that starts in an unreachable state.
 """
 
 import pytest
@@ -10,7 +10,7 @@ from quorate import Model
 from quorate.data.verdict import Proved, Violated
 from quorate.language.loading.finder import find_model
 
-# The properties proved of each model, with the parameters, the bounds that are lifted, and the lemmas they need.
+# model, parameters, bounds to lift, properties to prove
 PROOFS = [
     ("two-phase-commit", {}, [], ["consistent"]),
     ("paxos", {"acceptors": 3, "values": 2}, [], ["agreement", "validity"]),
@@ -24,13 +24,13 @@ PROOFS = [
 ]
 
 
-# from some seconds to a minute or more
+# The raft-tla proofs take from seconds to over a minute.
 MARKED = [pytest.param(*case, marks=[pytest.mark.full] if case[0] == "raft-tla" else []) for case in PROOFS]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "values", "unbounded", "properties"), MARKED)
-def test_proved(name, values, unbounded, properties):
+def test_shipped_lemmas_prove_properties(name, values, unbounded, properties):
     result = quorate.prove(find_model(name)(**values), properties=properties, unbounded=unbounded)
     assert isinstance(result.verdict, Proved), [(p.name, p.proof.status) for p in (*result.properties, *result.lemmas)]
     assert [prop.name for prop in result.properties] == properties
@@ -43,7 +43,7 @@ SIZED = [(name, values, bounds[0], properties) for name, values, bounds, propert
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("size", [1, 2, *(pytest.param(size, marks=pytest.mark.full) for size in (3, 4))])
 @pytest.mark.parametrize(("name", "values", "bound", "properties"), SIZED)
-def test_what_is_proved_for_every_size_is_not_violated_at_the_smallest(name, values, bound, properties, size):
+def test_unbounded_proof_agrees_with_search_at_small_sizes(name, values, bound, properties, size):
     model = find_model(name)(**values | {bound: size})
     searched = quorate.check(model, properties=properties, max_states=100_000)
     assert not isinstance(searched.verdict, Violated)
@@ -51,10 +51,10 @@ def test_what_is_proved_for_every_size_is_not_violated_at_the_smallest(name, val
 
 
 def needed():
-    """The proofs without a bound lifted, each with a lemma of the model left out."""
+    """Yield a case for each lemma of each proof that lifts no bound."""
     for name, values, unbounded, properties in PROOFS:
         if not unbounded:
-            # the spaces in which unreachable states are looked for take their time
+            # Showing that a CTI is unreachable is slow in these state spaces.
             marks = [pytest.mark.full] if name in ("raft-tla", "paxos") else []
             for lemma in find_model(name).model_lemmas():
                 yield pytest.param(name, values, properties, lemma.name, id=f"{name}-{lemma.name}", marks=marks)
@@ -66,11 +66,11 @@ def test_each_lemma_is_needed(name, values, properties, lemma):
     model = find_model(name)(**values)
     result = quorate.prove(model, properties=properties, without=[lemma], explore_time=60)
     assert not isinstance(result.verdict, Proved)
-    found = [one.proof.cti for one in (*result.properties, *result.lemmas) if one.proof.cti is not None]
-    assert found
-    assert all(cti.reachable is False for cti in found)
-    # what the first state contradicts is told
-    assert any(lemma in cti.contradicts for cti in found)
+    ctis = [goal.proof.cti for goal in (*result.properties, *result.lemmas) if goal.proof.cti is not None]
+    assert ctis
+    assert all(cti.reachable is False for cti in ctis)
+    # The result names the omitted lemma as one that the CTI's first state violates.
+    assert any(lemma in cti.contradicts for cti in ctis)
 
 
 def shipped():
@@ -81,10 +81,10 @@ def shipped():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "model"), list(shipped()))
-def test_the_lemmas_are_true_of_all_that_is_reached(name, model):
-    along: type[Model] = type("Along", (model,), {"properties": list(model.model_lemmas())})
+def test_lemmas_hold_in_all_reachable_states(name, model):
+    lemma_model: type[Model] = type("Along", (model,), {"properties": list(model.model_lemmas())})
     values = {"paxos": {"ballots": 2}}.get(name, {})
-    result = quorate.check(along(**values))
+    result = quorate.check(lemma_model(**values))
     assert result.verdict.name == "holds" or result.verdict.name == "holds within bounds"
     assert len(result.properties) == len(model.model_lemmas()) > 0
     assert result.states.distinct >= 80

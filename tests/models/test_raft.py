@@ -1,8 +1,8 @@
-"""Raft in layers, by a second text: plain functions on tuples that share nothing with the model, searched with a set.
+"""The layered Raft model, compared with an independent reference implementation.
 
-A server is (term, vote, role, votes, log, commit, next, match, applied): its log is a tuple of terms, since there is
-one value; votes are a set of numbers; next and match are tuples by server. The world is (servers, crashes,
-acknowledged, calls), with the calls on their way in order.
+In the reference, a server is (term, vote, role, votes, log, commit, next, match, applied). A log is a tuple of terms,
+since there is only one value; next and match are indexed by server. A state is (servers, crashes, acknowledged, calls),
+where calls is the sorted tuple of RPCs in flight.
 """
 
 import pytest
@@ -15,7 +15,7 @@ F, C, L = "follower", "candidate", "leader"
 
 
 class Text:
-    """Raft as functions. `calls` is the number of calls on their way, 0 for calls that take no time."""
+    """A reference implementation of Raft. `calls` bounds the RPCs in flight; 0 makes them instantaneous."""
 
     def __init__(self, servers, terms, crashes, entries, calls, older=False):
         self.all, self.terms, self.crashes, self.entries, self.calls = range(servers), terms, crashes, entries, calls
@@ -34,7 +34,7 @@ class Text:
         return True
 
     def reach(self, i, server):
-        """Whom a candidate or leader calls."""
+        """Return the servers to which a candidate or leader sends RPCs."""
         return [j for j in self.all if j != i]
 
     def entry(self, server):
@@ -44,7 +44,7 @@ class Text:
         return entry
 
     def more(self, i, world):
-        """Steps that this text has not."""
+        """Return the extra successors that a subclass adds."""
         return ()
 
     def elected(self, i, server):
@@ -62,7 +62,7 @@ class Text:
         return self.follow((term, None, *server[2:])) if term > server[0] else server
 
     def steps(self, world):
-        """The next worlds, as often as there are steps; None for one that a bound cuts."""
+        """Yield one successor per transition, or None for a transition that a bound prunes."""
         servers, crashed, told, calls = world
         for i in self.all:
             term, vote, role, votes, log, commit, ahead, match, applied = servers[i]
@@ -117,7 +117,7 @@ class Text:
         return self.term(server[4][-1]) if server[4] else 0
 
     def asked(self, i, j, servers):
-        """What changes when i asks j for its vote: the answer lost, and the answer heard."""
+        """Yield the updates after i requests j's vote: first with the reply lost, then with it delivered."""
         me, other = servers[i], self.hear(servers[j], servers[i][0])
         newer = (self.last(me), len(me[4])) >= (self.last(other), len(other[4]))
         granted = other[0] == me[0] and other[1] in (None, i) and newer
@@ -130,7 +130,7 @@ class Text:
         yield {i: heard, j: other}
 
     def called(self, call, servers, answered):
-        """What changes when a call arrives."""
+        """Return the servers that change when an AppendEntries RPC arrives."""
         i, j, term, before, last, entries, commit = call
         other = self.hear(servers[j], term)
         good = False
@@ -156,8 +156,8 @@ class Text:
 
 
 class Members(Text):
-    """Membership changes: an entry is (term, members), and the third part of the world is how many changes have begun.
-    All servers are members at first. `early`: also by a leader that has committed nothing of its term."""
+    """Raft with membership changes. An entry is (term, members), and a state's third item counts the changes begun. All
+    servers start as members. With `early`, a leader may begin a change before committing an entry of its term."""
 
     def __init__(self, servers, terms, crashes, entries, changes, early=False):
         super().__init__(servers, terms, crashes, entries, 0)
@@ -200,19 +200,19 @@ class Members(Text):
 
 
 def incomplete(world):
-    """Whether a leader lacks what another of its term or before holds to be committed."""
+    """Return whether a leader lacks an entry that a server of the same or an earlier term has committed."""
     return any(a[2] == L and b[0] <= a[0] and a[4][: b[5]] != b[4][: b[5]] for a in world[0] for b in world[0])
 
 
 def search(text, bad=lambda world: False):
-    """Distinct, generated, cut and depth; or the number of states on a shortest path to a bad one."""
+    """Return the state counts and depth, or the number of states in a shortest trace to a `bad` state."""
     level = [text.start()]
     seen, generated, cut, depth = set(level), 1, 0, 0
     while level:
         depth += 1
         if any(map(bad, level)):
             return depth
-        found = []
+        next_level = []
         for world in level:
             for new in text.steps(world):
                 if new is None:
@@ -221,8 +221,8 @@ def search(text, bad=lambda world: False):
                 generated += 1
                 if new not in seen:
                     seen.add(new)
-                    found.append(new)
-        level = found
+                    next_level.append(new)
+        level = next_level
     return {"distinct": len(seen), "generated": generated, "cut": cut, "depth": depth}
 
 
@@ -244,9 +244,9 @@ BOUNDS = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bounds", BOUNDS, ids=str)
-def test_a_second_text_has_the_same_states(bounds):
-    second = Text(*(bounds[name] for name in ("servers", "max_term", "crashes", "max_log", "in_flight")))
-    assert counts(check(find_model("raft")(**bounds))) == search(second)
+def test_state_counts_match_reference(bounds):
+    reference = Text(*(bounds[name] for name in ("servers", "max_term", "crashes", "max_log", "in_flight")))
+    assert counts(check(find_model("raft")(**bounds))) == search(reference)
 
 
 @pytest.mark.slow
@@ -258,22 +258,22 @@ def test_a_second_text_has_the_same_states(bounds):
     ],
     ids=str,
 )
-def test_a_second_text_has_the_same_changes_of_members(bounds):
-    second = Members(*bounds.values())
+def test_membership_state_counts_match_reference(bounds):
+    reference = Members(*bounds.values())
     model = find_model("raft-membership")(members=bounds["servers"], **bounds)
-    assert counts(check(model)) == search(second)
+    assert counts(check(model)) == search(reference)
 
 
 @FULL
-def test_a_change_before_a_commit_takes_three_terms():
-    """The shortest way there, by the second text, is that which is pinned; with two terms there is none."""
+def test_early_membership_change_bug_needs_three_terms():
+    """The reference confirms the pinned trace length, and finds no violation with two terms."""
     assert search(Members(4, 3, 0, 1, 2, early=True), incomplete) == 14
     assert search(Members(4, 2, 0, 1, 2, early=True), incomplete)["distinct"] == 117433
 
 
 @FULL
-def test_figure_8_takes_four_terms():
-    """The shortest way there, by the second text, is that which is pinned; with three terms there is none."""
+def test_figure_8_bug_needs_four_terms():
+    """The reference confirms the pinned trace length, and finds no violation with three terms."""
     assert search(Text(3, 4, 0, 1, 0, older=True), incomplete) == 16
     assert search(Text(3, 3, 0, 1, 0, older=True), incomplete)["distinct"] == 69911
 
@@ -313,6 +313,6 @@ MUTANTS = [
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("broken", "name", "bounds"), MUTANTS, ids=lambda value: getattr(value, "__name__", None))
-def test_a_mutant_is_caught_by_the_property_that_it_breaks(broken, name, bounds):
+def test_mutant_violates_expected_property(broken, name, bounds):
     result = check(broken(**SMALL | bounds), properties=[name])
     assert result.verdict.name == "violated"

@@ -1,4 +1,4 @@
-"""Ongaro's TLA+ specification of Raft, beside what `test_expected.py` pins: mutants that its properties must catch."""
+"""The port of Ongaro's TLA+ specification of Raft: its properties catch mutants and are not vacuous."""
 
 import pytest
 
@@ -30,7 +30,7 @@ class Turncoat(RaftTla):
 
 
 @pytest.mark.slow
-def test_a_leader_that_overwrites_its_log_is_caught_by_four_properties(brute_force):
+def test_leader_overwriting_its_log_violates_four_properties(brute_force):
     space = brute_force(OverwritingLeader(servers=2, values=2))
     assert space.violated.keys() == {
         "leader_append_only",
@@ -41,7 +41,7 @@ def test_a_leader_that_overwrites_its_log_is_caught_by_four_properties(brute_for
 
 
 @pytest.mark.slow
-def test_a_second_vote_in_a_term_is_caught(brute_force):
+def test_double_vote_violates_election_safety(brute_force):
     assert {"one_vote_per_term", "election_safety"} <= brute_force(Turncoat(servers=2)).violated.keys()
 
 

@@ -1,5 +1,7 @@
-"""Raft's lemmas are true of every reachable state, by a search that is no engine; and each says something: a broken
-Raft violates it. That they prove what they are for is asked in `test_proofs.py`."""
+"""By brute-force search, Raft's lemmas hold in every reachable state and fail in broken variants.
+
+`test_proofs.py` checks that they prove the safety properties.
+"""
 
 import pytest
 
@@ -84,31 +86,31 @@ def test_the_lemmas_hold(brute_force, values):
     assert not space.violated
 
 
-# The shortest trace, in states, counted by hand. A server that elects itself alone stands, asks itself, votes, counts
-# and is leader: 6 states with the first. With two servers the other's vote is another 4: it is asked, it takes over the
-# term, votes, and is counted.
+# The number of states in a shortest counterexample, counted by hand. A lone server times out, requests its own vote,
+# votes, counts the vote and becomes leader: 6 states including the initial one. A second server's vote adds 4 steps:
+# request, term update, vote and count.
 BROKEN = [
-    # it stands, asks itself, votes
+    # Time out, request own vote, vote.
     (VotesAreForgotten, {"servers": 1}, {"votes_were_given": 4}),
-    # it stands and takes over
+    # Time out, become leader.
     (SelfAppointed, {"servers": 2}, {"leaders_have_a_majority": 3}),
-    # anyone may still win the term in which it writes
+    # Any server can still win the term in which the entry is written.
     (AnyoneWrites, {"servers": 2}, {"entries_are_of_elected_leaders": 2}),
-    # leader, it writes, sends, and drops
+    # Become leader, append, send, drop the log.
     (ForgetfulLeader, {"servers": 2}, {"leaders_have_their_entries": 13}),
-    # leader, it writes, sends, and writes something else
+    # Become leader, append, send, overwrite the entry.
     (OverwritingLeader, {"servers": 2}, {"appends_match_the_logs": 13}),
 ]
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("broken", "values", "violated"), BROKEN)
-def test_a_broken_raft_violates_a_lemma_first(brute_force, broken, values, violated):
+def test_broken_raft_violates_expected_lemma_first(brute_force, broken, values, violated):
     space = brute_force(broken(values=2, **values), to_the_end=False)
     assert space.violated == violated
 
 
 @pytest.mark.slow
-def test_a_second_vote_in_a_term_violates_the_lemmas_about_votes(brute_force):
+def test_double_vote_violates_vote_lemmas(brute_force):
     space = brute_force(LatestVoteOnly(servers=2))
     assert {"votes_were_given", "votes_are_counted_once"} <= space.violated.keys()

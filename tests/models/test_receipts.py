@@ -1,24 +1,24 @@
-"""Shipped models have a clean receipt, but for those of which it says why not."""
+"""The receipts of shipped models have no findings, apart from the listed exceptions."""
 
 import inspect
 
 import pytest
 
 from quorate import check
-from quorate.analyses.mutation.mutation_testing import Setting
-from quorate.analyses.receipt.receipt import receipt
-from quorate.language.loading.finder import find_model, shipped_names
-from quorate.language.properties.base import Violates
+from quorate.analyses.mutation.mutation_testing import CheckSetup
+from quorate.analyses.receipt.receipt import build_receipt
+from quorate.language.loading.finder import find_model, installed_model_names
+from quorate.language.properties.base import ExpectedViolation
 
 DOUBTS = {
-    # the leader never falls silent, and so nobody stands against it
+    # The leader never stops sending heartbeats, so no follower starts an election.
     "heartbeats": "DeadActions",
-    # these show what a store cannot promise
+    # These models exist to show guarantees that a store cannot give.
     "consistency": "BreaksPromise",
     "nacos": "BreaksPromise",
-    # a theorem about all rules at once: no small mistake in a step makes it false
+    # A theorem about all protocols at once, so no mutation of an action falsifies it.
     "cap": "NoticesNothing",
-    # a theorem about quorums, which no step has a part in
+    # A theorem about quorums that does not depend on any action.
     "proof-of-stake": "TrueByDefinition",
 }
 QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
@@ -26,23 +26,23 @@ QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in shipped_names()]
+    "name", [pytest.param(name, marks=[] if name in QUICK else [pytest.mark.full]) for name in installed_model_names()]
 )
-def test_a_model_has_a_clean_receipt_if_it_deserves_one(name):
-    doubts = [type(one).__name__ for one in receipt(Setting(name, {}, {}), workers=2).doubts]
-    assert doubts[:1] == ([DOUBTS[name]] if name in DOUBTS else [])
+def test_receipt_is_clean_except_for_known_findings(name):
+    findings = [type(finding).__name__ for finding in build_receipt(CheckSetup(name, {}, {}), workers=2).findings]
+    assert findings[:1] == ([DOUBTS[name]] if name in DOUBTS else [])
 
 
 LIMITS = [
     pytest.param(name, limit, id=f"{name}: {called}")
-    for name in shipped_names()
+    for name in installed_model_names()
     for called, limit in inspect.getmembers_static(find_model(name))
-    if isinstance(limit, Violates)
+    if isinstance(limit, ExpectedViolation)
 ]
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "limit"), LIMITS)
-def test_what_a_model_is_not_meant_for_does_break_it(name, limit, cache):
+def test_declared_limitation_violates_its_property(name, limit, cache):
     model = find_model(name)(**limit.found_at)
     check(model, properties=[limit.property], cache_dir=cache).assert_violates(limit.property)

@@ -1,4 +1,4 @@
-"""Redis Cluster: the counts of a second text of the failover, and what the number of voters says about votes."""
+"""Redis Cluster: comparison with a reference implementation of failover, and quorum arithmetic."""
 
 import itertools
 from typing import NamedTuple
@@ -12,7 +12,7 @@ from quorate_models.redis_replication import RedisReplication
 
 
 class View(NamedTuple):
-    """What one node knows: its current epoch, last vote, the owner of the slots and since when, and its candidacy."""
+    """One node's current epoch, last vote, known slot owner and its epoch, and the epoch of its own candidacy."""
 
     epoch: int = 0
     voted: int = 0
@@ -31,8 +31,8 @@ class Cluster(NamedTuple):
 
 
 def second_text(primaries, replicas, failures, elections, takeovers=0, *, bug=None):
-    """The failover on tuples, from the specification and not from the model: (distinct, generated, depth), or with a
-    bug the states on the shortest trace to two winners of an epoch, or two owners."""
+    """Return (distinct, generated, depth) of failover, implemented from the specification independently of the model.
+    With `bug`, return the number of states in a shortest trace to two winners or two owners in one epoch."""
     shard, everyone = range(replicas + 1), range(primaries + replicas)
 
     def put(c, i, **changes):
@@ -109,9 +109,9 @@ def second_text(primaries, replicas, failures, elections, takeovers=0, *, bug=No
 @pytest.mark.parametrize(
     ("replicas", "failures", "elections"), [(1, 1, 2), (2, 1, 1), pytest.param(1, 2, 2, marks=pytest.mark.full)]
 )
-def test_a_second_text_of_the_failover_has_the_same_counts(replicas, failures, elections, cache):
-    found = check(RedisFailover(replicas=replicas, failures=failures, max_epoch=elections), cache_dir=cache).states
-    assert (found.distinct, found.generated, found.depth) == second_text(3, replicas, failures, elections)
+def test_failover_state_counts_match_reference(replicas, failures, elections, cache):
+    states = check(RedisFailover(replicas=replicas, failures=failures, max_epoch=elections), cache_dir=cache).states
+    assert (states.distinct, states.generated, states.depth) == second_text(3, replicas, failures, elections)
 
 
 DEFAULTS = {
@@ -122,14 +122,14 @@ DEFAULTS = {
 
 @pytest.mark.full
 @pytest.mark.parametrize("name", DEFAULTS)
-def test_the_pinned_counts_are_those_of_the_second_text(name, pinned):
+def test_pinned_counts_match_reference(name, pinned):
     entries = [entry for entry in pinned if entry["model"] == name and entry["verdict"] == "holds"]
     assert entries
     for entry in entries:
         p = DEFAULTS[name] | entry["parameters"]
         elections = p["elections"] if name == "redis-takeover" else p["max_epoch"]
-        found = second_text(p["primaries"], p["replicas"], p["failures"], elections, p.get("takeovers", 0))
-        assert found == (entry["distinct"], entry["generated"], entry["depth"])
+        counts = second_text(p["primaries"], p["replicas"], p["failures"], elections, p.get("takeovers", 0))
+        assert counts == (entry["distinct"], entry["generated"], entry["depth"])
 
 
 @pytest.mark.full
@@ -137,7 +137,7 @@ def test_the_pinned_counts_are_those_of_the_second_text(name, pinned):
     ("name", "bug"),
     [("redis-failover:AnswersOldRequests", "old requests"), ("redis-failover:CountsOldVotes", "old votes")],
 )
-def test_the_pinned_traces_are_as_long_as_those_of_the_second_text(name, bug, pinned):
+def test_pinned_trace_lengths_match_reference(name, bug, pinned):
     entries = [entry for entry in pinned if entry["model"] == name]
     assert entries
     for entry in entries:
@@ -147,8 +147,8 @@ def test_the_pinned_traces_are_as_long_as_those_of_the_second_text(name, bug, pi
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("primaries", "restarts"), [(3, 2), pytest.param(4, 3, marks=pytest.mark.full)])
-def test_two_majorities_share_as_many_voters_as_must_forget(primaries, restarts, cache):
-    """Of n primaries n - 1 vote, and a majority is n // 2 + 1: two majorities share 2 (n // 2 + 1) - (n - 1) voters."""
+def test_violation_needs_every_shared_voter_to_forget_its_vote(primaries, restarts, cache):
+    """Of n primaries n - 1 vote, and a majority is n // 2 + 1, so two majorities share 2(n // 2 + 1) - (n - 1)."""
     assert restarts == 2 * (primaries // 2 + 1) - (primaries - 1)
     for count in (restarts - 1, restarts):
         model = ForgetfulVoter(primaries=primaries, restarts=count, max_epoch=1)
@@ -160,7 +160,7 @@ def test_two_majorities_share_as_many_voters_as_must_forget(primaries, restarts,
     ("replicas", "wait", "kept"),
     [(1, 0, False), (1, 1, True), (2, 1, False), pytest.param(2, 2, True, marks=pytest.mark.full)],
 )
-def test_a_write_is_kept_if_all_replicas_had_it(replicas, wait, kept, cache):
-    """Voters make no effort to select the best replica, so that all must be as good."""
+def test_write_survives_failover_iff_all_replicas_acknowledged(replicas, wait, kept, cache):
+    """Voters do not select the most up-to-date replica, so every replica must have the write."""
     verdict = check(RedisReplication(replicas=replicas, wait=wait, max_epoch=1), cache_dir=cache).verdict
     assert isinstance(verdict, Violated) != kept

@@ -1,4 +1,4 @@
-"""How many conversations gossip takes: at most around a ring, in the worst order, and at least, in the best one."""
+"""Worst-case and best-case numbers of gossip exchanges, on a ring and on a complete graph."""
 
 import itertools
 
@@ -8,7 +8,7 @@ from quorate import check, invariant
 from quorate_models.anti_entropy import AntiEntropy
 from quorate_models.ring_gossip import RingGossip
 
-# The bounds of the docstring, worked out by hand: nodes 2, 3, 4, and 5.
+# The bounds in the model's docstring, evaluated by hand for 2, 3, 4 and 5 nodes.
 BOUNDS = {
     ("push", "in-turn"): (2, 4, 6, 8),
     ("pull", "in-turn"): (2, 5, 10, 17),
@@ -22,7 +22,7 @@ BOUNDS = {
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("mode", "order"), BOUNDS)
 @pytest.mark.parametrize("nodes", [2, 3, 4, pytest.param(5, marks=pytest.mark.full)])
-def test_the_bound_holds_and_one_conversation_less_does_not(nodes, mode, order, brute_force):
+def test_worst_case_exchange_bound_is_tight(nodes, mode, order, brute_force):
     enough = brute_force(RingGossip(nodes=nodes, mode=mode, order=order))
     assert not enough.violated
     assert enough.depth == BOUNDS[mode, order][nodes - 2] + 1
@@ -31,7 +31,7 @@ def test_the_bound_holds_and_one_conversation_less_does_not(nodes, mode, order, 
 
 
 def conversations(nodes, calls):
-    """After how many conversations in which both learn all have heard of everything, at best: sets, no model."""
+    """Return the minimum number of two-way exchanges that inform every node, computed without the model."""
     level, seen, count = {tuple(frozenset({i}) for i in range(nodes))}, set(), 0
     while not any(all(len(known) == nodes for known in state) for state in level):
         seen |= level
@@ -53,16 +53,16 @@ class Gossips(AntiEntropy):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("nodes", "calls"), [(2, 1), (3, 3), (4, 4), (5, 6), (6, 8)])
-def test_the_best_order_is_that_of_the_gossips_and_telephones(nodes, calls):
-    """2n - 4 calls are enough and needed from n = 4 on (Baker & Shostak, "Gossips and telephones", 1972)."""
+def test_best_case_on_complete_graph_matches_baker_shostak(nodes, calls):
+    """For n >= 4, 2n - 4 calls are necessary and sufficient (Baker & Shostak, "Gossips and telephones", 1972)."""
     trace = check(Gossips(nodes=nodes)).verdict.trace
     assert len(trace.steps) == calls + 1
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("nodes", "calls"), [(3, 3), (4, 4), (5, 7), (6, 9)])
-def test_around_a_ring_the_best_order_takes_one_call_more_unless_there_are_four(nodes, calls):
-    """2n - 3 calls if no four can call in a circle (Kleitman & Shearer, "Further gossip problems", 1980)."""
+def test_best_case_on_ring_matches_kleitman_shearer(nodes, calls):
+    """A graph without a 4-cycle needs 2n - 3 calls (Kleitman & Shearer, "Further gossip problems", 1980)."""
     trace = check(Gossips(nodes=nodes, topology="ring")).verdict.trace
     assert len(trace.steps) == calls + 1
     if nodes < 6:

@@ -391,7 +391,7 @@ FAST = {"one vote per term", "no vote below the promise", "nodes never stop call
 
 
 def tier(name, edit):
-    """One edit of each protocol runs in CI, and that of gossip, the cheapest, in `make test`."""
+    """Return an edit's marks. One edit per protocol runs in CI; the cheapest, for gossip, also runs in `make test`."""
     if edit.rule not in FAST:
         return [pytest.mark.full]
     return [] if name == "gossip" else [pytest.mark.slow]
@@ -411,7 +411,7 @@ def run(folder, *words):
 
 @pytest.fixture(scope="module")
 def copy_of(tmp_path_factory):
-    """A function that returns the unedited copy of a protocol, which is made once."""
+    """A function that returns an unedited copy of a protocol, created once per module."""
     copies = {}
 
     def copy(name):

@@ -1,4 +1,4 @@
-"""The shipped suites check the correct model wherever they show a broken variant."""
+"""The shipped suites check the correct model at bounds large enough to expose each broken variant."""
 
 import tomllib
 from importlib.resources import files
@@ -31,7 +31,7 @@ def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
 
 
 @pytest.mark.slow
-def test_the_flags_of_figure2_add_no_states():
+def test_figure2_monitor_flags_add_no_states():
     parameters = {"servers": 2, "max_term": 2, "crashes": 1, "in_flight": 1}
     monitored, plain = (check(model(**parameters)) for model in (Figure2, Raft))
     assert monitored.verdict.name == "holds within bounds"

@@ -1,4 +1,4 @@
-"""What textbooks say of consistency, of ZooKeeper's clients, and of payments that are confirmed."""
+"""Textbook results on consistency levels, ZooKeeper clients and proof-of-work confirmations."""
 
 import re
 from itertools import combinations
@@ -9,8 +9,8 @@ from quorate_models.consistency import Consistency
 from quorate_models.nacos import Nacos
 from quorate_models.proof_of_work import ProofOfWork
 
-# from the definitions: what a majority decides is not available under a partition, what one replica decides is not
-# consistent, and replicas that tell nobody never agree
+# From the definitions: majority decisions are unavailable under a partition, single-replica decisions are inconsistent,
+# and replicas that never propagate writes never converge.
 TABLE = {
     (Consistency, "strong"): {"always_answers"},
     (Consistency, "eventual"): {"reads_the_last_write"},
@@ -28,9 +28,9 @@ def test_no_mode_has_all_three_properties(model, mode, brute_force, violated_by_
 
 
 def second_text(crashes, servers=3, writes=2):
-    """The states of ZooKeeper without syncs, on tuples: what each server has applied, what is committed, the leader,
-    the servers that are up, the crashes left, the client's server, what it has seen, its last answer, and what that had
-    to be."""
+    """Count the states of a reference implementation of ZooKeeper without sync. A state is (applied per server,
+    committed, leader, live servers, crashes left, the client's server, the latest write it has seen, its last read
+    result, the commit count at that read)."""
 
     def majority(group):
         return 2 * len(group) > servers
@@ -61,15 +61,15 @@ def second_text(crashes, servers=3, writes=2):
             yield applied, committed, leader, up, left, home, applied[home], applied[home], committed
 
     start = ((0,) * servers, 0, None, frozenset(range(servers)), crashes, None, 0, None, 0)
-    found, todo = {start}, [start]
+    visited, todo = {start}, [start]
     while todo:
-        new = set(steps(todo.pop())) - found
-        found |= new
+        new = set(steps(todo.pop())) - visited
+        visited |= new
         todo += new
-    return len(found)
+    return len(visited)
 
 
-def test_the_pinned_states_of_zookeeper_are_those_of_the_second_text(pinned):
+def test_pinned_zookeeper_counts_match_reference(pinned):
     counts = {
         entry["parameters"].get("crashes", 1): entry["distinct"]
         for entry in pinned
@@ -80,10 +80,10 @@ def test_the_pinned_states_of_zookeeper_are_those_of_the_second_text(pinned):
 
 @pytest.mark.parametrize("confirmations", [1, 2, 3])
 @pytest.mark.parametrize("attack", range(5))
-def test_an_attacker_needs_one_block_more_than_the_merchant_waits_for(confirmations, attack, brute_force):
+def test_double_spend_needs_more_blocks_than_confirmations(confirmations, attack, brute_force):
     space = brute_force(ProofOfWork(confirmations=confirmations, attack=attack))
     assert space.violated.keys() == ({"payment_stays"} if attack > confirmations else set())
-    # the lengths of both chains, and those at which the secret one has been published
+    # One state per pair of chain lengths, plus the pairs at which the secret chain has been published.
     assert space.distinct == (confirmations + attack + 1) * (attack + 1) + attack * (attack + 1) // 2
 
 
@@ -91,9 +91,7 @@ COMMAND = re.compile(r"^    quorate check (\S+)((?: -p \w+=[\w-]+)*) +# (holds|v
 
 
 @pytest.mark.slow
-def test_every_command_of_the_textbook_page_has_a_pinned_verdict(repository, pinned, model_of, variant_names):
-    """The page tells readers what each command comes to."""
-
+def test_verdicts_on_theory_page_match_pinned_verdicts(repository, pinned, model_of, variant_names):
     def at(name, parameters):
         return name, tuple(model_of(name)(**parameters).parameter_values.items())
 
@@ -102,10 +100,10 @@ def test_every_command_of_the_textbook_page_has_a_pinned_verdict(repository, pin
         verdicts[at(name, model_of(name).expected.found_at)] = "violated"
     page = (repository / "docs/explanation/theory.md").read_text()
     commands = COMMAND.findall(page)
-    # a sweep over several values has several verdicts
+    # Parameter sweeps are excluded, because they have several verdicts.
     assert len(commands) == len(re.findall(r"^    quorate check (?!.*\.\.)", page, re.MULTILINE)) > 20
-    for name, given, verdict in commands:
+    for name, options, verdict in commands:
         declared = model_of(name).parameters()
-        values = dict(item.split("=") for item in given.split() if item != "-p")
-        found = verdicts.get(at(name, {key: declared[key].parse(value) for key, value in values.items()}))
-        assert (name, given, found) == (name, given, verdict)
+        values = dict(item.split("=") for item in options.split() if item != "-p")
+        pinned_verdict = verdicts.get(at(name, {key: declared[key].parse(value) for key, value in values.items()}))
+        assert (name, options, pinned_verdict) == (name, options, verdict)

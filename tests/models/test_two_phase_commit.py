@@ -1,4 +1,4 @@
-"""Two-phase commit, beside what `test_expected.py` pins."""
+"""Two-phase commit: reachable outcomes and state size."""
 
 from quorate_models.two_phase_commit import TwoPhaseCommit
 
@@ -9,8 +9,8 @@ def test_both_outcomes_are_reached(brute_force):
     assert not space.violated
 
 
-def test_a_state_of_nine_participants_is_one_word():
-    """Two bits for each resource manager, two for the manager, a bit for each that it knows, a bit for each message."""
+def test_state_of_nine_participants_fits_in_one_word():
+    """Two bits per resource manager, two for the coordinator, one per participant known prepared, one per message."""
     model = TwoPhaseCommit(resource_managers=9)
     bits = sum((kind.cardinality - 1).bit_length() for kind in model.variables.values())
     assert bits == 2 * 9 + 2 + 9 + 11

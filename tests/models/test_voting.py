@@ -1,4 +1,4 @@
-"""Voting and consensus, beside what `test_expected.py` pins: that each refines the next, as the TLA+ modules state."""
+"""Paxos refines Voting, and Voting refines Consensus, as Lamport's TLA+ modules state."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from quorate_models.voting import Consensus, PaxosVotes, Voting, VotingChooses
 
 
 def votes_and_promises(voting, state):
-    """The state of Voting that a state of Paxos stands for (the definition of `votes` in Lamport's module Paxos)."""
+    """Map a Paxos state to a Voting state (the definition of `votes` in Lamport's module Paxos)."""
     votes = {str(a): [] for a in state.promised}
     for message in state.to_data()["network"]["#set"]:
         if message["tag"] == "Accepted":
@@ -23,7 +23,7 @@ def votes_and_promises(voting, state):
 
 
 def chosen_values(model):
-    """The map from states of Voting to those of Consensus (the definition of `chosen` in Lamport's module Voting)."""
+    """Return the refinement mapping from Voting to Consensus (`chosen` in Lamport's module Voting)."""
 
     def stands_for(consensus, state):
         chosen = [str(v) for v in model.types["Value"] if model.at(state).chosen(v)]
@@ -33,28 +33,28 @@ def chosen_values(model):
 
 
 def strangers(model, abstract, stands_for):
-    """The steps of a model that stand for neither a step of the abstract one nor for nothing."""
+    """Return the steps of `model` that map to neither a step of `abstract` nor a stuttering step."""
     steps = {}
     level = model.initial_states()
-    seen, found, real = set(level), [], 0
+    seen, violations, non_stuttering = set(level), [], 0
     assert {stands_for(abstract, state) for state in level} <= set(abstract.initial_states())
     while level:
         following = []
         for old in level:
-            above = stands_for(abstract, old)
-            if above not in steps:
-                steps[above] = {step.state for step in abstract.transitions(above)}
+            mapped = stands_for(abstract, old)
+            if mapped not in steps:
+                steps[mapped] = {step.state for step in abstract.transitions(mapped)}
             for step in model.transitions(old):
                 new = stands_for(abstract, step.state)
-                real += new != above
-                if new != above and new not in steps[above]:
-                    found.append(step)
+                non_stuttering += new != mapped
+                if new != mapped and new not in steps[mapped]:
+                    violations.append(step)
                 if step.state not in seen:
                     seen.add(step.state)
                     following.append(step.state)
         level = following
-    assert real
-    return found
+    assert non_stuttering
+    return violations
 
 
 SMALL = {"acceptors": 2, "values": 2, "ballots": 2}
@@ -63,28 +63,28 @@ LARGER = {"acceptors": 3, "values": 2, "ballots": 2}
 
 @pytest.mark.slow
 @pytest.mark.parametrize("parameters", [SMALL, pytest.param(LARGER, marks=pytest.mark.full)])
-def test_each_step_of_paxos_is_a_step_of_voting_or_none(parameters):
+def test_paxos_refines_voting(parameters):
     assert not strangers(Paxos(**parameters), Voting(**parameters), votes_and_promises)
 
 
 @pytest.mark.slow
-def test_an_acceptor_that_forgets_its_promise_does_not_refine_voting():
+def test_forgetful_acceptor_does_not_refine_voting():
     assert strangers(ForgetfulAcceptor(**SMALL), Voting(**SMALL), votes_and_promises)
 
 
 @pytest.mark.parametrize("parameters", [SMALL, pytest.param(LARGER, marks=pytest.mark.full)])
-def test_each_step_of_voting_is_a_step_of_consensus_or_none(parameters):
+def test_voting_refines_consensus(parameters):
     voting = Voting(**parameters)
     assert not strangers(voting, Consensus(values=2), chosen_values(voting))
 
 
 @pytest.mark.slow
-def test_the_checker_finds_the_same(cache):
+def test_checker_agrees_with_brute_force_refinement_check(cache):
     class ForgetfulVotes(ForgetfulAcceptor):
         properties = []
         refines_voting = refines(Voting, PaxosVotes.as_voting)
 
-    found = {
+    verdicts = {
         model: check(model(**SMALL), cache_dir=cache).verdict for model in (PaxosVotes, VotingChooses, ForgetfulVotes)
     }
-    assert [type(verdict) for verdict in found.values()] == [Holds, Holds, Violated]
+    assert [type(verdict) for verdict in verdicts.values()] == [Holds, Holds, Violated]

@@ -1,4 +1,4 @@
-"""Zab: the counts of a second text."""
+"""Zab, compared with an independent reference implementation."""
 
 import itertools
 from typing import NamedTuple
@@ -7,7 +7,7 @@ import pytest
 
 
 class Server(NamedTuple):
-    """`leads` is the server it follows, itself if it leads, None if it looks; `writing` a history not on disk yet."""
+    """`leads` is the server's leader (itself if leading, None if looking); `writing` is a history not yet on disk."""
 
     leads: int | None = None
     ready: bool = False
@@ -25,9 +25,9 @@ class System(NamedTuple):
 
 
 def second_text(servers, epochs, transactions, *, crashes=None):
-    """Zab on tuples, from the paper and not from the model: (distinct, generated, depth). With a number of crashes it
-    is the one that writes the epoch first, and what comes back is the states on the shortest trace to a loss, or None.
-    """
+    """Return (distinct, generated, depth) of Zab, implemented from the paper independently of the model. With
+    `crashes`, search the broken variant that persists the epoch before the history, and return the number of states in
+    a shortest trace that loses a committed transaction, or None."""
     everyone, broken = range(servers), crashes is not None
 
     def put(c, i, **changes):
@@ -114,17 +114,17 @@ def second_text(servers, epochs, transactions, *, crashes=None):
 
 
 @pytest.mark.full
-def test_the_pinned_counts_are_those_of_the_second_text(pinned):
+def test_pinned_counts_match_reference(pinned):
     entries = [entry for entry in pinned if entry["model"] == "zab"]
     assert entries
     for entry in entries:
         p = {"servers": 3, "max_epoch": 3, "transactions": 1} | entry["parameters"]
-        found = second_text(p["servers"], p["max_epoch"], p["transactions"])
-        assert found == (entry["distinct"], entry["generated"], entry["depth"])
+        counts = second_text(p["servers"], p["max_epoch"], p["transactions"])
+        assert counts == (entry["distinct"], entry["generated"], entry["depth"])
 
 
 @pytest.mark.full
-def test_a_committed_transaction_is_lost_in_as_many_steps(pinned):
+def test_lost_transaction_trace_length_matches_reference(pinned):
     [entry] = [e for e in pinned if e["model"] == "zab:EpochBeforeHistory" and e["verdict"] == "violated"]
     assert entry["parameters"] == {}
     assert entry["steps"] + 1 == second_text(3, 3, 1, crashes=1)
@@ -132,10 +132,10 @@ def test_a_committed_transaction_is_lost_in_as_many_steps(pinned):
 
 @pytest.mark.full
 @pytest.mark.parametrize(("epochs", "crashes"), [(2, 1), (3, 0)])
-def test_nothing_is_lost_in_two_epochs_or_without_a_crash(epochs, crashes):
+def test_losing_a_transaction_needs_three_epochs_and_a_crash(epochs, crashes):
     assert second_text(3, epochs, 1, crashes=crashes) is None
 
 
-def test_the_smallest_space_is_that_of_the_second_text(brute_force, model_of):
+def test_smallest_state_space_matches_reference(brute_force, model_of):
     space = brute_force(model_of("zab")(max_epoch=1, servers=2))
     assert (space.distinct, space.generated, space.depth) == second_text(2, 1, 1)

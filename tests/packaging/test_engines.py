@@ -1,23 +1,23 @@
-"""Every engine at work on the shipped models: `.ci/run` asks this of the newest Python that the machine has."""
+"""Smoke tests of every engine on the shipped models. `.ci/run` runs them on the newest available Python."""
 
 from xml.etree import ElementTree
 
 import pytest
 
 from quorate import check, prove
-from quorate.language.loading.finder import find_model, shipped_models, variants
-from quorate_reports.diagrams.sequence.diagram import sequence
-from quorate_reports.diagrams.sequence.svg import sequence_svg
+from quorate.language.loading.finder import find_model, find_variants, load_installed_models
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 
 pytestmark = pytest.mark.full
 
 
 def broken():
-    """Of each shipped model the first variant that breaks an invariant, if it has a formula: versions have none."""
-    for name, model in shipped_models():
+    """Yield each model's first variant that violates an invariant. Kafka's `Version` type has no SMT encoding."""
+    for name, model in load_installed_models():
         if name == "kafka":
             continue
-        for variant in variants(model):
+        for variant in find_variants(model):
             kinds = {prop.name: prop.kind for prop in variant.model_properties()}
             if kinds[variant.expected.property] == "invariant":
                 yield pytest.param(variant, id=f"{name}:{variant.__name__}")
@@ -25,14 +25,14 @@ def broken():
 
 
 @pytest.mark.parametrize("variant", list(broken())[:20])
-def test_a_broken_invariant_is_found_and_drawn_and_not_proved(variant):
-    wanted, model = variant.expected.property, variant(**variant.expected.found_at)
-    result = check(model).assert_violates(wanted)
-    assert f"{wanted} fails" in repr(result)
-    assert ElementTree.fromstring(sequence_svg(sequence(result.trace))).tag.endswith("svg")
-    assert not prove(model, properties=[wanted], query_time=2, max_time=3, explore_time=0.1)
+def test_violation_is_found_and_drawn_and_not_proved(variant):
+    property_name, model = variant.expected.property, variant(**variant.expected.found_at)
+    result = check(model).assert_violates(property_name)
+    assert f"{property_name} fails" in repr(result)
+    assert ElementTree.fromstring(sequence_to_svg(build_diagram(result.trace))).tag.endswith("svg")
+    assert not prove(model, properties=[property_name], query_time=2, max_time=3, explore_time=0.1)
 
 
 @pytest.mark.parametrize("name", ["two-phase-commit", "paxos", "lock-server", "gossip", "raft-election"])
-def test_an_invariant_is_proved(name):
+def test_shipped_model_is_proved(name):
     prove(find_model(name)).assert_proved()

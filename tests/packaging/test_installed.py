@@ -1,4 +1,4 @@
-"""Quorate as it is installed here: editable in the checkout, or (with QUORATE_WHEEL set) from that wheel."""
+"""The installed package: an editable checkout, or the wheel named by QUORATE_WHEEL."""
 
 import importlib
 import importlib.metadata
@@ -85,7 +85,7 @@ SHIPPED = [
 
 
 def quorate(*arguments: str, cwd: Path) -> subprocess.CompletedProcess[str]:
-    """Runs the installed command in another folder, with nothing but its installation to find its parts by."""
+    """Run the installed command in `cwd`, without the PYTHON* variables that could point it to the checkout."""
     script = Path(sysconfig.get_path("scripts")) / "quorate"
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
     environment["XDG_CACHE_HOME"] = str(cwd / "cache")
@@ -101,14 +101,14 @@ def quorate(*arguments: str, cwd: Path) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(("root", "package"), ROOTS.items())
-def test_a_package_is_imported_from_where_it_is_installed(repository, root, package):
-    found = Path(importlib.import_module(package).__file__).resolve()
+def test_package_is_imported_from_its_install_location(repository, root, package):
+    path = Path(importlib.import_module(package).__file__).resolve()
     from_wheel = "QUORATE_WHEEL" in os.environ
     home = Path(sysconfig.get_path("purelib")).resolve() if from_wheel else repository / root
-    assert found == home / package / "__init__.py"
+    assert path == home / package / "__init__.py"
 
 
-def test_the_installed_version_is_the_declared_one(repository):
+def test_installed_version_matches_pyproject(repository):
     declared = tomllib.loads((repository / "pyproject.toml").read_text())["project"]["version"]
     assert importlib.metadata.version("quorate-checker") == declared
 
@@ -120,7 +120,7 @@ def test_the_shipped_models_are_all_registered():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", SHIPPED)
-def test_a_shipped_name_loads_a_model(name):
+def test_entry_point_loads_a_model(name):
     from quorate import Model
 
     [entry] = importlib.metadata.distribution("quorate-checker").entry_points.select(group="quorate.models", name=name)
@@ -135,7 +135,7 @@ def test_the_command_lists_every_shipped_model_from_another_folder(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_command_is_a_module_too(tmp_path):
+def test_command_runs_with_python_dash_m(tmp_path):
     done = subprocess.run([sys.executable, "-m", "quorate", "--version"], cwd=tmp_path, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     assert done.stdout == quorate("--version", cwd=tmp_path).stdout
@@ -148,7 +148,7 @@ def test_the_command_checks_a_shipped_model_from_another_folder(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_schemas_are_there_from_another_folder(tmp_path):
+def test_schemas_are_available_from_another_folder(tmp_path):
     for command in ("check", "show"):
         assert quorate(command, "--format", "schema", cwd=tmp_path).returncode == 0
 
@@ -163,9 +163,9 @@ def test_importing_the_language_loads_no_engine():
 
 
 @pytest.mark.slow
-def test_the_first_check_loads_only_what_it_needs(tmp_path):
-    """What other commands need is installed too, and costs those nothing that do not use it."""
-    others = {
+def test_check_does_not_import_unneeded_dependencies(tmp_path):
+    """Dependencies of other commands must not slow down `new` and `check`."""
+    unneeded = {
         "graphviz",
         "hypothesis",
         "jinja2",
@@ -185,11 +185,11 @@ def test_the_first_check_loads_only_what_it_needs(tmp_path):
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True, cwd=tmp_path)
     loaded = set(done.stdout.splitlines()[-1].split())
     assert "llvmlite" in loaded
-    assert others & loaded == set()
+    assert unneeded & loaded == set()
 
 
-def test_a_shipped_model_loads_no_textbook():
-    """Its promises are for models of one's own. They are loaded when one is named; a shell completes them."""
+def test_textbook_properties_are_imported_lazily():
+    """The textbook properties are for users' models. They load on first use, but `dir()` lists them for completion."""
     program = """if True:
         import sys, quorate_invariants
         from quorate_models import two_phase_commit

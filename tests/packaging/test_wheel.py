@@ -1,4 +1,4 @@
-"""What is inside the wheel. With QUORATE_WHEEL set, that file is opened; else one is built, without a network."""
+"""The contents of the wheel. The tests use the file named by QUORATE_WHEEL, or else build one offline."""
 
 import configparser
 import os
@@ -21,7 +21,6 @@ ROOTS = {
 
 @pytest.fixture(scope="module")
 def wheel(repository, tmp_path_factory):
-    """The wheel, open for reading."""
     if given := os.environ.get("QUORATE_WHEEL"):
         path = Path(given)
     else:
@@ -45,14 +44,14 @@ def metadata_file(wheel: zipfile.ZipFile, name: str) -> str:
 
 
 @pytest.mark.slow
-def test_nothing_but_the_four_packages_is_at_the_top_level(wheel):
+def test_top_level_contains_only_the_four_packages(wheel):
     top = {path.split("/")[0] for path in wheel.namelist()}
     assert {name for name in top if not name.endswith(".dist-info")} == set(ROOTS.values())
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("root", "package"), ROOTS.items())
-def test_every_file_of_a_package_is_in_the_wheel_and_no_other(wheel, repository, root, package):
+def test_wheel_contains_exactly_the_package_files(wheel, repository, root, package):
     files = (path.relative_to(repository / root) for path in (repository / root / package).rglob("*") if path.is_file())
     expected = {path.as_posix() for path in files if "__pycache__" not in path.parts}
     assert {f"{package}/__init__.py", f"{package}/py.typed"} <= expected
@@ -60,7 +59,7 @@ def test_every_file_of_a_package_is_in_the_wheel_and_no_other(wheel, repository,
 
 
 @pytest.mark.slow
-def test_the_entry_points_are_the_declared_ones(wheel, project):
+def test_entry_points_match_pyproject(wheel, project):
     entry_points = configparser.ConfigParser(delimiters="=")
     entry_points.optionxform = str
     entry_points.read_string(metadata_file(wheel, "entry_points.txt"))
@@ -70,7 +69,7 @@ def test_the_entry_points_are_the_declared_ones(wheel, project):
     }
 
 
-def test_the_metadata_say_name_version_python_licence_and_what_it_is(wheel, project):
+def test_metadata_has_name_version_python_and_license(wheel, project):
     metadata = HeaderParser().parsestr(metadata_file(wheel, "METADATA"))
     assert metadata["Name"] == "quorate-checker"
     assert metadata["Version"] == project["version"]

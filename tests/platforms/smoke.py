@@ -67,7 +67,7 @@ def family(process):
 
 @contextmanager
 def running(*words):
-    """Start a command, and kill it at the end."""
+    """Start a command, and kill it on leaving the context."""
     with subprocess.Popen([*QUORATE, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:
             yield process
@@ -92,11 +92,11 @@ def check():
     result = report("check", "jobs.py", code=SAFETY)
     same((result["trace"]["property"], result["levels"]), ("charged_once", [1, 2, 3, 1, 3, 1]))
     same(result["files"][0], "quorate-out/jobs/charged_once.trace.json")
-    # large enough to grow the index and to commit memory several times
+    # Large enough to grow the index and to commit memory several times.
     result = report("check", "two-phase-commit", "-p", "resource_managers=7", "--no-symmetry", "--no-z3")
     same(result["states"]["distinct"], 296_448)
     same(report("check", "two-phase-commit", "--max-memory", "1M", code=INCONCLUSIVE)["verdict"], "inconclusive")
-    limit = run([sys.executable, "-c", "from quorate.search.limits import *; print(memory_to_use())"], 0)
+    limit = run([sys.executable, "-c", "from quorate.search.limits import *; print(default_memory_limit())"], 0)
     assert 0 < int(limit) < psutil.virtual_memory().total
 
 
@@ -107,7 +107,7 @@ def text():
     trace = Path(result["files"][0]).read_bytes()
     same(json.loads(trace)["source"]["place"], "my models/counter.py")
     assert b"\r" not in trace
-    # Windows gives redirected output this encoding
+    # Windows uses this encoding for redirected output.
     drawing = run([*QUORATE, "show", "--format", "svg"], HOLDS, env=os.environ | {"PYTHONIOENCODING": "cp1252"})
     assert "erhöhen" in "".join(ElementTree.fromstring(drawing).itertext())
     shown = quorate("show")
@@ -135,7 +135,7 @@ def store():
     ]
     with running(*search) as process:
         wait_until(lambda: Path("killed/levels.json").exists() or process.poll() is not None)
-        # it keeps its lock, and takes no processor time
+        # A suspended search keeps its lock and uses no CPU time.
         for member in family(process):
             member.suspend()
         quorate(*search, "--resume", "--max-depth", "1", code=USAGE)
@@ -171,7 +171,7 @@ def schedules():
     same(re.findall(r"FAILED races.py::(\w+)", output), ["test_threads_unguarded", "test_tasks_unguarded"])
     assert "2 failed, 3 passed" in output, output
     assert "is interrupted for 0.1 s (run 9 of 300, seed 1)" in output, output
-    # the printed command replays that one schedule; in cmd its exit code is that of unsetting the variable
+    # The printed command replays one schedule. In cmd.exe its exit code comes from unsetting the variable.
     again = re.search(r"again: (.*QUORATE_SCHEDULE.*)", output)[1].strip().replace("pytest ", pytest)
     output = subprocess.run(again, input=b"", capture_output=True, shell=True, check=False).stdout.decode(
         errors="replace"
@@ -214,7 +214,7 @@ def mcp():
 
 @step
 def baseline():
-    """The stored baseline, which Linux wrote, passes; and this system writes the same bytes, which so pass there."""
+    """Check that the baseline written on Linux passes here, and that this system writes identical bytes."""
     stored = Path("quorate.lock").read_bytes()
     quorate("test")
     Path("quorate.lock").unlink()

@@ -1,4 +1,4 @@
-"""Who may import whom: models → invariants → checker, reports → checker, and each heavy library in one place only."""
+"""Import layering: models → invariants → checker, reports → checker, and confinement of heavy libraries."""
 
 import ast
 import functools
@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.codegen.kernel import EMITTERS
+from quorate.codegen.kernel import CODEGEN_PACKAGES
 
 # Each source root holds one package.
 ROOTS = {
@@ -24,7 +24,7 @@ ROOTS = {
     "reports": "quorate_reports",
 }
 
-# The packages of ours that a package may import beside itself.
+# The other Quorate packages that each package may import.
 MAY_IMPORT = {
     "quorate": set(),
     "quorate_invariants": {"quorate"},
@@ -35,13 +35,13 @@ PACKAGES = (
     "models use invariants and the checker; invariants and reports use the checker; the checker uses none of them"
 )
 
-# The folders of a package: each may import those before it. Those on one line do not know each other.
+# The layers of each package. A folder may import earlier layers, but not other folders of its own layer.
 FLOORS = {
     "quorate": ["data", "host", "language", "compiler", "codegen, smt, execution", "search", "analyses"],
     "quorate_reports": ["text", "diagrams, formats", "html, cli", "commands", "agents"],
 }
 
-# The only places that may import a library: nobody else waits until it is loaded, or needs it to be installed.
+# The only packages that may import each library, so that other code neither loads nor requires it.
 CONFINED = {
     "z3": ("quorate.smt", "quorate.analyses", "quorate.search.symmetry"),
     "llvmlite": ("quorate.codegen",),
@@ -53,7 +53,7 @@ CONFINED = {
 
 @dataclass(frozen=True)
 class Import:
-    """That a module of ours imports another module. `importer` and `imported` are dotted names."""
+    """One import in a Quorate module. `importer` and `imported` are dotted names."""
 
     importer: str
     imported: str
@@ -61,7 +61,7 @@ class Import:
 
 
 def imported_names(node: ast.AST, importer_package: str) -> list[str]:
-    """The dotted names that one syntax node imports: statements, and calls with a literal name."""
+    """Return the dotted names that an import statement, or an import call with a literal name, imports."""
     match node:
         case ast.Import(names=names):
             return [alias.name for alias in names]
@@ -80,8 +80,7 @@ def imported_names(node: ast.AST, importer_package: str) -> list[str]:
 
 @functools.cache
 def imports_of(text: bytes, importer_package: str) -> list[tuple[str, int, bool]]:
-    """What a module imports: the dotted name, the line, and whether a statement does so that is not for type checking
-    alone."""
+    """Return (dotted name, line, is a statement outside TYPE_CHECKING) for each import in a module."""
     nodes = list(ast.walk(ast.parse(text)))
     guards = [node for node in nodes if isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)]
     guarded = {id(inner) for guard in guards for inner in ast.walk(guard)}
@@ -93,9 +92,9 @@ def imports_of(text: bytes, importer_package: str) -> list[tuple[str, int, bool]
 
 
 def all_imports(repository: Path) -> Iterator[Import]:
-    """Every import in the four packages, also those inside functions and under TYPE_CHECKING.
+    """Yield every import in the four packages, including those inside functions and under TYPE_CHECKING.
 
-    Raises AssertionError when a package is missing, so that nothing is checked vacuously.
+    Raises AssertionError if a package is missing, so that no test passes vacuously.
     """
     for root, package in ROOTS.items():
         assert (repository / root / package / "__init__.py").is_file(), f"no package {root}/{package}"
@@ -113,7 +112,7 @@ def within(module: str, package: str) -> bool:
 
 
 def broken_rule(importer: str, imported: str) -> str | None:
-    """The rule that an import breaks, in words."""
+    """Describe the rule that an import breaks, or return None."""
     ours, theirs = importer.split("."), imported.split(".")
     if theirs[0] in CONFINED:
         homes = CONFINED[theirs[0]]
@@ -126,36 +125,36 @@ def broken_rule(importer: str, imported: str) -> str | None:
         return None if theirs[0] in MAY_IMPORT[ours[0]] else PACKAGES
     floors = FLOORS.get(ours[0], [])
     height = {folder: number for number, floor in enumerate(floors) for folder in floor.split(", ")}
-    here, there = (height.get(".".join(name[1:2]), len(floors)) for name in (ours, theirs))
-    if here > there or ours[1:2] == theirs[1:2] or here == there == len(floors):
+    importer_layer, imported_layer = (height.get(".".join(name[1:2]), len(floors)) for name in (ours, theirs))
+    if importer_layer > imported_layer or ours[1:2] == theirs[1:2] or importer_layer == imported_layer == len(floors):
         return None
     return f"in {ours[0]} a folder imports only what stands before it: {'; '.join(floors)}"
 
 
 def violations(repository: Path) -> list[str]:
-    """Each import that breaks a rule, as `place: importer imports imported: rule`."""
+    """Return a `place: importer imports imported: rule` line for each import that breaks a rule."""
     imports = [(item, broken_rule(item.importer, item.imported)) for item in all_imports(repository)]
     return [f"{item.place}: {item.importer} imports {item.imported}: {rule}" for item, rule in imports if rule]
 
 
 def modules_imported(repository: Path, *, for_types: bool = False) -> dict[str, set[str]]:
-    """The modules of ours that each module imports when it runs, inside functions too, or also for type checkers."""
+    """Return the import graph of Quorate's modules. `for_types` adds type-checking and dynamic imports."""
     paths = {
         ".".join(path.relative_to(repository / root).with_suffix("").parts).removesuffix(".__init__"): path
         for root in ROOTS
         for path in (repository / root).rglob("*.py")
     }
-    found = {}
+    graph = {}
     for name, path in paths.items():
         package = name if path.stem == "__init__" else name.rpartition(".")[0]
         modules = [module for module, _, runs in imports_of(path.read_bytes(), package) if runs or for_types]
         named = {module if module in paths else module.rpartition(".")[0] for module in modules}
-        found[name] = named & paths.keys() - {name}
-    return found
+        graph[name] = named & paths.keys() - {name}
+    return graph
 
 
 def cycles(imports: dict[str, set[str]]) -> Iterator[list[str]]:
-    """Modules that import each other, by whatever detour, as sorted lists."""
+    """Yield each strongly connected component that contains a cycle, as a sorted list."""
     reached = {}
     for start in imports:
         seen, todo = set(), [start]
@@ -164,19 +163,21 @@ def cycles(imports: dict[str, set[str]]) -> Iterator[list[str]]:
                 seen.add(module)
                 todo.append(module)
         reached[start] = seen
-    tied = {frozenset({two for two in reached[one] if one in reached[two]}) for one in imports if one in reached[one]}
-    yield from sorted(map(sorted, tied))
+    components = {
+        frozenset({two for two in reached[one] if one in reached[two]}) for one in imports if one in reached[one]
+    }
+    yield from sorted(map(sorted, components))
 
 
 def canonical(distribution: str) -> str:
-    """The name of a distribution as package indexes compare it."""
+    """Normalize a distribution name as package indexes do (PEP 503)."""
     return re.sub(r"[-_.]+", "-", distribution).lower()
 
 
 def undeclared(repository: Path) -> set[str]:
-    """Top-level modules that the four packages import and that no declared dependency provides."""
+    """Return the imported top-level modules that no declared dependency provides."""
     project = tomllib.loads((repository / "pyproject.toml").read_text())["project"]
-    # what only one command needs is an extra of that name; `dev` is for us
+    # A dependency of a single command is an extra named after it; `dev` is for development only.
     extras = [wanted for name, wanted in project.get("optional-dependencies", {}).items() if name != "dev"]
     needed = itertools.chain(project["dependencies"], *extras)
     declared = {canonical(re.match(r"[\w.-]+", requirement)[0]) for requirement in needed}
@@ -187,54 +188,54 @@ def undeclared(repository: Path) -> set[str]:
 
 
 @pytest.mark.slow
-def test_imports_keep_to_the_layers(repository):
+def test_imports_respect_layering(repository):
     assert violations(repository) == []
 
 
 def between_folders(imports: dict[str, set[str]], package: str) -> dict[str, set[str]]:
-    """The same for what lies in a package: its folders and loose modules, and which of them each imports."""
-    found: dict[str, set[str]] = {}
+    """Collapse the import graph to the direct subpackages and modules of `package`."""
+    graph: dict[str, set[str]] = {}
     inside = {name: name.removeprefix(f"{package}.").split(".")[0] for name in imports if within(name, package)}
     for module, folder in inside.items():
         if module != package:
-            found.setdefault(folder, set()).update(inside[name] for name in imports[module] & inside.keys() - {package})
-            found[folder].discard(folder)
-    return found
+            graph.setdefault(folder, set()).update(inside[name] for name in imports[module] & inside.keys() - {package})
+            graph[folder].discard(folder)
+    return graph
 
 
 @pytest.mark.slow
-def test_no_modules_import_each_other(repository):
-    """Nobody can read one of them alone."""
+def test_no_import_cycles(repository):
+    """A module in an import cycle cannot be understood in isolation."""
     imports = modules_imported(repository, for_types=True)
     assert list(cycles(imports)) == []
     packages = {name.rpartition(".")[0] for name in imports} - {""}
     assert {"quorate.analyses", "quorate.search"} <= packages
-    assert {package: tied for package in packages if (tied := [*cycles(between_folders(imports, package))])} == {}
+    assert {
+        package: components for package in packages if (components := [*cycles(between_folders(imports, package))])
+    } == {}
 
 
-def test_each_folder_has_its_floor(repository):
+def test_every_folder_is_assigned_a_layer(repository):
     for root, package in ROOTS.items():
         if package in FLOORS:
             folders = {path.parent.name for path in (repository / root / package).glob("*/__init__.py")}
             assert folders == {folder for floor in FLOORS[package] for folder in floor.split(", ")}
 
 
-def test_a_question_has_one_name(repository):
-    """Whoever changes `chance` opens the two folders of that name. Only `explore` and `new` have no engine of their
-    own."""
-    answered, worded = (
+def test_analysis_and_command_folders_have_matching_names(repository):
+    """Only `explore` and `new` have no analysis of their own."""
+    analyses, commands = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
-    assert worded - answered == {"explore", "new"}
-    assert answered <= worded
+    assert commands - analyses == {"explore", "new"}
+    assert analyses <= commands
 
 
-def test_a_test_lies_where_its_source_does(repository):
-    """Whoever changes a folder runs the tests in the folder of the same name."""
-    own = {"conformance", "models", "packaging", "project", "released", "robustness"}
+def test_test_folders_mirror_source_folders(repository):
+    standalone = {"conformance", "models", "packaging", "project", "released", "robustness"}
     folders = {path.parent.relative_to(repository / "tests") for path in (repository / "tests").rglob("test_*.py")}
-    mirrored = {folder for folder in folders if folder.parts[0] not in own}
+    mirrored = {folder for folder in folders if folder.parts[0] not in standalone}
     assert len(mirrored) > 20
     assert [
         f"tests/{folder}"
@@ -244,21 +245,21 @@ def test_a_test_lies_where_its_source_does(repository):
 
 
 @pytest.mark.slow
-def test_kept_code_is_not_used_when_what_it_was_made_by_has_changed(repository):
-    """The order of values is that of `quorate.language`. Machine code that was kept did not depend on that package, so
-    a mistake that was mended there would have stayed in the caches of users."""
+def test_code_cache_key_covers_all_emitter_dependencies(repository):
+    """Regression: the cache key of machine code omitted `quorate.language`, which defines the order of values, so a fix
+    there would not have invalidated users' caches."""
     imports = modules_imported(repository)
-    makers = {}
+    emitters = {}
     for path in (repository / "checker/quorate").rglob("*.py"):
         for node in ast.walk(ast.parse(path.read_bytes())):
-            if isinstance(node, ast.Call) and ast.unparse(node.func) == "emitter_digest":
+            if isinstance(node, ast.Call) and ast.unparse(node.func) == "codegen_digest":
                 module = ".".join(path.relative_to(repository / "checker").with_suffix("").parts)
-                makers[module] = {*EMITTERS, *(ast.literal_eval(argument) for argument in node.args)}
-    assert makers.keys() >= {name for name in imports if "quorate.codegen.llvm.jit" in imports[name]} - {
-        "quorate.codegen.llvm.lookup_tables"  # it has the name of a function from there
+                emitters[module] = {*CODEGEN_PACKAGES, *(ast.literal_eval(argument) for argument in node.args)}
+    assert emitters.keys() >= {name for name in imports if "quorate.codegen.llvm.jit" in imports[name]} - {
+        "quorate.codegen.llvm.lookup_tables"  # imports only a function name
     }
-    for maker, folders in makers.items():
-        needed, todo = {maker}, [maker]
+    for emitter, folders in emitters.items():
+        needed, todo = {emitter}, [emitter]
         while todo:
             more = imports[todo.pop()] - needed
             needed |= more
@@ -267,16 +268,16 @@ def test_kept_code_is_not_used_when_what_it_was_made_by_has_changed(repository):
         assert [name for name in sorted(needed) if name.count(".") > 1 and not name.startswith(covered)] == []
 
 
-def test_a_cycle_is_found():
+def test_cycle_finder_detects_cycles():
     assert list(cycles({"a": {"b"}, "b": {"c"}, "c": {"b"}, "d": {"a", "d"}})) == [["b", "c"], ["d"]]
 
 
 @pytest.mark.slow
-def test_every_import_is_of_a_declared_dependency(repository):
+def test_every_imported_library_is_declared(repository):
     assert undeclared(repository) == set()
 
 
-def test_each_source_root_holds_its_package_and_nothing_else_python_sees(repository):
+def test_each_source_root_contains_only_its_package(repository):
     for root, package in ROOTS.items():
         children = {path.name for path in (repository / root).iterdir() if path.is_dir() or path.suffix == ".py"}
         assert children - {"__pycache__"} == {package}, root
@@ -284,7 +285,6 @@ def test_each_source_root_holds_its_package_and_nothing_else_python_sees(reposit
 
 @pytest.fixture
 def tree(tmp_path):
-    """A checkout with four empty packages."""
     for root, package in ROOTS.items():
         (tmp_path / root / package).mkdir(parents=True)
         (tmp_path / root / package / "__init__.py").touch()
@@ -347,12 +347,12 @@ def test_a_planted_violation_is_caught(tree, path, text):
         ("checker/quorate/good.py", "import quorate_models_of_someone_else"),
     ],
 )
-def test_what_is_allowed_is_not_caught(tree, path, text):
+def test_allowed_import_is_not_reported(tree, path, text):
     plant(tree, path, text)
     assert violations(tree) == []
 
 
-def test_a_missing_package_is_no_success(tree):
+def test_missing_package_fails_the_layering_check(tree):
     (tree / "reports/quorate_reports/__init__.py").unlink()
     with pytest.raises(AssertionError, match="quorate_reports"):
         violations(tree)
@@ -368,7 +368,7 @@ def test_an_undeclared_dependency_is_caught(tree):
 
 
 def test_a_star_import_loads_no_engine():
-    """`from quorate import *`, which stands above many a model, once took half a second, for z3 and Hypothesis."""
+    """Regression: `from quorate import *` took half a second, because it loaded z3 and Hypothesis."""
     heavy = {"z3", "numpy", "hypothesis", "llvmlite", "pytest", "asyncio", "multiprocessing"}
     code = f"from quorate import *; import sys; print(Model.__name__, *{heavy} & set(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], check=True, capture_output=True, text=True)

@@ -1,4 +1,4 @@
-"""Every link from a page of the repository to another file leads somewhere."""
+"""Relative links and file names in the Markdown pages refer to files that exist."""
 
 import re
 import subprocess
@@ -7,7 +7,7 @@ LINK = re.compile(r"\]\((?!https?:|mailto:|#)([^)#\s]+)(?:#[^)]*)?\)")
 NAMED = re.compile(r"`([a-z][a-z0-9_./-]*(?:\.py|/))`")
 
 
-def test_links_lead_somewhere(repository):
+def test_relative_links_resolve(repository):
     listed = subprocess.run(["git", "ls-files", "*.md"], cwd=repository, capture_output=True, text=True, check=True)
     pages = [repository / name for name in listed.stdout.splitlines()]
     links = [(page, link) for page in pages if page.exists() for link in LINK.findall(page.read_text())]
@@ -17,14 +17,14 @@ def test_links_lead_somewhere(repository):
     ] == []
 
 
-def test_files_that_a_page_names_are_there(repository):
-    """A file is named by the end of its path. Whoever moves one finds the pages that send people to it."""
+def test_files_mentioned_in_docs_exist(repository):
+    """A page may refer to a file by any suffix of its path. This catches references left stale by a move."""
     listed = subprocess.run(["git", "ls-files"], cwd=repository, capture_output=True, text=True, check=True)
     files = [f"/{name}" for name in listed.stdout.splitlines()]
-    ends = {name[at:] for name in files for at in range(len(name)) if name[at] == "/"}
-    folders = {name[: at + 1] for name in ends for at in range(1, len(name)) if name[at] == "/"}
+    suffixes = {name[at:] for name in files for at in range(len(name)) if name[at] == "/"}
+    folders = {name[: at + 1] for name in suffixes for at in range(1, len(name)) if name[at] == "/"}
     pages = [repository / name for name in ("CONTRIBUTING.md", "docs/architecture.md", "docs/warts.md")]
     pages += (repository / "docs" / "decisions").glob("*.md")
-    named = [(page, name) for page in pages for name in NAMED.findall(page.read_text())]
-    assert len(named) > 100
-    assert [f"{page.name}: {name}" for page, name in named if f"/{name}" not in ends | folders] == []
+    mentions = [(page, name) for page in pages for name in NAMED.findall(page.read_text())]
+    assert len(mentions) > 100
+    assert [f"{page.name}: {name}" for page, name in mentions if f"/{name}" not in suffixes | folders] == []

@@ -1,9 +1,9 @@
-"""What commands gave when a release was recorded, and whether they still do.
+"""Recording of a release's command results, and comparison of current results with them.
 
     python tests/released/answers.py tests/released/RELEASE QUORATE
 
-runs each line of `commands.txt` in a copy of `project`, and writes `answers.json`: the exit code, and the JSON if there
-is some. Only a release that is new is recorded.
+This runs each line of `commands.txt` in a copy of `project`, and writes the exit codes and any JSON output to
+`answers.json`. Record only new releases.
 """
 
 import json
@@ -21,29 +21,29 @@ WORDS = {
     "memory_bytes", "message", "not_said", "place", "reason", "reasons", "reproduce", "says", "seconds", "text",
     "total", "tried", "warnings",
 }  # fmt: skip
-"""Keys whose values may change: what is said for a reader, and what a machine takes."""
+"""JSON keys whose values may change: human-readable text and machine-dependent measurements."""
 
 
 def commands(release: Path) -> list[str]:
-    """What was typed."""
+    """Return the command lines in a release's `commands.txt`."""
     lines = (release / "commands.txt").read_text(encoding="utf-8").splitlines()
     return [line for line in lines if line and not line.startswith("#")]
 
 
 def without_words(value: Any, key: str = "") -> Any:
-    """JSON without what may change."""
+    """Replace the JSON values that may change with None."""
     if key in WORDS:
         return None
     match value:
         case dict():
-            return {name: without_words(one, name) for name, one in value.items()}
+            return {name: without_words(item, name) for name, item in value.items()}
         case list():
-            return [without_words(one) for one in value]
+            return [without_words(item) for item in value]
     return value
 
 
 def lacking(old: Any, new: Any, at: str = "") -> Iterator[str]:
-    """What JSON once had and has no longer, or has otherwise. It may have more."""
+    """Yield a message for each value in `old` that is missing or different in `new`. Additions are allowed."""
     match old, new:
         case dict(), dict():
             for name, value in old.items():
@@ -61,17 +61,17 @@ def lacking(old: Any, new: Any, at: str = "") -> Iterator[str]:
 
 
 def record(release: Path, quorate: str) -> None:
-    """Write the answers of a release."""
-    found = {}
+    """Run a release's commands and write its `answers.json`."""
+    results = {}
     for line in commands(release):
         with tempfile.TemporaryDirectory() as folder:
             project = shutil.copytree(release / "project", Path(folder) / "project")
             words = [quorate, *shlex.split(line)]
             done = subprocess.run(words, cwd=project, capture_output=True, text=True, check=False)
-        found[line] = {"exit": done.returncode}
+        results[line] = {"exit": done.returncode}
         if "--format json" in line:
-            found[line]["json"] = without_words(json.loads(done.stdout))
-    (release / "answers.json").write_text(json.dumps(found, indent=1, ensure_ascii=False) + "\n", encoding="utf-8")
+            results[line]["json"] = without_words(json.loads(done.stdout))
+    (release / "answers.json").write_text(json.dumps(results, indent=1, ensure_ascii=False) + "\n", encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -1,3 +1,3 @@
-"""What is in the projects of earlier releases is run by `test_projects.py`."""
+"""Excludes the projects of earlier releases from collection; `test_projects.py` runs them."""
 
 collect_ignore_glob = ["*/project"]

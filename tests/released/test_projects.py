@@ -1,7 +1,7 @@
-"""The projects of earlier releases: what was typed, stored and programmed then still does what it did.
+"""Backward compatibility: the commands, stored files and Python code of earlier releases' projects still work.
 
-Each release has a folder, which is never edited. `answers.py` says how a release is recorded. Half of what people typed
-once gave an error, since commands and formats had changed, and nothing here knew what was promised.
+Each release has a folder, recorded with `answers.py` and never edited. Regression: changes to commands and formats once
+broke half of the command lines in use, and no test noticed.
 """
 
 import json
@@ -23,7 +23,7 @@ RELEASES = sorted(path.parent for path in HERE.glob("*/answers.json"))
 TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"](release)]
 
 
-def test_all_releases_are_here():
+def test_known_releases_are_recorded():
     assert {release.name for release in RELEASES} >= {"8754821", "b837b05", "86bd0b6"}
 
 
@@ -36,7 +36,7 @@ def test_additions_are_compatible_and_removals_are_not():
 
 @pytest.fixture
 def project(request, tmp_path, monkeypatch):
-    """A copy of the project of a release, as the current folder."""
+    """A copy of a release's project, set as the working directory."""
     folder = shutil.copytree(request.param / "project", tmp_path / "project")
     monkeypatch.chdir(folder)
     return folder
@@ -46,18 +46,18 @@ def project(request, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("project", "line"), TYPED, indirect=["project"], ids=[f"{release.name}: {line}" for release, line in TYPED]
 )
-def test_what_was_typed(project, line, request, capsys):
+def test_recorded_command_gives_compatible_result(project, line, request, capsys):
     release = request.node.callspec.params["project"]
-    known = json.loads((release / "answers.json").read_text())[line]
-    assert run(shlex.split(line)) == known["exit"]
-    if "json" in known:
-        assert list(ANSWERS["lacking"](known["json"], json.loads(capsys.readouterr().out))) == []
+    recorded = json.loads((release / "answers.json").read_text())[line]
+    assert run(shlex.split(line)) == recorded["exit"]
+    if "json" in recorded:
+        assert list(ANSWERS["lacking"](recorded["json"], json.loads(capsys.readouterr().out))) == []
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("project", RELEASES, indirect=True, ids=lambda release: release.name)
-def test_what_was_programmed(project):
-    # pytest in pytest would take over the modules of this one
+def test_recorded_python_tests_still_pass(project):
+    # Use a subprocess, because a nested pytest session would share this session's modules.
     done = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:xdist", "test_users.py"],
         env={**os.environ, "PYTEST_ADDOPTS": ""},

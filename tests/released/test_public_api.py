@@ -96,7 +96,7 @@ def command_api():
         yield f"command {name}"
         for option in dataclasses.fields(command.load()[1]):
             yield from (f"command {name} {flag}" for flag in option.metadata.get("flags", ()))
-    yield from (f"receipt kind {kind}" for kind in receipt_findings.KINDS.values())
+    yield from (f"receipt kind {kind}" for kind in receipt_findings.STORED_KINDS.values())
 
 
 def public_api():
@@ -121,7 +121,7 @@ def test_nothing_public_is_removed_or_renamed():
 
 
 def test_every_receipt_finding_has_a_stored_kind():
-    assert set(receipt_findings.KINDS) == set(typing.get_args(receipt_findings.Doubt))
+    assert set(receipt_findings.STORED_KINDS) == set(typing.get_args(receipt_findings.ReceiptFinding))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""A search that an earlier release left in a folder goes on, and counts what a search from the beginning counts.
+"""A search stored by an earlier release resumes and gives the same counts as a fresh search.
 
-`searches/format_N` are folders as a release wrote them when it stopped at a depth of 8; they are never edited. A
-comment in the checker once made every stored search unreadable.
+Each `searches/format_N` folder was written by a release that stopped at depth 8, and is never edited. Regression:
+changing a comment in the checker made every stored search unreadable.
 """
 
 import json
@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 
 import quorate
-from quorate.analyses.disk_search.format_1 import FirstFormat
+from quorate.analyses.disk_search.format_1 import Format1Reader
 from quorate.analyses.disk_search.format_2 import Format2Fingerprints
-from quorate.analyses.disk_search.resume_key import difference, identity
-from quorate.analyses.disk_search.search_directory import FORMAT
+from quorate.analyses.disk_search.resume_key import compute_resume_key, describe_mismatch
+from quorate.analyses.disk_search.search_directory import FORMAT_VERSION
 from quorate.compiler.compile import compile_model
-from quorate.compiler.fingerprint import Fingerprints
+from quorate.compiler.fingerprint import Fingerprinter
 from quorate.language.loading.finder import find_model
 
 SEARCHES = Path(__file__).with_name("searches")
@@ -24,20 +24,20 @@ FORMATS = sorted(SEARCHES.glob("format_*"), key=lambda folder: int(folder.name.r
 OPTIONS = {"deadlock": False, "keep_going": False, "symmetry": True}
 
 
-def test_each_format_has_a_search():
-    assert [folder.name for folder in FORMATS] == [f"format_{number}" for number in range(1, FORMAT + 1)]
+def test_every_format_version_has_a_stored_search():
+    assert [folder.name for folder in FORMATS] == [f"format_{number}" for number in range(1, FORMAT_VERSION + 1)]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("stored", FORMATS, ids=lambda folder: folder.name)
-def test_it_goes_on(stored, tmp_path):
+def test_stored_search_resumes(stored, tmp_path):
     folder = shutil.copytree(stored, tmp_path / "levels")
     model = find_model(str(SEARCHES / "post_office.py"))()
-    result, whole = quorate.check(model, store=folder, resume=True), quorate.check(model)
-    assert (result.states, result.levels, result.actions) == (whole.states, whole.levels, whole.actions)
-    assert (result.cuts, result.coverage) == (whole.cuts, whole.coverage)
-    assert [prop.verdict.name for prop in result.properties] == [prop.verdict.name for prop in whole.properties]
-    # none of its states was looked for again
+    result, fresh = quorate.check(model, store=folder, resume=True), quorate.check(model)
+    assert (result.states, result.levels, result.actions) == (fresh.states, fresh.levels, fresh.actions)
+    assert (result.cuts, result.coverage) == (fresh.cuts, fresh.coverage)
+    assert [prop.verdict.name for prop in result.properties] == [prop.verdict.name for prop in fresh.properties]
+    # The stored levels were reused unchanged.
     levels = list(stored.glob("level-*"))
     assert len(levels) == 8
     assert all((folder / path.name).read_bytes() == path.read_bytes() for path in levels)
@@ -57,19 +57,19 @@ EDITS = {
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("stored", FORMATS, ids=lambda folder: folder.name)
 @pytest.mark.parametrize("edit", EDITS)
-def test_only_the_search_of_the_same_model_goes_on(stored, edit, tmp_path):
+def test_only_semantic_model_edits_invalidate_a_stored_search(stored, edit, tmp_path):
     old, new, edited = EDITS[edit]
-    text = (SEARCHES / "post_office.py").read_text()
-    assert old in text
-    (tmp_path / "post_office.py").write_text(text.replace(old, new))
+    source = (SEARCHES / "post_office.py").read_text()
+    assert old in source
+    (tmp_path / "post_office.py").write_text(source.replace(old, new))
     model = find_model(str(tmp_path / "post_office.py"))()
     system = compile_model(model)
-    about = json.loads((stored / "search.json").read_text())
-    method = Format2Fingerprints if about.get("format") == 2 else Fingerprints
-    wanted = identity(model, system, model.model_properties(), OPTIONS, method)
-    if "format" in about:
-        why = difference(about, {**about, **wanted})
+    metadata = json.loads((stored / "search.json").read_text())
+    method = Format2Fingerprints if metadata.get("format") == 2 else Fingerprinter
+    current = compute_resume_key(model, system, model.model_properties(), OPTIONS, method)
+    if "format" in metadata:
+        mismatch = describe_mismatch(metadata, {**metadata, **current})
     else:
-        why = FirstFormat(stored, about, wanted, system).difference()
-    assert (why is None) == (edited is None)
-    assert edited is None or f": {edited}" in why
+        mismatch = Format1Reader(stored, metadata, current, system).describe_mismatch()
+    assert (mismatch is None) == (edited is None)
+    assert edited is None or f": {edited}" in mismatch

@@ -1,4 +1,4 @@
-"""What a model could call its variables in the first release, it can call them today."""
+"""Every variable name that a model could use in the first release is still allowed."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ TAKEN = {
     "unfit_initial_values",
     "variables",
 }
-"""The public names that each model had in the first release."""
+"""The public attributes of a model in the first release."""
 
 
 class Simple(Model):
@@ -61,7 +61,7 @@ class Counter(Model):
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_name_that_came_later_can_be_a_variable(tmp_path, name):
+def test_newer_model_attribute_name_can_be_a_variable(tmp_path, name):
     (tmp_path / "counter.py").write_text(COUNTER.format(name=name))
     counter = find_model(str(tmp_path / "counter.py"))
     result = check(counter)

@@ -1,4 +1,4 @@
-"""Results and traces to render, model files to check, and the command line in this process or in one of its own."""
+"""Fixtures for report tests: sample results and traces, model files, CLI subprocesses and a browser."""
 
 import os
 import shutil
@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Span
-from quorate.data.reasons.coverage_warnings import NeverHappened
+from quorate.data.reasons.coverage_warnings import UncoveredAction
 from quorate.data.reasons.inconclusive import LimitReached
-from quorate.data.reasons.unproved import FalseNearStart, NotInductive, QueryTimedOut
+from quorate.data.reasons.unproved import BaseCaseFails, NotInductive, QueryTimedOut
 from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import (
     ActionCoverage,
@@ -196,7 +196,7 @@ class Climb(Model):
 
 @pytest.fixture(autouse=True)
 def _apart(tmp_path, monkeypatch):
-    """Each test works in its own folder."""
+    """Run each test in its own directory, without terminal settings from the environment."""
     monkeypatch.chdir(tmp_path)
     for name in ("COLUMNS", "FORCE_COLOR", "NO_COLOR"):
         monkeypatch.delenv(name, raising=False)
@@ -204,21 +204,21 @@ def _apart(tmp_path, monkeypatch):
 
 @pytest.fixture
 def models(tmp_path):
-    """The file name of some small models, in the working folder."""
+    """The name of a file of small counter models in the working directory."""
     (tmp_path / "counters.py").write_text(MODELS)
     return "counters.py"
 
 
 @pytest.fixture
 def pairs():
-    """The file name of some small models to prove, in the working folder."""
+    """The name of a file of small models for proof tests in the working directory."""
     Path("pairs.py").write_text(PAIRS)
     return "pairs.py"
 
 
 @pytest.fixture
 def start():
-    """The command line as a process of its own: it is started, and not waited for."""
+    """A function that starts the CLI in a subprocess without waiting. Teardown kills the process."""
     started = []
 
     def run(*arguments: object, **options: object) -> subprocess.Popen:
@@ -239,7 +239,7 @@ def start():
 
 @pytest.fixture
 def golden():
-    """Compare a text with the file of that name in `golden/`; QUORATE_UPDATE_GOLDEN=1 writes the files anew."""
+    """A function that compares text with a file in `golden/`. QUORATE_UPDATE_GOLDEN=1 rewrites the file."""
 
     def compare(name: str, text: str) -> None:
         path = GOLDEN / name
@@ -271,7 +271,7 @@ def election_state(roles, terms, votes, network):
 
 @pytest.fixture
 def trace():
-    """An election in which a server becomes leader of a term that has one."""
+    """An election trace in which a server becomes the second leader of a term."""
     f, c, leader = "FOLLOWER", "CANDIDATE", "LEADER"
     ask = [message("RequestVote", src="s1", dst=dst, term=1, last_log_term=0) for dst in ("s2", "s3")]
     vote = message("Vote", src="s2", dst="s1", term=1)
@@ -300,7 +300,7 @@ def trace():
 
 @pytest.fixture
 def fault_trace(trace, models):
-    """A trace that ends in a step which fails, in a file that is there."""
+    """A trace that ends in a runtime error whose source location is in an existing file."""
     line = MODELS.splitlines().index("        self.x += 1") + 1
     fault = Fault("range", "3 is not in 0..2", "time_out", {"i": "s2"}, Span(models, line, 8, line, 19))
     return replace(trace, kind="fault", property=None, steps=trace.steps[:2], fault=fault, reasons=())
@@ -315,7 +315,7 @@ def long_trace(trace):
 
 @pytest.fixture
 def lasso(trace):
-    """A run whose last step leads from state 4 back to state 2."""
+    """A lasso whose last step leads from state 4 back to state 2."""
     back = replace(trace.steps[1], action="forget", arguments={})
     why = ("m.role[i] == LEADER (for no choice of i)", "grant is possible in every state of the loop and never taken")
     steps = (*trace.steps, back)
@@ -324,7 +324,7 @@ def lasso(trace):
 
 @pytest.fixture
 def cti_trace(trace):
-    """A counterexample to induction: a vote that nobody was asked for makes a second leader."""
+    """A counterexample to induction in which an unrequested vote elects a second leader."""
     before, after = trace.steps[2].state, trace.steps[3].state
     roles = per_server("CANDIDATE", "FOLLOWER", "LEADER")
     first = StepData(None, {}, {**before, "role": roles, "term": per_server(1, 1, 1)})
@@ -335,7 +335,7 @@ def cti_trace(trace):
 
 @pytest.fixture
 def proving(trace, cti_trace):
-    """The result of a proof: of each status a property, two of them lemmas."""
+    """A proof result with properties and lemmas that cover every proof status."""
     cti = Induction("election_safety", "on_vote", cti_trace, False, ("votes_are_kept",))
     late = QueryTimedOut()
     parts = (
@@ -362,7 +362,7 @@ def proving(trace, cti_trace):
             result("one_vote", Proved(two), Proof("inductive", 1, 0.5, two, actions=kept), "step_invariant"),
             result("log_matching", Proved(two[1:]), Proof("inductive", 2, 0.012, two[1:], actions=kept)),
             result("typed", Proved(), Proof("trivial", 1, 0.002)),
-            result("no_leader", Violated(wrong), Proof("violated", 1, 0.3, why=FalseNearStart())),
+            result("no_leader", Violated(wrong), Proof("violated", 1, 0.3, why=BaseCaseFails())),
         ),
         lemmas=(
             result(two[1], Proved(), Proof("inductive", 1, 0.2, actions=kept)),
@@ -375,7 +375,7 @@ def proving(trace, cti_trace):
 
 @pytest.fixture
 def holding():
-    """The result of a check that found nothing wrong, with no bound in the way."""
+    """A check result in which all properties hold and no bound pruned the search."""
     return CheckResult(
         model="TwoPhaseCommit",
         parameters={"resource_managers": 9},
@@ -388,13 +388,13 @@ def holding():
             PropertyResult("consistent", "invariant", Holds(), "No two resource managers decide differently. " * 2),
             PropertyResult("decided", "reachable", Holds(), "A decision is reached."),
         ),
-        suspicions=(NeverHappened("never_at_all", is_cut=False),),
+        suspicions=(UncoveredAction("never_at_all", is_cut=False),),
     )
 
 
 @pytest.fixture
 def bounded(holding):
-    """The result of a check that bounds have limited."""
+    """A check result in which bounds pruned the search."""
     cuts = (
         Cut(
             "len(self.log[i]) < self.max_log and " * 2 + "self.term[i] > 0",
@@ -412,7 +412,7 @@ def bounded(holding):
 
 @pytest.fixture
 def beside(bounded, proving):
-    """The result of a check with what z3 said of each property, and an audit."""
+    """A check result with a z3 proof result for each invariant, and an audit."""
     proved = {item.name: item.proof for item in (*proving.properties, *proving.lemmas)}
     beyond = replace(proved["election_safety"].cti, reachable=True)
     proofs = {
@@ -437,7 +437,7 @@ def beside(bounded, proving):
 
 @pytest.fixture
 def stopped(holding):
-    """The result of a check that ran out of its budget."""
+    """A check result that reached its state limit."""
     verdict = Inconclusive(LimitReached("states", 10_000))
     span = Span("models/raft.py", 41, 8, 41, 36)
     return replace(
@@ -453,7 +453,7 @@ def stopped(holding):
 
 @pytest.fixture
 def violated(holding, trace):
-    """The result of a check that found a violation."""
+    """A check result with an invariant violation."""
     failing = PropertyResult("election_safety", "invariant", Violated(trace), "At most one leader in any one term.")
     return replace(
         holding, model=trace.model, parameters=trace.parameters, verdict=Violated(trace), suspicions=(),
@@ -461,13 +461,13 @@ def violated(holding, trace):
     )  # fmt: skip
 
 
-# the first has no window to draw, and needs a third of the processor time
+# The headless shell is preferred because it needs a third of the CPU time.
 CHROMIUM = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 
 @pytest.fixture(scope="session")
 def chromium():
-    """The Chromium of the system, without a window."""
+    """The system's Chromium in headless mode."""
     program = next(filter(None, map(shutil.which, CHROMIUM)), None)
     if program is None:
         pytest.skip("there is no Chromium: apt-get install chromium-headless-shell")
@@ -482,7 +482,7 @@ def chromium():
 
 @pytest.fixture
 def visit(chromium):
-    """Opens a page; none may complain, or ask for anything but files and pages from where it came."""
+    """A function that opens a page. Teardown fails on console messages, page errors and non-local requests."""
     contexts, complaints, requests = [], [], []
 
     def opened(address: str, **options: object) -> object:

@@ -1,4 +1,4 @@
-"""Hints are applied as a user would apply them, and must do what they say."""
+"""Applying a hint as a user would has the effect that the hint predicts."""
 
 import re
 
@@ -12,7 +12,7 @@ HEADER = "from quorate import *\nfrom quorate import table, transaction\n\n\ncla
 
 @pytest.fixture
 def load(tmp_path_factory):
-    """Write a class body to a new file, and return the file."""
+    """A function that writes a model class body to a new file and returns its path."""
 
     def write(body):
         path = tmp_path_factory.mktemp("model") / "sample.py"
@@ -111,7 +111,7 @@ def test_a_fairness_hint_predicts_the_verdict(body, expected, load):
     assert goal.verdict.name == expected
 
 
-def test_fairness_is_not_suggested_for_an_action_of_the_faults(load, quorate):
+def test_fairness_is_not_suggested_for_injected_fault_action(load, quorate):
     body = """
     Worker = Node(1)
     done = Map(Worker, Bool(), init=False)
@@ -171,13 +171,13 @@ def test_mend_is_suggested_only_if_it_accepts_the_model(body, name, is_accepted,
     assert (quorate("mend", model, "--max-time", "1").code != 2) == is_accepted
 
 
-def test_the_hint_for_a_full_network(load):
+def test_hint_fixes_network_overflow(load):
     assert "larger capacity=, or bound the search with within(...)" in verdict_of(load(FLOOD)).trace.fault.message
     bounded = FLOOD.replace("self.network.send", "within(len(self.network) < 1); self.network.send")
     assert verdict_of(load(bounded)).name == "holds within bounds"
 
 
-def test_the_hint_for_a_set_of_all_nodes(load):
+def test_hint_fixes_initial_set_of_all_nodes(load):
     body = """
     Server = Node(2)
     members = Set(Server, init=set(Server))

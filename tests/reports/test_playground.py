@@ -1,5 +1,4 @@
-"""Quorate in the browser: the answers natively, and the page as its reader has it, which `make playground` must have
-built."""
+"""The browser playground: its backend run natively, and the page, which `make playground` must build first."""
 
 import functools
 import gzip
@@ -12,68 +11,68 @@ import pytest
 from in_browser import variant_text
 from playwright.sync_api import expect
 
-from quorate.language.loading.finder import find_model, shipped_models, variants
-from quorate_reports.cli.starter_models import starter
+from quorate.language.loading.finder import find_model, find_variants, load_installed_models
+from quorate_reports.cli.starter_models import read_starter
 from quorate_reports.playground import Playground
 
-JOBS = starter("queue").decode()
+JOBS = read_starter("queue").decode()
 REPAIRED = JOBS.replace("require(self.busy[w])", "require(self.busy[w] and self.job != Job.DONE)")
 MISTAKEN = JOBS.replace("self.charges += 1", "self.charge += 1")
 SITE = Path(__file__).parents[2] / "build" / "playground"
 WIRE = 8_000_000
-"""The most bytes before the first answer."""
+"""The maximum number of bytes downloaded before the first result."""
 
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
-    """The model is written into the working folder."""
+    """Use a temporary working directory, because the playground writes the model there."""
     monkeypatch.chdir(tmp_path)
 
 
 def ask(what, model, *more):
-    """An answer, and its text."""
+    """Call the playground method named `what` and return its response and the response's plain text."""
     answer = getattr(Playground(), what)(model, 80, *more, lambda _: None)
     return answer, "\n".join("".join(text for text, _ in pieces) for pieces in answer["lines"]) + "\n"
 
 
 @pytest.mark.parametrize("model", [JOBS, REPAIRED, MISTAKEN])
-def test_the_text_is_that_of_the_command(model, quorate):
-    """Only what speaks of files and of other commands is left out."""
+def test_check_output_matches_cli(model, quorate):
+    """The playground omits only the trailing lines about files and other commands."""
     _, text = ask("checked", model)
-    shown = quorate("check", "model.py", "--no-z3")
+    cli = quorate("check", "model.py", "--no-z3")
     time = re.compile(r"<?[0-9.]+ m?s$", re.MULTILINE)
-    assert time.sub("", shown.out + shown.err).startswith(time.sub("", text))
+    assert time.sub("", cli.out + cli.err).startswith(time.sub("", text))
 
 
-def test_a_failure_has_a_drawing_and_a_mistake_its_line():
+def test_violation_has_diagram_and_compile_error_has_line_number():
     failing, holding, mistaken = (ask("checked", model)[0] for model in (JOBS, REPAIRED, MISTAKEN))
     assert [bool(answer["drawing"]) for answer in (failing, holding, mistaken)] == [True, False, False]
     line = MISTAKEN.splitlines().index("        self.charge += 1") + 1
     assert [answer["wrong"] for answer in (failing, holding, mistaken)] == [[], [], [line]]
 
 
-def test_of_several_models_none_is_chosen():
+def test_multiple_models_are_reported_as_ambiguous():
     _, text = ask("checked", JOBS + "\n\nclass Other(JobQueue):\n    pass\n")
     assert "JobQueue and Other" in text
 
 
-def test_no_traceback_reaches_the_page(monkeypatch):
+def test_internal_error_is_shown_without_traceback(monkeypatch):
     monkeypatch.setattr("quorate.check", None)
     _, text = ask("checked", JOBS)
     assert text.startswith("internal error: TypeError")
 
 
 @pytest.mark.slow
-def test_a_proof_is_that_of_the_command(quorate):
+def test_prove_output_matches_cli(quorate):
     answer, text = ask("proved", REPAIRED)
-    shown = quorate("prove", "model.py").out
-    # a time of three digits makes its column wider
-    took = re.compile(r" +(\d+ ms|[\d.]+ s)?")
-    assert took.sub(" ", shown).startswith(took.sub(" ", text))
+    cli = quorate("prove", "model.py").out
+    # Normalize padding too, because a three-digit time widens its column.
+    timing = re.compile(r" +(\d+ ms|[\d.]+ s)?")
+    assert timing.sub(" ", cli).startswith(timing.sub(" ", text))
     assert (answer["drawing"] != "") == ("breaks it" in text)
 
 
-def test_a_walk_leads_to_the_failure_that_was_found():
+def test_explorer_links_to_counterexample():
     playground = Playground()
     playground.checked(JOBS, 80, lambda _: None)
     start = playground.walked(JOBS, 80, "", lambda _: None)["explorer"]
@@ -82,21 +81,21 @@ def test_a_walk_leads_to_the_failure_that_was_found():
 
 
 @pytest.mark.slow
-def test_each_broken_variant_can_stand_in_a_file_of_its_own():
-    """As the gallery links to them."""
-    shown = [one for _, model in shipped_models() for one in variants(model)]
-    assert shown
-    for variant in shown:
+def test_each_buggy_variant_loads_as_standalone_file():
+    """The gallery links to the variants in this form."""
+    buggy = [variant for _, model in load_installed_models() for variant in find_variants(model)]
+    assert buggy
+    for variant in buggy:
         Path("model.py").write_text(variant_text(variant))
-        alone = find_model("model.py")
-        assert (alone.__name__, alone.expected) == (variant.__name__, variant.expected)
+        loaded = find_model("model.py")
+        assert (loaded.__name__, loaded.expected) == (variant.__name__, variant.expected)
 
 
-# -- the page
+# -- browser tests
 
 
 class Files(http.server.SimpleHTTPRequestHandler):
-    """What any web host does."""
+    """A static file handler with the MIME types of a typical web host."""
 
     extensions_map = {
         **http.server.SimpleHTTPRequestHandler.extensions_map,
@@ -110,7 +109,7 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 @pytest.fixture
 def address():
-    """The address of the page."""
+    """The URL of a local server for the built playground."""
     if not SITE.exists():
         pytest.skip("there is no page: make playground")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Files, directory=SITE))
@@ -121,29 +120,29 @@ def address():
 
 
 @pytest.mark.full
-def test_a_reader_finds_the_bug_and_repairs_it(visit, address):
+def test_user_finds_and_fixes_bug_in_browser(visit, address):
     page = visit(address, viewport={"width": 390, "height": 844})
-    # Python starts first, which takes long on a busy machine
-    patient = {"timeout": 240_000}
+    # The first check waits for Python to start, which is slow on a busy machine.
+    long_wait = {"timeout": 240_000}
 
     def check(model):
         page.get_by_label("The model, in Python").fill(model)
         page.get_by_role("button", name="Check").click()
         return page.locator("#lines")
 
-    expect(check(JOBS)).to_contain_text("charged_once fails after 5 steps", **patient)
+    expect(check(JOBS)).to_contain_text("charged_once fails after 5 steps", **long_wait)
     expect(page.get_by_role("img")).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") == 390
     expect(check(MISTAKEN)).to_contain_text("charge is not a state variable")
     expect(page.locator("#numbers .bad")).to_have_text(str(MISTAKEN.splitlines().index("        self.charge += 1") + 1))
     check("while True: pass")
     page.get_by_role("button", name="Stop").click()
-    expect(check(REPAIRED)).to_contain_text("charged_once holds in all 10 reachable states", **patient)
+    expect(check(REPAIRED)).to_contain_text("charged_once holds in all 10 reachable states", **long_wait)
     expect(page.get_by_role("img")).to_be_hidden()
 
 
 @pytest.mark.full
-def test_a_reader_walks_proves_and_shares(visit, address):
+def test_user_explores_proves_and_shares_in_browser(visit, address):
     page = visit(address)
     editor = page.get_by_label("The model, in Python")
     editor.fill("class A:")
@@ -152,13 +151,13 @@ def test_a_reader_walks_proves_and_shares(visit, address):
     expect(editor).to_have_value("class A:\n        ")
     editor.fill(REPAIRED)
     page.get_by_role("button", name="Walk").click()
-    inside = page.frame_locator("iframe")
-    inside.get_by_role("link", name="take(w2)").click(timeout=240_000)
-    expect(inside.get_by_role("heading", name="After 1 step")).to_be_visible()
-    inside.get_by_text("All variables").click()
-    inside.get_by_label("Evaluate here").fill("m.charges + 1")
-    inside.get_by_role("button", name="Evaluate").click()
-    expect(inside.locator("#answer")).to_have_text("1")
+    frame = page.frame_locator("iframe")
+    frame.get_by_role("link", name="take(w2)").click(timeout=240_000)
+    expect(frame.get_by_role("heading", name="After 1 step")).to_be_visible()
+    frame.get_by_text("All variables").click()
+    frame.get_by_label("Evaluate here").fill("m.charges + 1")
+    frame.get_by_role("button", name="Evaluate").click()
+    expect(frame.locator("#answer")).to_have_text("1")
     page.get_by_role("button", name="Back to the model").click()
     page.get_by_role("button", name="Prove").click()
     expect(page.locator("#lines")).to_contain_text("charged_once is not proved", timeout=240_000)
@@ -168,8 +167,8 @@ def test_a_reader_walks_proves_and_shares(visit, address):
 
 
 @pytest.mark.full
-def test_what_a_model_sends_elsewhere_does_not_leave(chromium, address):
-    """A model that somebody shared is Python, and could read what is typed later."""
+def test_model_cannot_make_external_requests(chromium, address):
+    """A shared model is untrusted Python code and could leak what the user types later."""
     page = chromium.new_page()
     page.goto(address)
     page.get_by_label("The model, in Python").fill(
@@ -183,8 +182,8 @@ def test_what_a_model_sends_elsewhere_does_not_leave(chromium, address):
     page.close()
 
 
-def test_the_first_answer_needs_few_bytes():
-    """Archives are packed already; a web host packs the rest."""
+def test_initial_download_is_within_size_budget():
+    """Sizes are measured after gzip, because web hosts compress files that are not already archives."""
     if not SITE.exists():
         pytest.skip("there is no page: make playground")
     files = [path for path in SITE.rglob("*") if path.is_file() and path.name != "z3.zip"]

@@ -1,4 +1,4 @@
-"""Each command takes a model with a process as it takes any other."""
+"""Every command accepts a model that declares a `@process`."""
 
 import pytest
 
@@ -42,9 +42,9 @@ def test_random_walks_follow_processes(quorate, tmp_path):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("command", COMMANDS)
-def test_a_command_knows_processes(command, quorate, tmp_path, monkeypatch):
+def test_command_accepts_model_with_process(command, quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "jobs.py").write_text(QUEUE)
-    ended = quorate(*command.split())
-    assert ended.code == 0, ended.out + ended.err
-    assert COMMANDS[command] in ended.out
+    result = quorate(*command.split())
+    assert result.code == 0, result.out + result.err
+    assert COMMANDS[command] in result.out

@@ -1,7 +1,4 @@
-"""The README's demo and the guide to regression testing, run as a reader would run them.
-
-The pages abridge the output: every line that they show must be printed, in that order.
-"""
+"""The abridged output in the README demo and the regression testing guide is a subsequence of the real output."""
 
 import os
 import re
@@ -12,12 +9,12 @@ from pathlib import Path
 import pytest
 from reader import BLOCK
 
-# each searches millions of states of Raft
+# Each test explores millions of Raft states.
 pytestmark = pytest.mark.slow
 
 
 def normalized(text):
-    """The lines of an output, without times and column widths."""
+    """Return the nonblank lines of the output, without timings, ellipses or column padding."""
     untimed = re.sub(r"\b[\d.]+ (ms|s)\b", "", text)
     return [" ".join(line.split()) for line in untimed.splitlines() if line.strip() not in ("", "…")]
 
@@ -27,7 +24,7 @@ def assert_abridges(shown, printed):
     assert [line for line in normalized(shown) if line not in remaining] == []
 
 
-def test_the_readme_shows_the_output_of_the_demo(quorate, repository):
+def test_readme_demo_output_is_current(quorate, repository):
     readme = (repository / "README.md").read_text()
     (shown,) = re.findall(r"^\$ quorate test raft paxos gossip\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
     result = quorate("test", "raft", "paxos", "gossip")
@@ -35,7 +32,7 @@ def test_the_readme_shows_the_output_of_the_demo(quorate, repository):
     assert_abridges(shown, result.out)
 
 
-def test_the_guide_to_regression_testing(quorate, repository, monkeypatch):
+def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
     for name in ("AUTHOR", "COMMITTER"):
         monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")
         monkeypatch.setenv(f"GIT_{name}_EMAIL", "reader@example.org")

@@ -1,4 +1,4 @@
-"""Commands with child processes give the same answer under spawn, as on macOS and Windows, as under fork."""
+"""Commands that use child processes give the same results under spawn (macOS, Windows) as under fork."""
 
 import json
 import multiprocessing
@@ -12,8 +12,8 @@ import pytest
 
 from quorate.host import processes, spawn
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.explore.limited_worker import BoundedAnswers
-from quorate_reports.commands.explore.page import PageRequest, answered
+from quorate_reports.commands.explore.limited_worker import LimitedWorker
+from quorate_reports.commands.explore.page import PageRequest, handle_request
 from quorate_reports.html.interactive_walk import ModelExplorer
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the reference answers need fork")
@@ -69,7 +69,7 @@ TAUTOLOGY = """
 
 @pytest.fixture
 def both(tmp_path, monkeypatch):
-    """Call a function under fork and under spawn, each with no stored proofs, and return its two results."""
+    """A function that calls its argument under fork and spawn, with empty proof caches, and returns both results."""
     monkeypatch.chdir(tmp_path)
     Path("phases.py").write_text(PHASES)
     Path("mutex.py").write_text(MUTEX + LEMMA)
@@ -106,7 +106,7 @@ def without_times(data):
     ],
     ids=["prove", "found lemmas", "bmc", "check", "mutate"],
 )
-def test_a_command_gives_the_same_answer(text, command, expected, both, quorate):
+def test_command_output_is_same_under_fork_and_spawn(text, command, expected, both, quorate):
     Path("mutex.py").write_text(text)
 
     def report():
@@ -119,11 +119,11 @@ def test_a_command_gives_the_same_answer(text, command, expected, both, quorate)
 
 
 @pytest.mark.slow
-def test_the_explorer_serves_the_same_page(both):
+def test_explorer_page_is_same_under_fork_and_spawn(both):
     def page():
         explorer = ModelExplorer(find_model("mutex.py")())
-        with closing(BoundedAnswers(partial(answered, explorer), 10.0)) as answers:
-            return answers.ask(PageRequest(True, "0.0", "[phase[c] == Phase.BUSY for c in Client]", None))
+        with closing(LimitedWorker(partial(handle_request, explorer), 10.0)) as answers:
+            return answers.call(PageRequest(True, "0.0", "[phase[c] == Phase.BUSY for c in Client]", None))
 
     forked, spawned = both(page)
     assert forked[0] == 200
@@ -140,11 +140,11 @@ print("script runs")
 print(quorate.prove(Mutex, workers=1).exit_code)
 """
     (tmp_path / "script.py").write_text(script)
-    # the child must not take this for the standard library's
+    # The child must not import this file in place of the standard `pickle` module.
     (tmp_path / "work").mkdir()
     (tmp_path / "work" / "pickle.py").write_text("raise SystemExit('shadowed')")
-    done = subprocess.run([sys.executable, "../script.py"], cwd=tmp_path / "work", capture_output=True, text=True)
-    assert done.stdout == "script runs\n0\n", done.stderr
+    result = subprocess.run([sys.executable, "../script.py"], cwd=tmp_path / "work", capture_output=True, text=True)
+    assert result.stdout == "script runs\n0\n", result.stderr
 
 
 def test_linux_forks_unless_multiprocessing_is_set_to_spawn(monkeypatch):

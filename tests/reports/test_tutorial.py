@@ -1,7 +1,6 @@
-"""The tutorial and the how-to pages with commands, done as a reader does them: each block is put into its file, each
-command is run, and its output compared.
+"""Runs the tutorial and how-to pages: writes each code block to its file, runs each command, and compares output.
 
-With QUORATE_UPDATE_GOLDEN=1 the outputs are written into the pages. A line `…` in an output stands for any lines.
+QUORATE_UPDATE_GOLDEN=1 rewrites the output in the pages. A `…` line matches any number of lines.
 """
 
 import os
@@ -22,18 +21,18 @@ PAGES = [
     "how-to/mend.md",
     "how-to/nothing-happens.md",
     "how-to/chance.md",
-    # they run a service 300 times
+    # These two pages run a service 300 times.
     pytest.param("how-to/test-real-code.md", marks=pytest.mark.full),
     pytest.param("how-to/test-a-job-queue.md", marks=pytest.mark.full),
     "how-to/test-threaded-code.md",
     "how-to/random-walks.md",
     "how-to/coding-agents.md",
-    # tests/checker/language/database/ has the same anomaly at every level
+    # tests/checker/language/database/ covers the same anomaly at every isolation level.
     pytest.param("how-to/model-a-database.md", marks=pytest.mark.full),
 ]
 TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
-"""The time at the end of a check's statistics."""
-# A reader's Hypothesis draws more examples, and others each time.
+"""The elapsed time at the end of a check's statistics line."""
+# Make Hypothesis fast and deterministic; its defaults draw more examples, at random.
 FEW_EXAMPLES = """
 from hypothesis import settings
 
@@ -43,7 +42,7 @@ settings.load_profile("few")
 
 
 def run(command: str, quorate) -> str:
-    """What a terminal shows of a command. Tests always take a second."""
+    """Run a command and return its output, with pytest's duration normalized to one second."""
     program, *words = shlex.split(command)
     if program == "quorate":
         ended = quorate(*words)
@@ -56,7 +55,7 @@ def run(command: str, quorate) -> str:
 
 
 def as_shown(body: str, quorate) -> str:
-    """A block of commands with what they show now; as it is, if only times differ, or lines that `…` hides."""
+    """Rerun a console block and return it updated, or unchanged if only timings or elided lines differ."""
     commands = re.findall(r"^\$ (.*)$", body, re.MULTILINE)
     now = "".join(f"$ {command}\n{run(command, quorate)}" for command in commands)
     pattern = re.escape(TIME.sub("", body)).replace("\n…\\\n", "\n(?:.*\n)*")
@@ -65,28 +64,28 @@ def as_shown(body: str, quorate) -> str:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", PAGES)
-def test_a_page_does_what_it_says(name, quorate, repository, monkeypatch):
-    # z3 may take longer on a busy machine, and then says less
+def test_page_shows_actual_command_output(name, quorate, repository, monkeypatch):
+    # On a busy machine z3 could time out, which would change the report.
     monkeypatch.setattr("quorate_reports.commands.check.run_check.Z3_TIME", "60s")
-    # pytest cuts its lines, unless it runs in CI
+    # pytest truncates its lines only outside CI.
     monkeypatch.delenv("CI", raising=False)
-    # and a search tells of its progress
+    # Suppress progress lines, which a slow search would print.
     monkeypatch.setattr("quorate_reports.cli.progress.PLAIN_INTERVAL", 3_600.0)
     page = repository / "docs" / name
-    text, written, done = page.read_text(), "", 0
+    text, updated, offset = page.read_text(), "", 0
     for block in BLOCK.finditer(text):
-        written += text[done : block.start()]
-        done = block.end()
+        updated += text[offset : block.start()]
+        offset = block.end()
         language, body = block.groups()
         if language == "console":
             body = as_shown(body, quorate)
         else:
             files = {path.name: path.read_text() for path in Path().glob("*.py")}
-            take_over(files, language, body, written)
+            take_over(files, language, body, updated)
             for path, content in files.items():
                 Path(path).write_text(content)
-        written += f"```{language}\n{body}```"
-    written += text[done:]
+        updated += f"```{language}\n{body}```"
+    updated += text[offset:]
     if os.environ.get("QUORATE_UPDATE_GOLDEN"):
-        page.write_text(written)
-    assert written == page.read_text()
+        page.write_text(updated)
+    assert updated == page.read_text()

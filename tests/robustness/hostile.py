@@ -1,7 +1,4 @@
-"""Hostile inputs, made from good ones: model files with a wound, parameters of all kinds, trace files cut and bent.
-
-Every input is a function of its number alone, so that a failure can be looked at again.
-"""
+"""Seeded, reproducible CLI fuzz inputs: mutated models, invalid arguments and corrupted trace files."""
 
 import io
 import json
@@ -31,14 +28,14 @@ SCRAPS = [None, 0, -1, 1e9, "", "s1", [], {}, True, [[[]]], {"#set": 3}, {"tag":
 
 @dataclass(frozen=True)
 class Hostile:
-    """Arguments of the command line, and the files they speak of (name and content)."""
+    """A fuzz case: command-line arguments and the files that they refer to, as (name, content) pairs."""
 
     arguments: tuple[str, ...]
     files: tuple[tuple[str, bytes], ...] = ()
 
 
 def hostile(number: int, trace: str) -> Hostile:
-    """The hostile input of a number. `trace` is the text of a good trace file."""
+    """Return the fuzz case for the seed `number`. `trace` is the content of a valid trace file."""
     dice = random.Random(number)
     kind = dice.choices(["model", "parameter", "trace", "bytes"], [6, 2, 2, 1])[0]
     if kind == "model":
@@ -60,7 +57,7 @@ def hostile(number: int, trace: str) -> Hostile:
 
 
 def wounded(dice: random.Random, text: str) -> str:
-    """A Python file with one to three tokens replaced; most often one name or number by another, so that it parses."""
+    """Replace one to three tokens, usually names or numbers so that the source parses; rarely, truncate it."""
     if dice.random() < 0.03:
         return text[: dice.randrange(len(text))]
     gentle = dice.random() < 0.85
@@ -79,8 +76,7 @@ def wounded(dice: random.Random, text: str) -> str:
 
 
 def _places(text: str, *, gentle: bool) -> list[tuple[int, int]]:
-    """Where the tokens of a file stand; comments and strings are left alone. The gentle look at names and numbers of
-    classes only, and leave keywords."""
+    """Return the spans of replaceable tokens; if `gentle`, only names and numbers from the first class on."""
     starts = [0]
     for line in text.splitlines(keepends=True):
         starts.append(starts[-1] + len(line))
@@ -98,12 +94,12 @@ def _places(text: str, *, gentle: bool) -> list[tuple[int, int]]:
 
 
 def value(dice: random.Random) -> str:
-    """A value that a user might type, or should not."""
+    """Return a random option value, valid or not."""
     return dice.choice(["", *VALUES.split()])
 
 
 def arguments(dice: random.Random) -> tuple[str, ...]:
-    """Arguments of `check` and `examples`, most of them wrong."""
+    """Return random, mostly invalid arguments for `check` or `examples`."""
     model = dice.choice(["", *NAMES.split()])
     options = [
         ("-p", f"{dice.choice(['ballots', 'values', 'mode', 'nodes', 'x', '', 'acceptors'])}={value(dice)}"),
@@ -122,7 +118,7 @@ def arguments(dice: random.Random) -> tuple[str, ...]:
 
 
 def bent(dice: random.Random, trace: str) -> bytes:
-    """A trace file that is cut, has a value replaced, a key dropped, or a byte changed."""
+    """Corrupt a trace file by truncating it, changing a byte, dropping a key or replacing a value."""
     if dice.random() < 0.3:
         return trace.encode()[: dice.randrange(len(trace))]
     if dice.random() < 0.3:
@@ -145,7 +141,7 @@ def bent(dice: random.Random, trace: str) -> bytes:
 
 
 def graphed(case: Hostile, number: int) -> Hostile:
-    """For a state graph: a wounded model, the states around a bent trace, or a model merged by an expression."""
+    """Derive a state graph case: a mutated model, `--around` a corrupted trace, or a fuzzed `--group-by`."""
     dice = random.Random(number)
     if "@trace.json" in case.arguments:
         return Hostile(("show", "paxos:ForgetfulAcceptor", "--around", "@trace.json"), case.files)
@@ -162,7 +158,7 @@ sum ( 1 for x in m.network.of ( m.Grant ) ) - m.clients"""
 
 
 def typed(dice: random.Random) -> str:
-    """An expression that a user might type, or should not: a good one with up to two tokens replaced."""
+    """Return a valid expression with up to two tokens replaced at random."""
     tokens = dice.choice(TYPED.split("|")).split()
     pieces = [*TYPED.split(), *WORDS.split(), *EXPRESSIONS.replace("self", "m").split(), "m.__class__", "(" * 300]
     for _ in range(dice.choice([0, 1, 1, 2])):
@@ -171,7 +167,7 @@ def typed(dice: random.Random) -> str:
 
 
 def placed(case: Hostile, folder: Path) -> list[str]:
-    """Write the files of an input, and its arguments with their paths in place of `@name`."""
+    """Write the files of a case to `folder` and return its arguments with each `@name` replaced by a path."""
     for name, content in case.files:
         (folder / name).write_bytes(content)
     return [str(folder / part[1:]) if part.startswith("@") else part for part in case.arguments]

@@ -1,1 +1,2 @@
-"""What one can ask of a model: a folder for each question. `quorate_reports.commands` has the same ones."""
+"""The analyses that users run on a model, one package each. `quorate_reports.commands` has the matching commands. Read
+`check/check.py` first."""

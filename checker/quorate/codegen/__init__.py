@@ -1,1 +1,4 @@
-"""From the IR to machine code: packed states, steps and properties, and the cache of object code."""
+"""Code generation: compiles the IR of a model to machine code that operates on bit-packed states.
+
+Start with `kernel`, which builds and caches the code; `entry_points` emits the functions that a search calls.
+"""

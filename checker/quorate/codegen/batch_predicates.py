@@ -1,4 +1,4 @@
-"""Conditions evaluated on many states at once: a byte for each condition and state."""
+"""Batch evaluation of state predicates over arrays of packed states, with one result byte per state."""
 
 from __future__ import annotations
 
@@ -6,54 +6,54 @@ import ctypes
 from collections.abc import Callable
 from pathlib import Path
 
-from quorate.codegen.coverage import Plan, plans
-from quorate.codegen.entry_points import StateBody
-from quorate.codegen.kernel import emitter_digest
+from quorate.codegen.coverage import CoveragePlan, plan_coverage
+from quorate.codegen.entry_points import StateScanEmitter
+from quorate.codegen.kernel import codegen_digest
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import Compiled, compile_module
-from quorate.codegen.llvm.lookup_tables import emit_prepare
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I8, POINTER, Module
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 from quorate.host.digest import digest
 
 
-class ValuesBody(StateBody):
-    """Emits `values_K(job)`: for each state, whether property K holds, as a byte of BUFFER."""
+class BatchPredicateEmitter(StateScanEmitter):
+    """Emitter of `values_K(job)`, which writes the truth value of property K in each state to `Job.BUFFER`."""
 
-    def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: Plan) -> None:
+    def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int, plan: CoveragePlan) -> None:
         super().__init__(module, system, layout, number, plan, "values")
 
-    def look(self) -> None:
+    def visit_state(self) -> None:
         b, holds = self.b, self.emit(self.property.condition)
         target = b.load_at(self.job, int(Job.BUFFER), POINTER)
-        b.store(b.zext(holds, I8), b.at(target, b.sub(self.current.get(), self.get(Job.FIRST)), I8))
+        b.store(b.zext(holds, I8), b.gep(target, b.sub(self.current.get(), self.load_job(Job.FIRST)), I8))
 
 
-class Bulk:
-    """The properties of a system, to be evaluated on many states; `quick` as in `compile_module`."""
+class BatchPredicates:
+    """The properties of a system, compiled for batch evaluation. `quick` skips LLVM's optimizer."""
 
     def __init__(self, system: ir.System, cache_dir: Path | None, *, quick: bool = False) -> None:
-        planned = plans(system)
+        plans = plan_coverage(system)
 
         def emit() -> Module:
             layout = state_layout(system.variables)
             module = Module()
-            for number in range(len(system.properties)):
-                ValuesBody(module, system, layout, number, planned[len(system.actions) + number]).emit_function()
-            emit_prepare(module)
+            for index in range(len(system.properties)):
+                BatchPredicateEmitter(module, system, layout, index, plans[len(system.actions) + index]).emit_function()
+            emit_module_init(module)
             return module
 
-        key = digest(f"values\n{emitter_digest()}\n{system!r}")
-        self._code: Compiled = compile_module(emit, key, cache_dir, quick=quick)
-        self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in planned)))()
+        key = digest(f"values\n{codegen_digest()}\n{system!r}")
+        self._code: CompiledModule = compile_module(emit, key, cache_dir, quick=quick)
+        self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in plans)))()
 
-    def values(self, number: int, states: int, count: int) -> bytes:
-        """Whether a property holds, 1 or 0, for each of `count` packed states at the address `states`; for those before
-        the first in which its evaluation fails, if it does."""
+    def evaluate(self, index: int, states: int, count: int) -> bytes:
+        """Evaluate property `index` in the `count` packed states at address `states`; return a 0 or 1 byte for each.
+        After a runtime error, the result covers only the preceding states."""
         result = (ctypes.c_uint8 * max(1, count))()
         job = (ctypes.c_uint64 * Job.CELLS)()
         job[Job.STORE], job[Job.END] = states, count
         job[Job.BUFFER], job[Job.COVERAGE] = ctypes.addressof(result), ctypes.addressof(self._coverage)
-        entry: Callable[[int], int] = self._code.function(f"values_{number}", ctypes.c_int64, [ctypes.c_void_p])
+        entry: Callable[[int], int] = self._code.function(f"values_{index}", ctypes.c_int64, [ctypes.c_void_p])
         return ctypes.string_at(result, entry(ctypes.addressof(job)))

@@ -1,4 +1,4 @@
-"""Emission of what is done with sets, bags and sequences: going through them, asking them, changing them."""
+"""Code generation for iterating over, querying and updating packed sets, bags and sequences."""
 
 from __future__ import annotations
 
@@ -7,14 +7,23 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import reduce
 
 from quorate.codegen.llvm.module import I64, Value, boolean, i64
-from quorate.codegen.packing.access import PackedPlace
-from quorate.codegen.packing.layout import WORD, by_word, cells, head, narrow, slot, width, words
-from quorate.codegen.packing.sorted_collections import OrderedEmitter, has_few_slots
+from quorate.codegen.packing.access import PackedRef
+from quorate.codegen.packing.layout import (
+    WORD,
+    cell_layout,
+    header,
+    is_narrow,
+    slot_kind,
+    width,
+    word_count,
+    word_masks,
+)
+from quorate.codegen.packing.sorted_collections import SortedSlotEmitter, has_few_slots
 from quorate.language.types import BagType, MapType, SeqType, SetType, Type, UnionType
 
 
-def ranked(kind: Type, option: int | None) -> tuple[Type, int]:
-    """The elements of a set of bits, or its messages of one kind, as a type, and the rank of the first."""
+def rank_range(kind: Type, option: int | None) -> tuple[Type, int]:
+    """Return the element type of a bitset, or its message type `option`, and the rank of that type's first value."""
     assert isinstance(kind, SetType)
     if option is None:
         return kind.element, 0
@@ -23,227 +32,225 @@ def ranked(kind: Type, option: int | None) -> tuple[Type, int]:
     return message, kind.element.offsets[message.name]
 
 
-class CollectionEmitter(OrderedEmitter):
-    """Emits operations on collections, which are given as places."""
+class CollectionEmitter(SortedSlotEmitter):
+    """Emitter of operations on packed collections in memory."""
 
-    # -- going through
+    # -- iteration
 
     @contextmanager
-    def each_element(self, place: PackedPlace, option: int | None = None) -> Iterator[Value]:
-        """A loop over the elements in order; with `option` only over one kind of message, itself in register form.
-
-        The body may jump out; it goes on to the next element by falling through.
-        """
-        kind = place.type
+    def each_element(self, ref: PackedRef, option: int | None = None) -> Iterator[Value]:
+        """Emit a loop over the elements in order; with `option`, over the unwrapped messages of that type only. The
+        loop body may branch out, or fall through to continue with the next element."""
+        kind = ref.type
         if isinstance(kind, MapType):
             with self.b.for_range(0, kind.key_type.cardinality) as link:
-                queue = self.cell(place, link)
+                queue = self.cell(ref, link)
                 with self.each_element(queue, option) as element:
                     yield element
         elif isinstance(kind, SeqType):
-            with self.b.for_range(i64(0), self.seq_length(place)) as index:
-                found = self.load(self.cell(place, index))
-                with self._of_option(kind.element, found, option) as element:
+            with self.b.for_range(i64(0), self.seq_length(ref)) as index:
+                item = self.load(self.cell(ref, index))
+                with self._if_variant(kind.element, item, option) as element:
                     yield element
         elif kind.has_bits:
-            with self._each_bit(place, option) as element:
+            with self._each_bitset_element(ref, option) as element:
                 yield element
         else:
-            with self.each_slot(place) as (_, held):
-                holder = slot(kind)
-                with self._of_option(holder.of, self.inside(holder, held), option) as element:
+            with self.each_slot(ref) as (_, entry):
+                entry_type = slot_kind(kind)
+                with self._if_variant(entry_type.of, self.unwrap(entry_type, entry), option) as element:
                     yield element
 
     @contextmanager
-    def _of_option(self, kind: Type, value: Value, option: int | None) -> Iterator[Value]:
+    def _if_variant(self, kind: Type, value: Value, option: int | None) -> Iterator[Value]:
         if option is None:
             yield value
             return
         assert isinstance(kind, UnionType)
-        with self.b.if_(self.tagged(kind, option, value)):
+        with self.b.if_(self.has_tag(kind, option, value)):
             yield self.payload(kind, option, value)
 
     @contextmanager
-    def each_distinct(self, bag: PackedPlace, option: int) -> Iterator[Value]:
-        """A loop over the messages of one kind in a bag, equal ones once."""
-        b, holder = self.b, slot(bag.type)
-        assert isinstance(holder.of, UnionType)
+    def each_distinct_message(self, bag: PackedRef, option: int) -> Iterator[Value]:
+        """Emit a loop over the distinct messages of type `option` in a bag."""
+        b, entry_type = self.b, slot_kind(bag.type)
+        assert isinstance(entry_type.of, UnionType)
         if has_few_slots(bag.type):
-            # a bit for each slot with such a message: most often there is none, and then nothing else is computed
-            wanted, before = i64(0), b.variable(I64, i64(0))
-            for number, is_wanted in enumerate(self.slots_with(bag, option)):
-                wanted = b.or_(wanted, b.shl(b.zext(is_wanted, I64), i64(number)))
-            with self.each_one(wanted) as index:
-                held = self.load(self.cell(bag, index))
-                with b.if_(b.icmp_unsigned("!=", held, before.get())):
-                    before.set(held)
-                    yield self.payload(holder.of, option, self.inside(holder, held))
+            # Build a mask of the matching slots. It is usually zero, and then no further work is done.
+            matches, previous = i64(0), b.variable(I64, i64(0))
+            for position, is_match in enumerate(self.match_slots(bag, option)):
+                matches = b.or_(matches, b.shl(b.zext(is_match, I64), i64(position)))
+            with self.each_set_bit(matches) as index:
+                entry = self.load(self.cell(bag, index))
+                with b.if_(b.icmp_unsigned("!=", entry, previous.get())):
+                    previous.set(entry)
+                    yield self.payload(entry_type.of, option, self.unwrap(entry_type, entry))
             return
-        with self.each_slot(bag) as (index, held), b.region("same") as skip:
+        with self.each_slot(bag) as (index, entry), b.region("same") as skip:
             with b.if_(b.icmp_unsigned("!=", index, i64(0))):
-                b.if_leave(self.equal(holder, self.load(self.cell(bag, b.sub(index, i64(1)))), held), skip)
-            with self._of_option(holder.of, self.inside(holder, held), option) as message:
+                b.branch_if(self.equal(entry_type, self.load(self.cell(bag, b.sub(index, i64(1)))), entry), skip)
+            with self._if_variant(entry_type.of, self.unwrap(entry_type, entry), option) as message:
                 yield message
 
-    def slots_with(self, bag: PackedPlace, option: int) -> list[Value]:
-        """For each of few slots, whether it has a message of one kind."""
-        b, messages = self.b, slot(bag.type).of
+    def match_slots(self, bag: PackedRef, option: int) -> list[Value]:
+        """Emit, for each slot of a small bag, a test that it holds a message of type `option`."""
+        b, messages = self.b, slot_kind(bag.type).of
         assert isinstance(messages, UnionType)
-        codes = 1 << head(messages)[0]
-        return [b.icmp_unsigned("<", b.sub(held, i64(option * codes + 1)), i64(codes)) for held in self.slots(bag)]
+        codes = 1 << header(messages)[0]
+        return [b.icmp_unsigned("<", b.sub(code, i64(option * codes + 1)), i64(codes)) for code in self.load_slots(bag)]
 
-    def may_have(self, place: PackedPlace, option: int) -> Value:
-        """False if a set of bits has no message of one kind, nor of another in the same words."""
-        element, first = ranked(place.type, option)
-        found = i64(0)
-        for word in by_word(first, element.cardinality):
-            found = self.b.or_(found, self.b.load_at(place.address, word))
-        return self.b.icmp_unsigned("!=", found, i64(0))
+    def may_have_message(self, ref: PackedRef, option: int) -> Value:
+        """Emit a conservative test that a bitset has a message of type `option`, by checking whole words."""
+        element, first = rank_range(ref.type, option)
+        bits = i64(0)
+        for word in word_masks(first, element.cardinality):
+            bits = self.b.or_(bits, self.b.load_at(ref.address, word))
+        return self.b.icmp_unsigned("!=", bits, i64(0))
 
     @contextmanager
-    def _each_bit(self, place: PackedPlace, option: int | None) -> Iterator[Value]:
-        kind, b = place.type, self.b
-        element, first = ranked(kind, option)
+    def _each_bitset_element(self, ref: PackedRef, option: int | None) -> Iterator[Value]:
+        kind, b = ref.type, self.b
+        element, first = rank_range(kind, option)
         count = element.cardinality
         if count == 0:
             with b.for_range(0, 0) as index:
                 yield index
             return
-        if narrow(kind):
-            code = self.load_bits(place.address, place.shift, width(kind))
+        if is_narrow(kind):
+            code = self.load_bits(ref.address, ref.shift, width(kind))
             bits = b.and_(b.lshr(code, i64(first)) if first else code, i64((1 << count) - 1))
-            with self.each_one(bits) as index:
+            with self.each_set_bit(bits) as index:
                 yield self.unrank(element, index)
             return
-        found = by_word(first, count)
-        low, high = min(found), max(found)
+        masks = word_masks(first, count)
+        low, high = min(masks), max(masks)
         with b.for_range(low, high + 1) as word:
-            inside = b.select(b.icmp_unsigned("==", word, i64(high)), i64(found[high]), i64(-1))
-            inside = b.select(b.icmp_unsigned("==", word, i64(low)), i64(found[low]), inside)
-            with self.each_one(b.and_(b.load_at(place.address, word), inside)) as index:
-                yield self.element_at(element, b.add(b.mul(word, i64(WORD)), index), first)
+            mask = b.select(b.icmp_unsigned("==", word, i64(high)), i64(masks[high]), i64(-1))
+            mask = b.select(b.icmp_unsigned("==", word, i64(low)), i64(masks[low]), mask)
+            with self.each_set_bit(b.and_(b.load_at(ref.address, word), mask)) as index:
+                yield self.element_at_bit(element, b.add(b.mul(word, i64(WORD)), index), first)
 
-    def element_at(self, element: Type, index: Value, first: int) -> Value:
+    def element_at_bit(self, element: Type, index: Value, first: int) -> Value:
         return self.unrank(element, self.b.sub(index, i64(first)) if first else index)
 
-    def ranks_in(self, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
-        """Loops over the ranks of the elements in a set of bits, one for each of its words."""
-        if narrow(kind):
-            yield self.each_one(value)
+    def rank_loops(self, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
+        """Yield, for each word of a bitset, a loop over the ranks of the elements in that word."""
+        if is_narrow(kind):
+            yield self.each_set_bit(value)
             return
-        for word in range(words(kind)):
-            yield self.each_one(self.b.load_at(value, word), word * WORD)
+        for word in range(word_count(kind)):
+            yield self.each_set_bit(self.b.load_at(value, word), word * WORD)
 
     @contextmanager
-    def each_one(self, bits: Value, first: int = 0) -> Iterator[Value]:
-        """A loop over the numbers of the one bits in a word, from the lowest, which has the number `first`."""
-        b, left = self.b, self.b.variable(I64, bits)
-        with b.while_(lambda: b.icmp_unsigned("!=", left.get(), i64(0))):
-            now = left.get()
-            index = b.trailing_zeros(now)
-            left.set(b.and_(now, b.sub(now, i64(1))))
+    def each_set_bit(self, bits: Value, first: int = 0) -> Iterator[Value]:
+        """Emit a loop over the set bits of a word, lowest first, yielding each bit's index plus `first`."""
+        b, remaining = self.b, self.b.variable(I64, bits)
+        with b.while_(lambda: b.icmp_unsigned("!=", remaining.get(), i64(0))):
+            current = remaining.get()
+            index = b.trailing_zeros(current)
+            remaining.set(b.and_(current, b.sub(current, i64(1))))
             with b.region("next"):
                 yield b.add(index, i64(first)) if first else index
 
     @contextmanager
-    def each_head(self, place: PackedPlace, option: int) -> Iterator[tuple[PackedPlace, Value]]:
-        """A loop over the queues of an ordered network whose first message is of one kind: the queue, the message."""
-        kind = place.type
+    def each_queue_head(self, ref: PackedRef, option: int) -> Iterator[tuple[PackedRef, Value]]:
+        """Emit a loop over the FIFO queues whose head is a message of type `option`; yield (queue, message)."""
+        kind = ref.type
         assert isinstance(kind, MapType)
         assert isinstance(kind.value_type, SeqType)
         with self.b.for_range(0, kind.key_type.cardinality) as link:
-            queue = self.cell(place, link)
+            queue = self.cell(ref, link)
             with self.b.if_(self.b.icmp_unsigned("!=", self.seq_length(queue), i64(0))):
                 head = self.load(self.cell(queue, i64(0)))
-                with self._of_option(kind.value_type.element, head, option) as message:
+                with self._if_variant(kind.value_type.element, head, option) as message:
                     yield queue, message
 
-    # -- asking
+    # -- queries
 
-    def bit(self, place: PackedPlace, rank: Value) -> tuple[Value, Value]:
-        """Word address and bit number of an element in a set of bits."""
-        bit = self.cell(place, rank)
+    def locate_bit(self, ref: PackedRef, rank: Value) -> tuple[Value, Value]:
+        """Return the word address and bit index of the element with this rank in a bitset."""
+        bit = self.cell(ref, rank)
         return bit.address, i64(bit.shift) if isinstance(bit.shift, int) else bit.shift
 
-    def contains(self, place: PackedPlace, item: Value) -> Value:
-        kind, b = place.type, self.b
+    def contains(self, ref: PackedRef, item: Value) -> Value:
+        kind, b = ref.type, self.b
         element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
         if element.cardinality == 0:
             return boolean(False)
         if kind.has_bits:
-            address, number = self.bit(place, self.rank(element, item))
-            return b.trunc(b.lshr(b.load(address), number), boolean(True).type)
+            address, shift = self.locate_bit(ref, self.rank(element, item))
+            return b.trunc(b.lshr(b.load(address), shift), boolean(True).type)
         if has_few_slots(kind):
-            return b.icmp_unsigned("!=", self.count(place, item), i64(0))
-        found = b.variable(boolean(True).type, boolean(False))
-        with b.region("found") as leave, self.each_element(place) as other, b.if_(self.equal(element, other, item)):
-            found.set(boolean(True))
+            return b.icmp_unsigned("!=", self.count(ref, item), i64(0))
+        is_present = b.variable(boolean(True).type, boolean(False))
+        with b.region("found") as leave, self.each_element(ref) as other, b.if_(self.equal(element, other, item)):
+            is_present.set(boolean(True))
             b.branch(leave)
-        return found.get()
+        return is_present.get()
 
-    def count(self, place: PackedPlace, item: Value) -> Value:
-        kind = place.type
+    def count(self, ref: PackedRef, item: Value) -> Value:
+        kind = ref.type
         element: Type = kind.value_type.element if isinstance(kind, MapType) else kind.element  # type: ignore[attr-defined]
         if has_few_slots(kind):
-            b, code = self.b, self.some(slot(kind), item)
-            return reduce(b.add, (b.zext(b.icmp_unsigned("==", one, code), I64) for one in self.slots(place)), i64(0))
+            b, code = self.b, self.wrap_some(slot_kind(kind), item)
+            return reduce(b.add, (b.zext(b.icmp_unsigned("==", c, code), I64) for c in self.load_slots(ref)), i64(0))
         total = self.b.variable(I64, i64(0))
-        with self.each_element(place) as other:
+        with self.each_element(ref) as other:
             total.add(self.b.zext(self.equal(element, other, item), I64))
         return total.get()
 
-    def length(self, place: PackedPlace) -> Value:
-        kind, b = place.type, self.b
+    def length(self, ref: PackedRef) -> Value:
+        kind, b = ref.type, self.b
         if isinstance(kind, SeqType):
-            return self.seq_length(place)
+            return self.seq_length(ref)
         if kind.has_bits:
-            if narrow(kind):
-                return b.popcount(self.load_bits(place.address, place.shift, width(kind)))
-            ones = i64(0)
-            for word in range(words(kind)):
-                ones = b.add(ones, b.popcount(b.load_at(place.address, word)))
-            return ones
+            if is_narrow(kind):
+                return b.popcount(self.load_bits(ref.address, ref.shift, width(kind)))
+            set_bits = i64(0)
+            for word in range(word_count(kind)):
+                set_bits = b.add(set_bits, b.popcount(b.load_at(ref.address, word)))
+            return set_bits
         if has_few_slots(kind):
-            # the last slot that is used tells: LLVM then compares the length with a number by a look at one slot
+            # Use the last occupied slot, so that LLVM can compare the length to a constant by testing one slot.
             length = i64(0)
-            for number, held in enumerate(self.slots(place), 1):
-                length = b.select(b.icmp_unsigned("!=", held, i64(0)), i64(number), length)
+            for number, entry in enumerate(self.load_slots(ref), 1):
+                length = b.select(b.icmp_unsigned("!=", entry, i64(0)), i64(number), length)
             return length
         total = b.variable(I64, i64(0))
         if isinstance(kind, MapType):
             with b.for_range(0, kind.key_type.cardinality) as link:
-                total.add(self.seq_length(self.cell(place, link)))
+                total.add(self.seq_length(self.cell(ref, link)))
         else:
-            with self.each_slot(place):
+            with self.each_slot(ref):
                 total.add(i64(1))
         return total.get()
 
-    # -- sets and bags: changing
+    # -- set and bag updates
 
-    def add(self, place: PackedPlace, item: Value, full: Callable[[Value], None]) -> None:
-        """Put an element in; `full` emits the fault for the condition that there is no room."""
-        kind, b = place.type, self.b
+    def add(self, ref: PackedRef, item: Value, fail_if_full: Callable[[Value], None]) -> None:
+        """Add an element to a set or bag. `fail_if_full(condition)` emits the overflow error."""
+        kind, b = ref.type, self.b
         assert isinstance(kind, SetType | BagType)
         if kind.has_bits:
-            address, number = self.bit(place, self.rank(kind.element, item))
-            b.store(b.or_(b.load(address), b.shl(i64(1), number)), address)
+            address, shift = self.locate_bit(ref, self.rank(kind.element, item))
+            b.store(b.or_(b.load(address), b.shl(i64(1), shift)), address)
             return
-        full(self.insert(place, item))
+        fail_if_full(self.insert(ref, item))
 
-    def discard(self, place: PackedPlace, item: Value) -> None:
-        """Take an element out, once, if it is there."""
-        kind, b = place.type, self.b
+    def discard(self, ref: PackedRef, item: Value) -> None:
+        """Remove one occurrence of an element, if it is present."""
+        kind, b = ref.type, self.b
         assert isinstance(kind, SetType | BagType)
         if kind.has_bits:
-            address, number = self.bit(place, self.rank(kind.element, item))
-            b.store(b.and_(b.load(address), b.not_(b.shl(i64(1), number))), address)
+            address, shift = self.locate_bit(ref, self.rank(kind.element, item))
+            b.store(b.and_(b.load(address), b.not_(b.shl(i64(1), shift))), address)
             return
-        self.remove(place, item)
+        self.remove(ref, item)
 
-    def combined(self, name: str, left: PackedPlace, right: PackedPlace, full: Callable[[Value], None]) -> PackedPlace:
-        """Union, intersection, difference or symmetric difference of two sets of one type, in memory of its own."""
+    def combine_sets(self, name: str, left: PackedRef, right: PackedRef, on_full: Callable[[Value], None]) -> PackedRef:
+        """Emit the union, intersection, difference or symmetric difference of two same-typed sets into new memory."""
         kind, b = left.type, self.b
-        result = self.zeroed(kind)
+        result = self.allocate_zeroed(kind)
         if kind.has_bits:
             bitwise = {
                 "union": b.or_,
@@ -251,10 +258,10 @@ class CollectionEmitter(OrderedEmitter):
                 "difference": lambda x, y: b.and_(x, b.not_(y)),
                 "symmetric_difference": b.xor,
             }[name]
-            if narrow(kind):
+            if is_narrow(kind):
                 b.store(bitwise(self.load(left), self.load(right)), result.address)
             else:
-                for word in range(words(kind)):
+                for word in range(word_count(kind)):
                     pair = b.load_at(left.address, word), b.load_at(right.address, word)
                     b.store_at(result.address, word, bitwise(*pair))
             return result
@@ -263,70 +270,70 @@ class CollectionEmitter(OrderedEmitter):
             sources.append((right, left))
         for source, other in sources:
             with self.each_element(source) as element:
-                inside = boolean(True) if name == "union" else self.contains(other, element)
-                wanted = inside if name in ("union", "intersection") else b.not_(inside)
-                with b.if_(wanted):
-                    self.add(result, element, full)
+                in_other = boolean(True) if name == "union" else self.contains(other, element)
+                include = in_other if name in ("union", "intersection") else b.not_(in_other)
+                with b.if_(include):
+                    self.add(result, element, on_full)
         return result
 
-    def subset(self, left: PackedPlace, right: PackedPlace) -> Value:
+    def is_subset(self, left: PackedRef, right: PackedRef) -> Value:
         kind, b = left.type, self.b
         if kind.has_bits:
-            if narrow(kind):
+            if is_narrow(kind):
                 return b.icmp_unsigned("==", b.and_(self.load(left), b.not_(self.load(right))), i64(0))
-            outside = i64(0)
-            for word in range(words(kind)):
-                here = b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word)))
-                outside = b.or_(outside, here)
-            return b.icmp_unsigned("==", outside, i64(0))
-        inside = b.variable(boolean(True).type, boolean(True))
+            excess = i64(0)
+            for word in range(word_count(kind)):
+                difference = b.and_(b.load_at(left.address, word), b.not_(b.load_at(right.address, word)))
+                excess = b.or_(excess, difference)
+            return b.icmp_unsigned("==", excess, i64(0))
+        result = b.variable(boolean(True).type, boolean(True))
         with self.each_element(left) as element:
-            inside.set(b.and_(inside.get(), self.contains(right, element)))
-        return inside.get()
+            result.set(b.and_(result.get(), self.contains(right, element)))
+        return result.get()
 
-    # -- sequences: changing
+    # -- sequence updates
 
-    def append(self, place: PackedPlace, item: Value, full: Callable[[Value], None]) -> None:
-        kind = place.type
+    def append(self, ref: PackedRef, item: Value, fail_if_full: Callable[[Value], None]) -> None:
+        kind = ref.type
         assert isinstance(kind, SeqType)
-        length = self.seq_length(place)
-        full(self.b.icmp_unsigned(">=", length, i64(kind.max_len)))
+        length = self.seq_length(ref)
+        fail_if_full(self.b.icmp_unsigned(">=", length, i64(kind.max_len)))
         if kind.max_len:
-            self.store(self.cell(place, length), item)
-            self.set_seq_length(place, self.b.add(length, i64(1)))
+            self.store(self.cell(ref, length), item)
+            self.set_seq_length(ref, self.b.add(length, i64(1)))
 
-    def position(self, index: Value, length: Value, outside: Callable[[Value], None]) -> Value:
-        """A Python index as a position from the start; `outside` emits the fault for the condition that it is none."""
+    def normalize_index(self, index: Value, length: Value, fail_if: Callable[[Value], None]) -> Value:
+        """Resolve a possibly negative Python index. `fail_if(condition)` emits the out-of-range error."""
         b = self.b
         position = b.select(b.icmp_signed("<", index, i64(0)), b.add(index, length), index)
-        # one unsigned comparison covers both ends
-        outside(b.icmp_unsigned(">=", position, length))
+        # One unsigned comparison checks both bounds.
+        fail_if(b.icmp_unsigned(">=", position, length))
         return position
 
-    def pop(self, place: PackedPlace, index: Value, outside: Callable[[Value], None]) -> None:
-        kind, b = place.type, self.b
+    def pop(self, ref: PackedRef, index: Value, fail_if: Callable[[Value], None]) -> None:
+        kind, b = ref.type, self.b
         assert isinstance(kind, SeqType)
         if not kind.max_len:
-            outside(boolean(True))
+            fail_if(boolean(True))
             return
-        length = self.seq_length(place)
+        length = self.seq_length(ref)
         last = b.sub(length, i64(1))
-        with b.for_range(self.position(index, length, outside), last) as here:
-            following = self.load(self.cell(place, b.add(here, i64(1))))
-            self.store(self.cell(place, here), following)
-        self.clear(self.cell(place, last))
-        self.set_seq_length(place, last)
+        with b.for_range(self.normalize_index(index, length, fail_if), last) as position:
+            following = self.load(self.cell(ref, b.add(position, i64(1))))
+            self.store(self.cell(ref, position), following)
+        self.clear(self.cell(ref, last))
+        self.set_seq_length(ref, last)
 
-    def extracted(self, result: PackedPlace, source: PackedPlace, start: Value, stop: Value) -> None:
-        """Append a stretch of a sequence to another that has room for it."""
+    def append_slice(self, result: PackedRef, source: PackedRef, start: Value, stop: Value) -> None:
+        """Append `source[start:stop]` to the sequence `result`, which must have enough capacity."""
         kind, target = source.type, result.type
         assert isinstance(kind, SeqType)
         assert isinstance(target, SeqType)
         if not kind.max_len or not target.max_len:
             return
         b = self.b
-        if narrow(kind) and narrow(target) and width(kind.element) == width(target.element):
-            self._extracted_at_once(result, source, start, stop)
+        if is_narrow(kind) and is_narrow(target) and width(kind.element) == width(target.element):
+            self._append_narrow_slice(result, source, start, stop)
             return
         with b.for_range(start, stop) as index:
             length = self.seq_length(result)
@@ -334,16 +341,16 @@ class CollectionEmitter(OrderedEmitter):
             self.store(self.cell(result, length), item)
             self.set_seq_length(result, b.add(length, i64(1)))
 
-    def _extracted_at_once(self, result: PackedPlace, source: PackedPlace, start: Value, stop: Value) -> None:
-        """The same with shifts: the first element has the highest bits, and those of absent ones are zero."""
-        b, theirs, mine = self.b, cells(source.type), cells(result.type)
+    def _append_narrow_slice(self, result: PackedRef, source: PackedRef, start: Value, stop: Value) -> None:
+        """Append a slice using shifts. The first element occupies the highest bits, and unused cells are zero."""
+        b, source_cells, target_cells = self.b, cell_layout(source.type), cell_layout(result.type)
         count = b.select(b.icmp_signed("<", start, stop), b.sub(stop, start), i64(0))
         length = b.add(self.seq_length(result), count)
 
         def bits(elements: Value) -> Value:
-            return b.mul(elements, i64(mine.bits))
+            return b.mul(elements, i64(target_cells.bits))
 
-        stretch = b.lshr(self.load(source), bits(b.sub(i64(theirs.count), stop)))
-        stretch = b.and_(stretch, b.sub(b.shl(i64(1), bits(count)), i64(1)))
-        self.store(result, b.or_(self.load(result), b.shl(stretch, bits(b.sub(i64(mine.count), length)))))
+        chunk = b.lshr(self.load(source), bits(b.sub(i64(source_cells.count), stop)))
+        chunk = b.and_(chunk, b.sub(b.shl(i64(1), bits(count)), i64(1)))
+        self.store(result, b.or_(self.load(result), b.shl(chunk, bits(b.sub(i64(target_cells.count), length)))))
         self.set_seq_length(result, length)

@@ -1,9 +1,8 @@
-"""Which conditions were ever true and ever false: two bits for each, set by the emitted code as it goes along.
+"""Condition coverage: two bits per site, set by the kernel, that record whether it was ever true and ever false.
 
-What is observed: every
-`require`, `within` and `if` of an action, and every quantifier of a property that may range over nothing (its first bit
-says that it had an element, its second that it was evaluated). Quantifiers in the guards of actions are not: they are
-the inner loops of the search, and what they decide shows in their `require`.
+The sites are each `require`, `within` and `if` of an action, and each quantifier of a property whose range may be empty
+(its first bit means that it had an element, its second that it was evaluated). Quantifiers in action guards are not
+tracked: they are the inner loops of the search, and the enclosing `require` already reflects their result.
 """
 
 from __future__ import annotations
@@ -13,46 +12,46 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 
 SITES_PER_WORD = 32
 
 
 @dataclass(frozen=True)
-class Plan:
-    """Where the bits of each observed site of one entry point lie: the first word, and the sites in order."""
+class CoveragePlan:
+    """The layout of one entry point's coverage bits: the index of its first word, and its sites in order."""
 
-    first: int
+    first_word: int
     sites: tuple[int, ...]
 
     @property
     def words(self) -> int:
-        """Words that the bits take."""
+        """The number of 64-bit words that the coverage bits occupy."""
         return -(-len(self.sites) // SITES_PER_WORD)
 
 
-def plans(system: ir.System) -> tuple[Plan, ...]:
-    """The plan of each action, then of each property, of a system."""
-    found, first = [], 0
-    of_actions = [
+def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
+    """Return one coverage plan per action, followed by one per property."""
+    plans, first = [], 0
+    action_sites = [
         [site for kind, site in condition_sites(action.body) if kind != "quantifier" and system.sites[site].is_written]
         for action in system.actions
     ]
-    # a step invariant is not evaluated of every step, and so not observed
-    of_properties = [
+    # Step invariants are not evaluated on every step, so their coverage is not tracked.
+    property_sites = [
         [site for _, site in condition_sites(prop.condition)] if prop.kind != "step_invariant" else []
         for prop in system.properties
     ]
-    for sites in (*of_actions, *of_properties):
-        plan = Plan(first, tuple(dict.fromkeys(sites)))
-        found.append(plan)
+    for sites in (*action_sites, *property_sites):
+        plan = CoveragePlan(first, tuple(dict.fromkeys(sites)))
+        plans.append(plan)
         first += plan.words
-    return tuple(found)
+    return tuple(plans)
 
 
 def condition_sites(part: Any) -> Iterator[tuple[str, int]]:
-    """The sites in a piece of IR that can be observed, and what stands there."""
-    for node in nodes(part):
+    """Yield (kind, site) for each guard, branch and possibly empty quantifier in an IR subtree."""
+    for node in walk_ir(part):
         if isinstance(node, ir.Guard) and node.kind != "assert":
             yield node.kind, node.site
         if isinstance(node, ir.Branch) and node.site is not None:
@@ -62,15 +61,15 @@ def condition_sites(part: Any) -> Iterator[tuple[str, int]]:
 
 
 def may_be_empty(node: ir.Fold) -> bool:
-    """True if a quantifier may range over nothing."""
+    """Return True if `node` is an `any` or `all` whose range may be empty."""
     return node.kind in ("any", "all") and any(
         loop.conditions or not isinstance(loop.domain, ir.AllOf) for loop in node.loops
     )
 
 
-def observed(planned: tuple[Plan, ...], words: list[int]) -> Iterator[tuple[int, bool, bool]]:
-    """What the bits say: each observed site, and whether its first and second bit are set."""
-    for plan in planned:
+def decode_coverage(plans: tuple[CoveragePlan, ...], words: list[int]) -> Iterator[tuple[int, bool, bool]]:
+    """Yield (site, first bit, second bit) for every site in `plans`, read from the coverage `words`."""
+    for plan in plans:
         for k, site in enumerate(plan.sites):
-            bits = words[plan.first + k // SITES_PER_WORD] >> 2 * (k % SITES_PER_WORD)
+            bits = words[plan.first_word + k // SITES_PER_WORD] >> 2 * (k % SITES_PER_WORD)
             yield site, bool(bits & 1), bool(bits & 2)

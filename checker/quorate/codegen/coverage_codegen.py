@@ -1,48 +1,48 @@
-"""Emission of the bits of `quorate.codegen.coverage`.
+"""Code generation for recording condition coverage (see `quorate.codegen.coverage`).
 
-While a function runs, those that are still missing are in registers; at its end the others are added to the job's.
+A running function keeps the bits that are still unseen in registers, and merges the seen ones into the job on exit.
 """
 
 from __future__ import annotations
 
-from quorate.codegen.coverage import SITES_PER_WORD, Plan
-from quorate.codegen.llvm.builder import Builder
+from quorate.codegen.coverage import SITES_PER_WORD, CoveragePlan
+from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
 
 
-class Observer:
-    """Emits the setting of the bits in one entry point."""
+class CoverageRecorder:
+    """Emitter of the coverage bit updates of one entry point."""
 
-    def __init__(self, builder: Builder, plan: Plan) -> None:
+    def __init__(self, builder: LLVMBuilder, plan: CoveragePlan) -> None:
         self.b, self.plan = builder, plan
-        self.places = {site: divmod(2 * k, 2 * SITES_PER_WORD) for k, site in enumerate(plan.sites)}
-        self.words = [builder.variable(I64, i64(-1)) for _ in range(plan.words)]
+        self.positions = {site: divmod(2 * k, 2 * SITES_PER_WORD) for k, site in enumerate(plan.sites)}
+        self.unseen = [builder.variable(I64, i64(-1)) for _ in range(plan.words)]
 
-    def mark(self, site: int | None, which: int) -> None:
-        """Set the first (0: true) or second (1: false) bit of a site, where the code comes by."""
-        if site in self.places:
-            word, bit = self.places[site]
-            self.words[word].set(self.b.and_(self.words[word].get(), i64(~(1 << bit + which))))
+    def mark(self, site: int | None, outcome: int) -> None:
+        """Emit code that records an outcome (0 for true, 1 for false) of a site. Untracked sites are ignored."""
+        if site in self.positions:
+            word, bit = self.positions[site]
+            self.unseen[word].set(self.b.and_(self.unseen[word].get(), i64(~(1 << bit + outcome))))
 
-    def complete(self, passed: tuple[int, ...], last: int) -> Value:
-        """Whether the sites `passed` have been seen true and false, and `last` false."""
-        wanted = [0] * len(self.words)
+    def is_covered(self, passed: tuple[int, ...], last: int) -> Value:
+        """Emit a test that the sites in `passed` were seen both true and false, and that `last` was seen false."""
+        masks = [0] * len(self.unseen)
         for site, bits in (*((site, 3) for site in passed), (last, 2)):
-            if site in self.places:
-                word, bit = self.places[site]
-                wanted[word] |= bits << bit
+            if site in self.positions:
+                word, bit = self.positions[site]
+                masks[word] |= bits << bit
         missing = i64(0)
-        for variable, bits in zip(self.words, wanted, strict=True):
+        for variable, bits in zip(self.unseen, masks, strict=True):
             missing = self.b.or_(missing, self.b.and_(variable.get(), i64(bits)))
         return self.b.icmp_unsigned("==", missing, i64(0))
 
-    def resume(self, array: Value) -> None:
-        """Begin with the bits of the job."""
-        for offset, word in enumerate(self.words):
-            word.set(self.b.not_(self.b.load_at(array, self.plan.first + offset)))
+    def load(self, array: Value) -> None:
+        """Emit code that initializes the bits from the job's coverage array."""
+        for offset, word in enumerate(self.unseen):
+            word.set(self.b.not_(self.b.load_at(array, self.plan.first_word + offset)))
 
     def flush(self, array: Value) -> None:
-        """Add the bits to those of the job."""
-        for offset, word in enumerate(self.words):
-            at = self.plan.first + offset
-            self.b.store_at(array, at, self.b.or_(self.b.load_at(array, at), self.b.not_(word.get())))
+        """Emit code that merges the recorded bits into the job's coverage array."""
+        for offset, word in enumerate(self.unseen):
+            index = self.plan.first_word + offset
+            self.b.store_at(array, index, self.b.or_(self.b.load_at(array, index), self.b.not_(word.get())))

@@ -1,4 +1,4 @@
-"""How many steps an action may have from one state: what room its successors need."""
+"""Upper bounds on the number of successors per state, used to size the successor buffer."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from quorate.compiler import ir
 from quorate.language.types import MapType
 
 
-def fan_out(action: ir.ActionIR) -> int:
-    """The most steps of an action from one state."""
-    return math.prod((_size(choice.domain) for choice in action.choices), start=1)
+def max_fan_out(action: ir.ActionIR) -> int:
+    """Return the maximum number of steps that `action` can take from one state."""
+    return math.prod((_max_domain_size(choice.domain) for choice in action.choices), start=1)
 
 
-def _size(domain: ir.Domain) -> int:
+def _max_domain_size(domain: ir.Domain) -> int:
     match domain:
         case ir.AllOf(kind):
             return kind.cardinality
         case ir.Elements(kind, container, _):
-            holder: Any = container.type
-            if isinstance(holder, MapType):
-                return holder.key_type.cardinality
-            return kind.cardinality if holder.has_bits else int(holder.slots)
+            container_type: Any = container.type
+            if isinstance(container_type, MapType):
+                return container_type.key_type.cardinality
+            return kind.cardinality if container_type.has_bits else int(container_type.slots)
         case ir.Range():
             raise TypeError("an action does not range over numbers")

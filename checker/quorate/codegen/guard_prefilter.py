@@ -1,9 +1,9 @@
-"""Emission of what rules an action out in a state, before it is tried there.
+"""Code generation for guard prefilters: cheap tests that rule out an action in a state before it is tried.
 
-Most actions are not possible in most states: no such message is on its way, or no node has the role. An action's
-*gate* is what tells so in a few instructions. The gates of all actions are asked of a strip of states together, word by
-word, so that LLVM makes vector instructions of it; the action then goes through the states that are left. As with the
-filters of `quorate.codegen.guard_hoisting`, nobody can tell.
+Most actions are disabled in most states, because no matching message is in flight or no node has the role. The
+prefilters of all actions run together over a strip of states, transposed word by word so that LLVM vectorizes the loop.
+Each action then visits only the remaining states. Like the filters of `quorate.codegen.guard_hoisting`, this
+optimization is unobservable.
 """
 
 from __future__ import annotations
@@ -13,191 +13,193 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import reduce
 
-from quorate.codegen.coverage import Plan
-from quorate.codegen.coverage_codegen import Observer
-from quorate.codegen.expressions import Frame
-from quorate.codegen.guard_hoisting import EvaluationOrder, Filter
+from quorate.codegen.coverage import CoveragePlan
+from quorate.codegen.coverage_codegen import CoverageRecorder
+from quorate.codegen.expressions import EmitFrame
+from quorate.codegen.guard_hoisting import GuardFilter, GuardSchedule
 from quorate.codegen.kernel_abi import STRIP, STRIP_CELLS, Job
-from quorate.codegen.llvm.builder import Builder, begin_function
+from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, boolean, i64
-from quorate.codegen.packing.layout import WORD, StateLayout, narrow
+from quorate.codegen.packing.layout import WORD, StateLayout, is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
 from quorate.codegen.speculation_safety import may_fail
 from quorate.codegen.statements import StatementEmitter
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import locals_of, nodes, read
+from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
 from quorate.language.types import MapType
 
-MOST_VALUES = 8
-"""With more values of an argument, one of them passes in nearly each state."""
-MOST_NODES = 120
-"""A larger gate takes longer to compile than it saves."""
-_TOGETHER = 12
-"""The gates in one loop: each needs a register."""
-_PLAIN = (ir.Const, ir.Local, ir.Variable, ir.Field, ir.Index, ir.Operate, ir.Lazy, ir.Convert)
+MAX_ARGUMENT_VALUES = 8
+"""With more argument values than this, some value passes in nearly every state."""
+MAX_PREFILTER_NODES = 120
+"""The size limit in IR nodes. A larger prefilter costs more compile time than it saves."""
+_GROUP_SIZE = 12
+"""The number of prefilters evaluated in one loop; each needs a register."""
+_CHEAP_NODES = (ir.Const, ir.Local, ir.Variable, ir.Field, ir.Index, ir.Operate, ir.Lazy, ir.Convert)
 
 
 @dataclass(frozen=True)
-class Gate:
-    """A quick test that an action may be possible in a state: its `conditions`, with some value of the `argument` if
-    they read one; and a message in the `bag`, if there is one."""
+class GuardPrefilter:
+    """A cheap necessary condition for an action to be enabled: all `conditions` hold for some value of `argument` (if
+    any), and `bag` (if any) contains a message of the received type."""
 
-    conditions: tuple[Filter, ...]
+    conditions: tuple[GuardFilter, ...]
     argument: ir.Choice | None
     bag: ir.Elements | None
 
 
-def gate_of(action: ir.ActionIR, order: EvaluationOrder) -> Gate | None:
-    """The gate of an action; None if nothing rules it out so quickly."""
+def find_prefilter(action: ir.ActionIR, schedule: GuardSchedule) -> GuardPrefilter | None:
+    """Return the prefilter of an action, or None if no cheap test can rule the action out."""
     if may_fail(action.choices):
         return None
     first = action.choices[0].domain if action.receives is not None else None
     bag = first if isinstance(first, ir.Elements) and has_few_slots(first.container.type) else None
-    plain = [(one, locals_of(one.condition)) for one in order.required if _is_plain(one.condition)]
-    few = (one for one in action.choices if isinstance(one.domain, ir.AllOf) and one.domain.type.is_scalar)
-    asked = (one for one in few if any(slots == {one.slot} for _, slots in plain))
-    argument = next((one for one in asked if 0 < one.domain.type.cardinality <= MOST_VALUES), None)
+    cheap = [(guard, locals_read(guard.condition)) for guard in schedule.required if _is_cheap(guard.condition)]
+    scalars = (c for c in action.choices if isinstance(c.domain, ir.AllOf) and c.domain.type.is_scalar)
+    guarded = (c for c in scalars if any(slots == {c.slot} for _, slots in cheap))
+    argument = next((c for c in guarded if 0 < c.domain.type.cardinality <= MAX_ARGUMENT_VALUES), None)
     conditions, size = [], 0
-    for one, slots in plain:
+    for guard, slots in cheap:
         if slots <= (set() if argument is None else {argument.slot}):
-            size += len([*nodes(one.condition)]) * (argument.domain.type.cardinality if argument and slots else 1)
-            conditions += [one] if size <= MOST_NODES else []
-    return Gate(tuple(conditions), argument, bag) if conditions or bag else None
+            size += len([*walk_ir(guard.condition)]) * (argument.domain.type.cardinality if argument and slots else 1)
+            conditions += [guard] if size <= MAX_PREFILTER_NODES else []
+    return GuardPrefilter(tuple(conditions), argument, bag) if conditions or bag else None
 
 
-def _is_plain(condition: ir.Expr) -> bool:
-    """True for what needs no loop, and no memory but the words of the state."""
+def _is_cheap(condition: ir.Expr) -> bool:
+    """Return True if `condition` needs no loop and no memory other than the state's words."""
     match condition:
-        case ir.Index(kind, ir.Variable(MapType()), ir.Local() | ir.Const()) if narrow(kind):
+        case ir.Index(kind, ir.Variable(MapType()), ir.Local() | ir.Const()) if is_narrow(kind):
             return True
     parts = [part for part in vars(condition).values() if isinstance(part, ir.Expr)]
     parts += getattr(condition, "arguments", ())
-    return isinstance(condition, _PLAIN) and narrow(condition.type) and all(map(_is_plain, parts))
+    return isinstance(condition, _CHEAP_NODES) and is_narrow(condition.type) and all(map(_is_cheap, parts))
 
 
 @dataclass(frozen=True)
-class Gates:
-    """`function(job, out)` writes `STRIP_CELLS` words for each of the `actions` to its place in `out`: a one for each
-    state from `Job.STRIP` on in which that need not be tried."""
+class PrefilterFunction:
+    """The emitted `function(job, out)` that evaluates the prefilters of `actions`. It writes `STRIP_CELLS` words per
+    action to `out`, with a bit set for each state, counted from `Job.STRIP`, in which the action is ruled out."""
 
     function: Function
     actions: frozenset[int]
 
 
-def emit_gates(
-    module: Module, system: ir.System, layout: StateLayout, gates: dict[int, Gate], plans: Sequence[Plan]
-) -> Gates:
-    """Add the function to a module that asks the gates, which are given by the numbers of their actions."""
+def emit_prefilters(
+    module: Module,
+    system: ir.System,
+    layout: StateLayout,
+    tests: dict[int, GuardPrefilter],
+    plans: Sequence[CoveragePlan],
+) -> PrefilterFunction:
+    """Add the function that evaluates the prefilters in `tests`, keyed by action index, to `module`."""
     b, (job, out) = begin_function(module, "gates", VOID, job=POINTER, out=POINTER)
     b.function.attributes.append("noinline")
-    given = list(gates.items())
-    variables = {index for _, gate in given for index in read((gate.bag, *(one.condition for one in gate.conditions)))}
-    words = sorted({word for index in variables for word in layout.bits(*system.variables[index])})
+    entries = list(tests.items())
+    variables = {index for _, p in entries for index in read_set((p.bag, *(c.condition for c in p.conditions)))}
+    words = sorted({word for index in variables for word in layout.masks(*system.variables[index])})
     columns, state = {word: b.stack_array(I64, WORD) for word in words}, b.stack_array(I64, layout.words)
     store, coverage = (b.load_at(job, int(cell), POINTER) for cell in (Job.STORE, Job.COVERAGE))
     strip, limit = (b.load_at(job, int(cell)) for cell in (Job.STRIP, Job.LIMIT))
-    # what lies behind the last state is asked too
-    with b.for_range(0, WORD) as place:
+    # Lanes past the last state are evaluated too, so initialize them.
+    with b.for_range(0, WORD) as lane:
         for column in columns.values():
-            b.store_at(column, place, i64(0))
-    with b.for_range(0, STRIP_CELLS, wish="short") as part:
+            b.store_at(column, lane, i64(0))
+    with b.for_range(0, STRIP_CELLS, hint="short") as part:
         first = b.add(strip, b.mul(part, i64(WORD)))
-        count = b.least(b.sub(limit, first), i64(WORD))
-        with b.for_range(0, count, wish="short") as place:
-            source = b.at(store, b.mul(b.add(first, place), i64(layout.words)))
+        count = b.signed_min(b.sub(limit, first), i64(WORD))
+        with b.for_range(0, count, hint="short") as lane:
+            source = b.gep(store, b.mul(b.add(first, lane), i64(layout.words)))
             for word, column in columns.items():
-                b.store_at(column, place, b.load_at(source, word))
-        for begin in range(0, len(given), _TOGETHER):
-            some = [
-                _GateEmitter(b, system, layout, state, number, gate, plans[number], coverage)
-                for number, gate in given[begin : begin + _TOGETHER]
+                b.store_at(column, lane, b.load_at(source, word))
+        for begin in range(0, len(entries), _GROUP_SIZE):
+            emitters = [
+                _PrefilterEmitter(b, system, layout, state, index, prefilter, plans[index], coverage)
+                for index, prefilter in entries[begin : begin + _GROUP_SIZE]
             ]
-            with b.for_range(0, WORD, wish="short") as place:
+            with b.for_range(0, WORD, hint="short") as lane:
                 for word, column in columns.items():
-                    b.store_at(state, word, b.load_at(column, place))
-                for one in some:
-                    one.ask(b.shl(i64(1), place))
-            for one in some:
-                b.store_at(out, b.add(part, i64(STRIP_CELLS * one.number)), one.ruled_out.get())
+                    b.store_at(state, word, b.load_at(column, lane))
+                for emitter in emitters:
+                    emitter.emit_test(b.shl(i64(1), lane))
+            for emitter in emitters:
+                b.store_at(out, b.add(part, i64(STRIP_CELLS * emitter.index)), emitter.ruled_out.get())
     b.ret_void()
-    return Gates(b.function, frozenset(gates))
+    return PrefilterFunction(b.function, frozenset(tests))
 
 
-class _GateEmitter(StatementEmitter):
-    """Emits the asking of one gate, of the state at an address."""
+class _PrefilterEmitter(StatementEmitter):
+    """Emitter of one action's prefilter, evaluated on the state at a fixed address."""
 
     def __init__(
         self,
-        b: Builder,
+        b: LLVMBuilder,
         system: ir.System,
         layout: StateLayout,
         state: Value,
-        number: int,
-        gate: Gate,
-        plan: Plan,
+        index: int,
+        prefilter: GuardPrefilter,
+        plan: CoveragePlan,
         coverage: Value,
     ) -> None:
-        super().__init__(b, system, layout, Frame((state, state), system.actions[number].locals, lambda _: None))
-        self.number, self.gate, self.ruled_out = number, gate, b.variable(I64, i64(0))
-        self.observer = Observer(b, plan)
-        self.observer.resume(coverage)
-        # as long as the way to a condition may show something new, the action has to go it
-        self.is_open = [b.not_(self.observer.complete(one.passed, one.site)) for one in gate.conditions]
+        super().__init__(b, system, layout, EmitFrame((state, state), system.actions[index].locals, lambda _: None))
+        self.index, self.prefilter, self.ruled_out = index, prefilter, b.variable(I64, i64(0))
+        self.coverage = CoverageRecorder(b, plan)
+        self.coverage.load(coverage)
+        # A condition cannot rule out the action while the path to it can still add coverage.
+        self.uncovered = [b.not_(self.coverage.is_covered(c.passed, c.site)) for c in prefilter.conditions]
 
-    def ask(self, bit: Value) -> None:
-        """Set a bit if the action is ruled out."""
-        b, gate, passes = self.b, self.gate, boolean(False)
-        for rank in range(1 if gate.argument is None else gate.argument.domain.type.cardinality):
-            if gate.argument is not None:
-                self.assign(gate.argument.slot, self.unrank(gate.argument.domain.type, i64(rank)))
-            each = (
-                b.or_(self.emit(one.condition), is_open)
-                for one, is_open in zip(gate.conditions, self.is_open, strict=True)
+    def emit_test(self, bit: Value) -> None:
+        """Emit code that sets `bit` in `ruled_out` if the prefilter rejects the state."""
+        b, prefilter, passes = self.b, self.prefilter, boolean(False)
+        for rank in range(1 if prefilter.argument is None else prefilter.argument.domain.type.cardinality):
+            if prefilter.argument is not None:
+                self.assign(prefilter.argument.slot, self.unrank(prefilter.argument.domain.type, i64(rank)))
+            results = (
+                b.or_(self.emit(guard.condition), uncovered)
+                for guard, uncovered in zip(prefilter.conditions, self.uncovered, strict=True)
             )
-            passes = b.or_(passes, reduce(b.and_, each, boolean(True)))
-        if gate.bag is not None:
-            assert gate.bag.option is not None
-            slots = self.slots_with(self.place(gate.bag.container), gate.bag.option)
+            passes = b.or_(passes, reduce(b.and_, results, boolean(True)))
+        if prefilter.bag is not None:
+            assert prefilter.bag.option is not None
+            slots = self.match_slots(self.emit_ref(prefilter.bag.container), prefilter.bag.option)
             passes = b.and_(passes, reduce(b.or_, slots, boolean(False)))
         self.ruled_out.set(b.or_(self.ruled_out.get(), b.select(passes, i64(0), bit)))
 
 
-class GateAnswers:
-    """Emits the use of gates in a function that takes `strip` states at a time: `STRIP` of them, or one."""
+class PrefilterResults:
+    """Emitter of the code that refreshes and reads prefilter results in a loop over `strip` (`STRIP` or 1) states."""
 
-    def __init__(self, b: Builder, job: Value, gates: Gates, strip: int) -> None:
-        self.b, self.job, self.gates, self.strip = b, job, gates, strip
-        self.ruled_out = b.stack_array(I64, STRIP_CELLS * (max(gates.actions) + 1))
-        self.place = b.variable(I64, i64(STRIP))
-        """The position of the strip among the states that were asked last."""
+    def __init__(self, b: LLVMBuilder, job: Value, prefilters: PrefilterFunction, strip: int) -> None:
+        self.b, self.job, self.prefilters, self.strip = b, job, prefilters, strip
+        self.ruled_out = b.stack_array(I64, STRIP_CELLS * (max(prefilters.actions) + 1))
+        self.offset = b.variable(I64, i64(STRIP))
+        """The offset of the current strip within the states that were last prefiltered."""
 
-    def ask(self) -> None:
-        """Have the answers for the next strip."""
+    def advance(self) -> None:
+        """Move to the next strip, and rerun the prefilters if their results are used up."""
         b = self.b
-        self.place.add(i64(self.strip))
-        with b.if_(b.icmp_unsigned(">=", self.place.get(), i64(STRIP))):
-            b.call(self.gates.function, [self.job, self.ruled_out])
-            self.place.set(i64(0))
+        self.offset.add(i64(self.strip))
+        with b.if_(b.icmp_unsigned(">=", self.offset.get(), i64(STRIP))):
+            b.call(self.prefilters.function, [self.job, self.ruled_out])
+            self.offset.set(i64(0))
 
     @contextmanager
-    def unless_ruled_out(self, number: int) -> Iterator[None]:
-        """The call of an action, which is told of the states that it need not try."""
-        b, own = self.b, self.b.at(self.ruled_out, STRIP_CELLS * number, inside=False)
+    def unless_ruled_out(self, action: int) -> Iterator[None]:
+        """Wrap an action's call: skip it for a single ruled-out state, or pass the strip's mask in `Job.RULED_OUT`."""
+        b, mask = self.b, self.b.gep(self.ruled_out, STRIP_CELLS * action, inbounds=False)
         with b.region("tried") as skip:
-            if number in self.gates.actions and self.strip == 1:
-                part, bit = b.divided(self.place.get(), WORD)
-                b.if_leave(b.trunc(b.lshr(b.load_at(own, part), bit), I1), skip)
-            elif number in self.gates.actions:
+            if action in self.prefilters.actions and self.strip == 1:
+                part, bit = b.udivmod(self.offset.get(), WORD)
+                b.branch_if(b.trunc(b.lshr(b.load_at(mask, part), bit), I1), skip)
+            elif action in self.prefilters.actions:
                 for word in range(STRIP_CELLS):
-                    b.store_at(self.job, Job.RULED_OUT + word, b.load_at(own, word))
+                    b.store_at(self.job, Job.RULED_OUT + word, b.load_at(mask, word))
             yield
 
 
-def next_left(b: Builder, job: Value, strip: Value, state: Value) -> Value:
-    """The first state from one on that is not `Job.RULED_OUT`, or one on the way to it. `strip` is `Job.STRIP`.
-
-    A loop over the bits of each word would be a little faster, and take LLVM an eighth longer for all of a model.
-    """
-    byte, bit = b.divided(b.and_(b.sub(state, strip), i64(STRIP - 1)), 8)
-    ruled_out = b.lshr(b.load_packed(b.at(b.at(job, int(Job.RULED_OUT)), byte, I8)), bit)
+def skip_ruled_out(b: LLVMBuilder, job: Value, strip: Value, state: Value) -> Value:
+    """Emit a skip from `state` toward the next state that is not in `Job.RULED_OUT`. `strip` is `Job.STRIP`. Looping
+    over each word's bits would run slightly faster, but make the whole compilation an eighth slower."""
+    byte, bit = b.udivmod(b.and_(b.sub(state, strip), i64(STRIP - 1)), 8)
+    ruled_out = b.lshr(b.load_unaligned(b.gep(b.gep(job, int(Job.RULED_OUT)), byte, I8)), bit)
     return b.add(state, b.trailing_zeros(b.or_(b.not_(ruled_out), i64(1 << WORD - 1))))

@@ -1,4 +1,4 @@
-"""The compiled model: machine code for its steps and properties, and the codec for its states."""
+"""The kernel of a model: machine code for its actions and properties, and the codec for its states."""
 
 from __future__ import annotations
 
@@ -9,62 +9,62 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from quorate.codegen.coverage import plans
-from quorate.codegen.fan_out import fan_out
-from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.codegen.coverage import plan_coverage
+from quorate.codegen.fan_out import max_fan_out
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.host.cache import source_digest
 from quorate.host.digest import digest
 from quorate.language.properties.base import Property
 
 ADDRESS = ctypes.c_void_p
-MOST_CHOICES = 1 << 20
+MAX_FAN_OUT = 1 << 20
 Code = TypeVar("Code")
-EMITTERS = ("compiler", "data", "host", "language", "codegen")
-"""The packages that the machine code of a model is made by."""
+CODEGEN_PACKAGES = ("compiler", "data", "host", "language", "codegen")
+"""The packages whose source determines the generated code, and therefore the cache key."""
 
 
 class Kernel:
-    """The machine code of a model at given parameters.
+    """The machine code of a model for fixed parameter values.
 
     `expand_all(job)`, `expand_canonical(job)`, `expand[k](job)` and `check[k](job)` are the entry points described in
-    `quorate.codegen.entry_points`; `check` has None in the place of a step invariant.
+    `quorate.codegen.entry_points`. `check[k]` is None if property k is a step invariant.
     """
 
     def __init__(
         self,
         system: ir.System,
         layout: StateLayout,
-        compiled: Callable[..., Compiled],
+        compile_code: Callable[..., CompiledModule],
         quick: bool,
         cache_dir: Path | None = None,
     ) -> None:
-        """`compiled(quick=...)` is the machine code of the system, with or without optimisation. `cache_dir` is where
-        the code lies that it shares with others (`build_search`)."""
+        """`compile_code(quick=...)` returns the system's machine code, unoptimized if `quick`. `cache_dir` caches the
+        code that is shared between models (see `build_search`)."""
         self.system, self.layout, self.cache_dir = system, layout, cache_dir
         self.codec = StateCodec(system.variables, layout)
-        self.plans = plans(system)
-        self.fan_out = max((fan_out(action) for action in system.actions), default=1)
-        self._compiled = compiled
-        self._beside: dict[object, Any] = {}
-        self._use(compiled(quick=quick))
+        self.coverage_plans = plan_coverage(system)
+        self.fan_out = max((max_fan_out(action) for action in system.actions), default=1)
+        self._compile_code = compile_code
+        self._auxiliary: dict[object, Any] = {}
+        self._bind_entry_points(compile_code(quick=quick))
 
-    def beside(self, name: object, make: Callable[[], Code]) -> Code:
-        """More machine code for the same system, under a name: made once, since its text takes long to compare."""
-        made: Code = self._beside[name] if name in self._beside else self._beside.setdefault(name, make())
-        return made
+    def auxiliary_code(self, key: object, build: Callable[[], Code]) -> Code:
+        """Return additional code for this system, built once per `key` because even a cache lookup for it is slow."""
+        code: Code = self._auxiliary[key] if key in self._auxiliary else self._auxiliary.setdefault(key, build())
+        return code
 
-    def optimise(self) -> None:
-        """Have the code optimised that was compiled quickly. It does the same; other threads may be running the old."""
+    def optimize(self) -> None:
+        """Replace unoptimized code with equivalent optimized code. Other threads may keep running the old code."""
         if self.code.quick:
-            self._use(self._compiled(quick=False))
+            self._bind_entry_points(self._compile_code(quick=False))
 
-    def _use(self, code: Compiled) -> None:
+    def _bind_entry_points(self, code: CompiledModule) -> None:
         def entry(name: str) -> Callable[[int], int]:
             return code.function(name, ctypes.c_int64, [ADDRESS])
 
@@ -78,39 +78,39 @@ class Kernel:
 
 
 def build_kernel(system: ir.System, cache_dir: Path | None, *, quick: bool = True) -> Kernel:
-    """Compile a system, or load it from the cache. With `quick`, code that is not in the cache is not optimised before
-    `Kernel.optimise`. Raises LoadError when a type has no packed form."""
+    """Compile a system or load it from the cache. With `quick`, new code stays unoptimized until `Kernel.optimize`.
+    Raise LoadError if a type cannot be packed or an action has too many argument choices."""
     layout = state_layout(system.variables)
     for action in system.actions:
-        if fan_out(action) > MOST_CHOICES:
+        if max_fan_out(action) > MAX_FAN_OUT:
             raise LoadError(
-                f"{action.name} has {fan_out(action):,} choices of its arguments, to be tried in every state; "
-                f"at most {MOST_CHOICES:,} are allowed",
+                f"{action.name} has {max_fan_out(action):,} choices of its arguments, to be tried in every state; "
+                f"at most {MAX_FAN_OUT:,} are allowed",
                 hint="lower a parameter, or give an argument a smaller type",
             )
-    # temporal properties are no part of this code
-    searched = replace(system, temporal=())
-    key = digest(f"{emitter_digest()}\n{searched!r}")
+    # Temporal properties are compiled separately, so they are not part of the key.
+    safety_system = replace(system, temporal=())
+    key = digest(f"{codegen_digest()}\n{safety_system!r}")
 
     @functools.cache
-    def text() -> str:
-        # what emits code is only loaded when something is compiled
-        from quorate.codegen.entry_points import emit_steps
-        from quorate.codegen.llvm.lookup_tables import emit_prepare
+    def emit_llvm_ir() -> str:
+        # Import the emitters only on a cache miss.
+        from quorate.codegen.entry_points import emit_entry_points
+        from quorate.codegen.llvm.lookup_tables import emit_module_init
 
         module = Module()
-        emit_steps(module, system, layout)
-        emit_prepare(module)
+        emit_entry_points(module, system, layout)
+        emit_module_init(module)
         return str(module)
 
-    return Kernel(system, layout, functools.partial(compile_module, text, key, cache_dir), quick, cache_dir)
+    return Kernel(system, layout, functools.partial(compile_module, emit_llvm_ir, key, cache_dir), quick, cache_dir)
 
 
-def kernel_of(build: Build, chosen: tuple[Property, ...] | None = None) -> Kernel:
-    """The machine code of a build with all its properties, or only the chosen ones."""
-    return build_kernel(build.system(chosen), build.cache_dir)
+def kernel_for_build(build: ModelBuild, properties: tuple[Property, ...] | None = None) -> Kernel:
+    """Return the kernel of `build` for the given `properties`, or for all of its properties by default."""
+    return build_kernel(build.system(properties), build.cache_dir)
 
 
-def emitter_digest(*folders: str) -> str:
-    """A digest of the code that emits code: that of `EMITTERS`, and of the folders that add some of their own."""
-    return source_digest(*EMITTERS, *folders)
+def codegen_digest(*folders: str) -> str:
+    """Return a digest of the code generator's source: `CODEGEN_PACKAGES` and any additional `folders`."""
+    return source_digest(*CODEGEN_PACKAGES, *folders)

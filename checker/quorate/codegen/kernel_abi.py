@@ -1,67 +1,67 @@
-"""What a caller and the emitted code of a model tell each other: the cells of a job, and what some of them hold."""
+"""The ABI between Python and a model's machine code: the layout of a job and the values stored in it."""
 
 from __future__ import annotations
 
 import enum
 
 STRIP = 128
-"""How many states all actions go through before the next are taken."""
+"""The number of states in a strip. All actions expand one strip before the next strip starts."""
 STRIP_CELLS = STRIP // 64
-"""The cells that have a bit for each of them."""
-ALLOWED_BITS = 11
-"""Index bits of the cache of values that satisfy a constraint."""
+"""The number of job cells in a mask with one bit per state of a strip."""
+CONSTRAINT_CACHE_BITS = 11
+"""The index width, in bits, of the cache of values that satisfy a constraint."""
 
 
 class Job(enum.IntEnum):
-    """The cells of a job."""
+    """Indices into a job, the array of 64-bit cells that passes arguments to and results from an entry point."""
 
     STORE = 0  # address of the state store
-    FIRST = 1  # in: the first state to expand; out: the first that has not been
-    END = 2  # the state after the last to expand
-    BLOCK = 3  # the first state of the block, to which LIVE[0] belongs
-    LIVE = 4  # address of a byte for each state of the block: bits of `Live`
-    BUFFER = 5  # address of the successors' words
-    ORIGINS = 6  # address of the successors' origins, u64: the parent, and from bit 32 the action
-    FILLED = 7  # in and out: successors in the buffer
-    ROOM = 8  # successors the buffer holds
-    ENABLED = 9  # added to: states in which the action is enabled
-    GENERATED = 10  # added to: its steps
-    CUTS = 11  # address of a u64 for each site, counting the steps a `within` cut
-    DROPPED = 12  # address of a u64 for each constraint, counting the states it dropped
-    FINDING = 13  # out: 0, or what was found in state FIRST (`Finding`)
-    DETAIL = 14  # out: the site of a fault, or the property a step violates
-    STILL = 15  # address of a byte for each state of a strip and each step invariant: whether it holds of no change
-    STRIP = 16  # in and out of `expand`: the first state of the strip that is being expanded
-    ACTION = 17  # in and out of `expand`: the action that comes next; FIRST is the state it has come to
-    LIMIT = 18  # the state after the last that `expand` goes to
-    COUNTS = 19  # address of two u64 for each action: states it is enabled in, and its steps
-    COVERAGE = 20  # address of the words of `quorate.codegen.coverage`
-    OFFSETS = 21  # of `quorate.search.liveness.edges_codegen`: address of a u64 for each state, and one more
-    BEFORE = 22  # of `quorate.search.liveness.edges_codegen`: the edges handed over before those in the buffer
-    OTHERS = 23  # how many more states the one that is being expanded stands for; what is counted counts for them too
-    SIZES = 24  # of `expand_canonical`: address of a u64 for each state of the block: how many it stands for
-    KNOWN_ARGUMENTS = 25  # of `conformance.matching_steps_codegen`: address of what is known of the arguments
-    KNOWN_STATE = 26  # and of the new state
-    RULED_OUT = 27  # a bit for each state of the strip in which the action need not be tried, and a cell of zeros
-    ALLOWED = RULED_OUT + STRIP_CELLS + 1  # from here on: the cache of `quorate.codegen.constraints`
-    CELLS = ALLOWED + (1 << ALLOWED_BITS)
+    FIRST = 1  # in: the first state to expand; out: the first state not yet expanded
+    END = 2  # one past the last state to expand
+    BLOCK = 3  # the first state of the block, which corresponds to LIVE[0]
+    LIVE = 4  # address of one `StateFlags` byte per state of the block
+    BUFFER = 5  # address of the successor buffer
+    ORIGINS = 6  # address of one u64 per successor: parent ID in the low 32 bits, action index in the high 32
+    FILLED = 7  # in and out: number of successors in the buffer
+    CAPACITY = 8  # number of successors that fit in the buffer
+    ENABLED = 9  # accumulator: states in which the action is enabled
+    GENERATED = 10  # accumulator: steps that the action generated
+    PRUNED = 11  # address of one u64 per site: steps pruned by that `within`
+    DROPPED = 12  # address of one u64 per constraint: successors that it dropped
+    STOP_REASON = 13  # out: the `ExpansionStop` that occurred in state FIRST, or 0
+    DETAIL = 14  # out: the site of the runtime error, or the index of the violated property
+    STUTTER = 15  # address of one byte per strip state and step invariant: whether it holds when stuttering
+    STRIP = 16  # in and out of `expand`: the first state of the current strip
+    ACTION = 17  # in and out of `expand`: the next action to run, which resumes at state FIRST
+    LIMIT = 18  # one past the last state that `expand` processes
+    COUNTS = 19  # address of two u64 per action: states in which it is enabled, and steps generated
+    COVERAGE = 20  # address of the coverage bits (`quorate.codegen.coverage`)
+    OFFSETS = 21  # for `quorate.search.liveness.edges_codegen`: address of one u64 edge offset per state, plus one
+    EDGE_BASE = 22  # for `quorate.search.liveness.edges_codegen`: number of edges output before the buffered ones
+    EXTRA_WEIGHT = 23  # orbit size of the current state minus one; counters are weighted by the orbit size
+    ORBIT_SIZES = 24  # for `expand_canonical`: address of one u64 orbit size per state of the block
+    OBSERVED_ARGUMENTS = 25  # for `conformance.matching_steps_codegen`: address of the observed arguments
+    OBSERVED_STATE = 26  # likewise, address of the observed parts of the successor
+    RULED_OUT = 27  # one bit per strip state in which the action is ruled out, followed by a zero cell
+    CONSTRAINT_CACHE = RULED_OUT + STRIP_CELLS + 1  # start of the cache of `quorate.codegen.constraints`
+    CELLS = CONSTRAINT_CACHE + (1 << CONSTRAINT_CACHE_BITS)
 
 
-class Live(enum.IntFlag):
-    """What is known of the steps from a state; nothing: it is terminal."""
+class StateFlags(enum.IntFlag):
+    """Flags that summarize the outgoing steps of a state. A state with no flag set is terminal."""
 
-    STEP = 1  # some step leaves it
-    CUT = 2  # a bound cut a step
-    COUNTED = 4  # only while it is expanded: it was counted for the current action, which has a part per message type
+    HAS_STEP = 1
+    PRUNED = 2  # a `within` bound pruned a step
+    COUNTED = 4  # during expansion only: already counted for the current action, which is split by message type
 
 
-class Finding(enum.IntEnum):
-    """Why an expansion stopped at a state."""
+class ExpansionStop(enum.IntEnum):
+    """The reason why an expansion stopped at a state."""
 
     NONE = 0
-    FAULT = 1  # the step fails at site DETAIL
-    STEP = 2  # the step violates property DETAIL; the new state is the first behind FILLED in the buffer
+    FAULT = 1  # runtime error at site DETAIL
+    STEP_VIOLATION = 2  # a step violates property DETAIL; its successor is at index FILLED in the buffer
 
 
-class TooManyOrders(Exception):  # noqa: N818 - a limit that is reached, not an error
-    """A state has nodes that look alike in more orders than `quorate.search.symmetry.canonical` tries."""
+class TooManyPermutations(Exception):  # noqa: N818 - a resource limit, not an error
+    """Canonicalizing a state would take more node permutations than `quorate.search.symmetry.canonical` tries."""

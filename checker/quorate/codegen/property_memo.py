@@ -1,6 +1,6 @@
-"""A property is not asked again of values that it has just been asked of.
+"""Memoization of property checks, keyed by the state bits that a property reads.
 
-Most properties read a few variables, and those have the same values in thousands of states that are found together.
+Most properties read few variables, whose values repeat across thousands of consecutively discovered states.
 """
 
 from __future__ import annotations
@@ -8,61 +8,63 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from quorate.codegen.llvm.builder import Builder
+from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.packing.footprint import bits_read
-from quorate.codegen.packing.layout import WORD, StateLayout, own_bits
+from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 
-CELL_BITS = 10
-MOST_BITS, LEAST_NODES = 63, 25
-"""More bits are seldom the same, and a shorter property is asked as quickly as it is looked up."""
-_ALL = (1 << WORD) - 1
+MEMO_INDEX_BITS = 10
+MAX_KEY_BITS, MIN_MEMO_NODES = 63, 25
+"""Longer keys rarely repeat, and a property with fewer IR nodes is as fast to evaluate as to look up."""
+_WORD_MASK = (1 << WORD) - 1
 
 
-def multiplier(word: int) -> Value:
-    """An odd number without structure for each word of a state (the steps of SplitMix64)."""
-    mixed = (word + 1) * 0x9E3779B97F4A7C15 & _ALL
-    mixed = (mixed ^ mixed >> 30) * 0xBF58476D1CE4E5B9 & _ALL
+def hash_multiplier(word: int) -> Value:
+    """Return a pseudorandom odd constant for a word index, using the SplitMix64 mixing steps."""
+    mixed = (word + 1) * 0x9E3779B97F4A7C15 & _WORD_MASK
+    mixed = (mixed ^ mixed >> 30) * 0xBF58476D1CE4E5B9 & _WORD_MASK
     return i64((mixed ^ mixed >> 27) * 0x94D049BB133111EB | 1)
 
 
-def cell_of(b: Builder, words: list[Value], bits: int) -> Value:
-    """Emit a quick hash of some words, of so many bits. That of zeros is 0."""
+def emit_table_hash(b: LLVMBuilder, words: list[Value], bits: int) -> Value:
+    """Emit a fast multiply-shift hash of `words` that is `bits` wide. All-zero words hash to 0."""
     total = i64(0)
-    for number, word in enumerate(words):
-        total = b.add(total, b.mul(word, multiplier(number)))
+    for index, word in enumerate(words):
+        total = b.add(total, b.mul(word, hash_multiplier(index)))
     return b.lshr(total, i64(WORD - bits))
 
 
-class LatelySeen:
-    """Emits a small table of the bits that were seen in one call. `masks` has them by the word of a state."""
+class PropertyMemo:
+    """A direct-mapped table of the keys seen in one kernel call. `masks` selects the key bits of each state word."""
 
-    def __init__(self, b: Builder, masks: dict[int, int]) -> None:
+    def __init__(self, b: LLVMBuilder, masks: dict[int, int]) -> None:
         self.b, self.masks = b, masks
-        self.table = b.stack_array(I64, len(masks) << CELL_BITS)
-        # some of these bits are not among those that are read, so that no state is like it
-        with b.for_range(0, len(masks) << CELL_BITS) as place:
-            b.store_at(self.table, place, i64(-1))
+        self.table = b.stack_array(I64, len(masks) << MEMO_INDEX_BITS)
+        # No state has the all-ones key, because it sets bits outside the masks.
+        with b.for_range(0, len(masks) << MEMO_INDEX_BITS) as index:
+            b.store_at(self.table, index, i64(-1))
 
     @classmethod
-    def of(cls, b: Builder, system: ir.System, layout: StateLayout, prop: ir.PropertyIR) -> LatelySeen | None:
-        """The table for a property; None if it would not pay."""
+    def for_property(
+        cls, b: LLVMBuilder, system: ir.System, layout: StateLayout, prop: ir.PropertyIR
+    ) -> PropertyMemo | None:
+        """Return the memo for a property, or None if it would not pay off."""
         masks = bits_read(prop, system, layout)
         bits = sum(map(int.bit_count, masks.values()))
-        is_part = 0 < bits <= MOST_BITS and bits < sum(own_bits(kind) for _, kind in system.variables)
-        return cls(b, masks) if is_part and len([*nodes(prop)]) >= LEAST_NODES else None
+        reads_few_bits = 0 < bits <= MAX_KEY_BITS and bits < sum(occupied_bits(kind) for _, kind in system.variables)
+        return cls(b, masks) if reads_few_bits and len([*walk_ir(prop)]) >= MIN_MEMO_NODES else None
 
     @contextmanager
-    def if_new(self, state: Value) -> Iterator[None]:
-        """Code that runs if the state at an address has other bits than those lately; from now on it has not."""
+    def if_unseen(self, state: Value) -> Iterator[None]:
+        """Emit the `with` body so that it runs only if the key of `state` is not in the table, and insert the key."""
         b = self.b
-        own = [b.and_(b.load_at(state, word), i64(bits)) for word, bits in self.masks.items()]
-        cell, different = b.at(self.table, b.mul(cell_of(b, own, CELL_BITS), i64(len(own)))), i64(0)
-        for place, word in enumerate(own):
-            different = b.or_(different, b.xor(word, b.load_at(cell, place)))
+        key = [b.and_(b.load_at(state, word), i64(bits)) for word, bits in self.masks.items()]
+        cell, different = b.gep(self.table, b.mul(emit_table_hash(b, key, MEMO_INDEX_BITS), i64(len(key)))), i64(0)
+        for index, word in enumerate(key):
+            different = b.or_(different, b.xor(word, b.load_at(cell, index)))
         with b.if_(b.icmp_unsigned("!=", different, i64(0)), likely=False):
-            for place, word in enumerate(own):
-                b.store_at(cell, place, word)
+            for index, word in enumerate(key):
+                b.store_at(cell, index, word)
             yield

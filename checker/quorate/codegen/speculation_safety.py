@@ -1,14 +1,14 @@
-"""Which expressions of an action are *silent*: evaluated out of turn they neither fail nor mark coverage."""
+"""Speculation safety: an expression may be evaluated early or skipped if it can neither fail nor record coverage."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.ops import OPERATORS
 from quorate.language.types import (
-    WIDE,
+    WIDE_INT,
     IntType,
     MapType,
     NothingType,
@@ -20,18 +20,18 @@ from quorate.language.types import (
 )
 
 
-def silent(part: ir.Expr | tuple[ir.Expr, ...]) -> bool:
-    """True if evaluating an expression can neither fail nor mark coverage; False where that is not plain."""
-    return all(_silent(node) for node in nodes(part))
+def can_speculate(part: ir.Expr | tuple[ir.Expr, ...]) -> bool:
+    """Return True if evaluating `part` can neither fail nor record coverage. The analysis is conservative."""
+    return all(_can_speculate_node(node) for node in walk_ir(part))
 
 
 def may_fail(part: Any) -> bool:
-    """True if evaluating or doing something may fail, as far as its types say."""
-    return any(node_may_fail(node) for node in nodes(part))
+    """Return True unless the types show that an IR subtree cannot raise a runtime error."""
+    return any(node_may_fail(node) for node in walk_ir(part))
 
 
 def node_may_fail(node: Any) -> bool:
-    """The same of one node, without its parts."""
+    """Return True if this IR node, ignoring its children, may raise a runtime error."""
     match node:
         case ir.Branch():
             return False
@@ -39,13 +39,13 @@ def node_may_fail(node: Any) -> bool:
             return kind == "assert"
         case ir.Update(target, operator):
             return operator not in ("discard", "clear") and not target.type.has_bits
-    return not _silent(node)
+    return not _can_speculate_node(node)
 
 
-def surely_defined(node: ir.Operate) -> bool:
-    """True if the range of the second operand rules out the case in which an operator of the table is not defined."""
+def is_always_defined(node: ir.Operate) -> bool:
+    """Return True if the range of the second operand excludes division by zero and negative shift counts."""
     row = OPERATORS[node.operator]
-    if row.defined is None:
+    if row.precondition is None:
         return True
     kind = node.arguments[1].type
     assert isinstance(kind, IntType)
@@ -53,23 +53,23 @@ def surely_defined(node: ir.Operate) -> bool:
 
 
 def may_overflow(node: ir.Operate) -> bool:
-    """True if the result of an operator of the table may be beyond `WIDE`."""
-    return node.type == WIDE and node.operator in ("add", "sub", "mul", "lshift")
+    """Return True if the result of an arithmetic operator may fall outside `WIDE_INT`."""
+    return node.type == WIDE_INT and node.operator in ("add", "sub", "mul", "lshift")
 
 
-def _silent(node: Any) -> bool:
-    """The same of one node, without its parts."""
+def _can_speculate_node(node: Any) -> bool:
+    """Return True if this IR node, ignoring its children, can neither fail nor record coverage."""
     match node:
         case ir.Index(_, container):
             return isinstance(container.type, MapType)
         case ir.Operate(kind, operator):
             if operator in OPERATORS:
-                return surely_defined(node) and not may_overflow(node)
+                return is_always_defined(node) and not may_overflow(node)
             return operator == "concat" or not isinstance(kind, SetType) or kind.has_bits
         case ir.Convert(target, value):
             return always_fits(value.type, target)
         case ir.Fold(kind, "sum"):
-            return kind != WIDE
+            return kind != WIDE_INT
         case ir.Fold(_, "min" | "max", default=default):
             return default is not None
         case ir.Fold(kind, "set") | ir.Display(kind):
@@ -84,7 +84,7 @@ def _silent(node: Any) -> bool:
 
 
 def always_fits(source: Type, target: Type) -> bool:
-    """True if each value of a type is one of another."""
+    """Return True if converting any value of type `source` to type `target` succeeds."""
     match source, target:
         case _ if source == target:
             return True

@@ -1,4 +1,4 @@
-"""Emission of IR statements."""
+"""Lowering of IR statements to LLVM instructions."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import Any
 
 from quorate.codegen.llvm.module import Value, i64
-from quorate.codegen.packing.access import PackedPlace
-from quorate.codegen.packing.layout import narrow
+from quorate.codegen.packing.access import PackedRef
+from quorate.codegen.packing.layout import is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
 from quorate.codegen.quantifiers import QuantifierEmitter
 from quorate.compiler import ir
@@ -15,123 +15,121 @@ from quorate.language.types import BagType, MapType, UnionType
 
 
 class StatementEmitter(QuantifierEmitter):
-    """Emits statements in a frame. `on_guard(kind, site)` emits what happens when a `require` or `within` is false."""
+    """Emitter of IR statements. Subclasses define `on_guard(kind, site)` to handle a false `require` or `within`."""
 
     on_guard: Callable[[str, int], None]
 
-    def statements(self, body: tuple[ir.Statement, ...]) -> None:
+    def emit_statements(self, body: tuple[ir.Statement, ...]) -> None:
         for statement in body:
-            self.statement(statement)
+            self.emit_statement(statement)
 
-    def statement(self, node: ir.Statement) -> None:
+    def emit_statement(self, node: ir.Statement) -> None:
         match node:
             case ir.Assign(slot, value):
                 self.assign(slot, self.emit(value))
             case ir.Store(target, value):
-                # Python evaluates the right side before the keys on the left
-                new = self.held(value.type, self.emit(value))
-                self.store(self.target(target), new)
+                # Python evaluates the right-hand side before the target's subscripts.
+                new = self.snapshot(value.type, self.emit(value))
+                self.store(self.target_ref(target), new)
             case ir.Update():
-                self.update(node)
+                self.emit_update(node)
             case ir.Branch(condition, then, otherwise, site):
-                with self.b.if_else(self.emit(condition)) as (first, second):
-                    with first:
-                        self.observer.mark(site, 0)
-                        self.statements(then)
-                    with second:
-                        self.observer.mark(site, 1)
-                        self.statements(otherwise)
+                with self.b.if_else(self.emit(condition)) as (then_arm, else_arm):
+                    with then_arm:
+                        self.coverage.mark(site, 0)
+                        self.emit_statements(then)
+                    with else_arm:
+                        self.coverage.mark(site, 1)
+                        self.emit_statements(otherwise)
             case ir.For():
-                self.loop(node)
+                self.emit_for(node)
             case ir.Block(label, body):
                 with self.b.region("block") as leave:
                     self.frame.labels[label] = leave
-                    self.statements(body)
+                    self.emit_statements(body)
             case ir.Leave(label):
                 self.b.branch(self.frame.labels[label])
             case ir.Guard(kind, condition, site):
                 with self.b.if_(self.b.not_(self.emit(condition))):
-                    self.observer.mark(site, 1)
+                    self.coverage.mark(site, 1)
                     if kind == "assert":
-                        self.frame.fault(site)
+                        self.frame.on_fault(site)
                     else:
                         self.on_guard(kind, site)
-                self.observer.mark(site, 0)
+                self.coverage.mark(site, 0)
 
-    def held(self, kind: Any, value: Value) -> Value:
-        """A value that a store to the state cannot change: a wide one is copied."""
-        if narrow(kind):
+    def snapshot(self, kind: Any, value: Value) -> Value:
+        """Return `value` in a form that later stores to the state cannot change, by copying it if it is wide."""
+        if is_narrow(kind):
             return value
-        copy = self.room(kind)
+        copy = self.allocate(kind)
         self.store(copy, value)
         return copy.address
 
-    def target(self, target: ir.Target) -> PackedPlace:
-        """The place in the state that a target means."""
-        place = self.variable_place(target.variable, 0)
+    def target_ref(self, target: ir.Target) -> PackedRef:
+        ref = self.variable_ref(target.variable, 0)
         for position, step in enumerate(target.path):
             if isinstance(step, str):
-                place = self.field(place, step)
+                ref = self.field(ref, step)
             else:
                 index, site = step
-                place = self.element_place(place, self._part_type(place, target, position), index, site)
-        return place
+                ref = self.element_ref(ref, self._element_type(ref, target, position), index, site)
+        return ref
 
     @staticmethod
-    def _part_type(place: PackedPlace, target: ir.Target, position: int) -> Any:
-        kind: Any = place.type
+    def _element_type(ref: PackedRef, target: ir.Target, position: int) -> Any:
+        kind: Any = ref.type
         if position == len(target.path) - 1:
             return target.type
         return kind.value_type if isinstance(kind, MapType) else kind.element
 
-    def update(self, node: ir.Update) -> None:
-        place = self.target(node.target)
-        values = [self.held(argument.type, self.emit(argument)) for argument in node.arguments]
-        full = self.failing(node.site)
+    def emit_update(self, node: ir.Update) -> None:
+        ref = self.target_ref(node.target)
+        values = [self.snapshot(argument.type, self.emit(argument)) for argument in node.arguments]
+        fail_if = self.fail_at(node.site)
         match node.operator:
             case "add":
-                self.add(place, values[0], full)
+                self.add(ref, values[0], fail_if)
             case "discard":
-                self.discard(place, values[0])
+                self.discard(ref, values[0])
             case "append":
-                self.append(place, values[0], full)
+                self.append(ref, values[0], fail_if)
             case "pop":
-                self.pop(place, values[0], full)
+                self.pop(ref, values[0], fail_if)
             case "clear":
-                self.clear(place)
+                self.clear(ref)
             case _:
                 raise TypeError(node.operator)
 
-    def loop(self, node: ir.For) -> None:
+    def emit_for(self, node: ir.For) -> None:
         domain = node.domain
         if isinstance(domain, ir.Elements):
-            # the loop goes over the collection as it was, whatever the body does to it
+            # Iterate over a snapshot, because the body may modify the collection.
             kind = domain.container.type
-            copy = self.spilled(kind, self.held(kind, self.emit(domain.container)))
+            copy = self.spill(kind, self.snapshot(kind, self.emit(domain.container)))
             with self.each_element(copy, domain.option) as value:
-                self._turn(node, value)
+                self._emit_iteration(node, value)
         else:
-            with self.each(domain) as value:
-                self._turn(node, value)
+            with self.each_value(domain) as value:
+                self._emit_iteration(node, value)
 
-    def _turn(self, node: ir.For, value: Value) -> None:
+    def _emit_iteration(self, node: ir.For, value: Value) -> None:
         with self.b.region("turn") as leave:
             self.frame.labels[node.label] = leave
             self.assign(node.slot, value)
-            self.statements(node.body)
+            self.emit_statements(node.body)
 
-    # -- receiving
+    # -- receiving messages
 
-    def consume(self, place: PackedPlace, message: Value, option: int) -> None:
-        """Take a received message out of a bag."""
-        kind = place.type
+    def consume_message(self, ref: PackedRef, message: Value, option: int) -> None:
+        """Remove a received message from the network if it is a bag; a set keeps its messages."""
+        kind = ref.type
         if isinstance(kind, BagType):
             assert isinstance(kind.element, UnionType)
-            self.discard(place, self.inject(kind.element, kind.element.options[option], message))
+            self.discard(ref, self.wrap_message(kind.element, kind.element.options[option], message))
             if has_few_slots(kind) and kind.slots:
-                # the message was there, so the last slot is free now: LLVM need not ask whether an answer fits
-                self.clear(self.cell(place, i64(kind.slots - 1)))
+                # The last slot is now free. Clearing it explicitly lets LLVM drop the overflow check of a reply.
+                self.clear(self.cell(ref, i64(kind.slots - 1)))
 
-    def dequeue(self, queue: PackedPlace) -> None:
-        """Take the head out of a queue."""
+    def dequeue(self, queue: PackedRef) -> None:
         self.pop(queue, i64(0), lambda _: None)

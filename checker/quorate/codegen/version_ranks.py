@@ -1,6 +1,6 @@
-"""Emission of the renumbering of versions: each becomes its rank among those that are in use.
+"""Code generation for version normalization: each version is replaced by its rank among the versions in use.
 
-That keeps their order, so nothing that is sorted has to be sorted anew.
+Renumbering preserves order, so sorted collections stay sorted.
 """
 
 from __future__ import annotations
@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from quorate.codegen.collections import CollectionEmitter
-from quorate.codegen.llvm.builder import Builder, begin_function
+from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I64, POINTER, VOID, Function, Module, Value, i64
-from quorate.codegen.packing.access import PackedPlace, place_of
-from quorate.codegen.packing.layout import StateLayout, narrow
+from quorate.codegen.packing.access import PackedRef, state_var_ref
+from quorate.codegen.packing.layout import StateLayout, is_narrow
 from quorate.language.types import (
     BagType,
     GivenType,
@@ -23,132 +23,132 @@ from quorate.language.types import (
     Type,
     UnionType,
     VersionType,
-    versions_in,
+    version_types,
 )
 
 
-def emit_ranks(module: Module, variables: tuple[tuple[str, Type], ...], layout: StateLayout) -> Function | None:
-    """Add `ranks(state)` to a module, if it is not there, which renumbers the versions in a packed state; None if the
-    variables have none."""
+def emit_renumbering(module: Module, variables: tuple[tuple[str, Type], ...], layout: StateLayout) -> Function | None:
+    """Return `ranks(state)`, which renumbers the versions in a packed state, emitting it on first use. Return None if
+    the state has no versions."""
     counters = [(name, kind) for name, kind in variables if isinstance(kind, GivenType)]
     if not counters or "ranks" in module.functions:
         return module.functions.get("ranks")
     b, (state,) = begin_function(module, "ranks", VOID, state=POINTER)
     b.function.attributes.append("noinline")
     for name, counter in counters:
-        emitter = _RankEmitter(b, counter.of)
-        places = [
-            place_of(b, layout, other, kind, state) for other, kind in variables if counter.of in versions_in(kind)
+        emitter = _VersionRankEmitter(b, counter.of)
+        refs = [
+            state_var_ref(b, layout, other, kind, state)
+            for other, kind in variables
+            if counter.of in version_types(kind)
         ]
-        for place in places:
-            emitter.collect(place)
-        count = place_of(b, layout, name, counter, state)
-        emitter.store(count, emitter.counted(emitter.load(count)))
+        for ref in refs:
+            emitter.collect(ref)
+        count = state_var_ref(b, layout, name, counter, state)
+        emitter.store(count, emitter.renumber_counter(emitter.load(count)))
         used = emitter.used.get()
-        # most often there is no gap
+        # Usually the versions in use have no gaps, and nothing needs renumbering.
         with b.if_(b.icmp_unsigned("!=", b.and_(used, b.add(used, i64(1))), i64(0))):
-            for place in places:
-                emitter.renumber(place)
+            for ref in refs:
+                emitter.renumber(ref)
     b.ret_void()
     return b.function
 
 
-class _RankEmitter(CollectionEmitter):
-    """Emits both passes over the places that hold versions of one type: their bits are collected in `used`, and then
-    each gets the number of those below it."""
+class _VersionRankEmitter(CollectionEmitter):
+    """Emitter of two passes over one version type: collect the versions in the bitset `used`, then rank each one."""
 
-    def __init__(self, builder: Builder, wanted: VersionType) -> None:
+    def __init__(self, builder: LLVMBuilder, version_type: VersionType) -> None:
         super().__init__(builder)
-        self.wanted = wanted
+        self.version_type = version_type
         self.used = builder.variable(I64, i64(0))
 
-    def collect(self, place: PackedPlace) -> None:
-        """Note the versions at a place."""
-        self._each(place, lambda one: self._note(self.b.shl(i64(1), self.load(one)), one.type), changes=False)
+    def collect(self, ref: PackedRef) -> None:
+        self._traverse(ref, lambda v: self._mark_used(self.b.shl(i64(1), self.load(v)), v.type), writes=False)
 
-    def _note(self, bits: Value, kind: Type) -> None:
-        """Keep some versions, given as bits, and what they may become when something is added."""
+    def _mark_used(self, bits: Value, kind: Type) -> None:
+        """Add the versions in the bitset `bits` to `used`, along with those that adding an offset can produce."""
         assert isinstance(kind, VersionType)
-        for more in range(kind.free + 1):
-            self.used.set(self.b.or_(self.used.get(), self.b.shl(bits, i64(more))))
+        for offset in range(kind.headroom + 1):
+            self.used.set(self.b.or_(self.used.get(), self.b.shl(bits, i64(offset))))
 
-    def counted(self, given: Value) -> Value:
-        """The counter, once all versions are noted."""
+    def renumber_counter(self, counter: Value) -> Value:
+        """Return the new value of the version counter. All versions must have been collected first."""
         b = self.b
-        if not self.wanted.plus:
+        if not self.version_type.plus:
             return b.popcount(self.used.get())
-        # how far a sum is from the last one that was given matters, for it may be the next
-        some = b.icmp_unsigned("!=", given, i64(0))
-        last = b.select(some, b.sub(given, i64(1)), i64(0))
-        self._note(b.select(some, b.shl(i64(1), last), i64(0)), self.wanted)
-        return b.select(some, b.add(self._rank_of(last), i64(1)), i64(0))
+        # Keep the last issued version: its distance from a sum matters, since the sum may be issued next.
+        has_issued = b.icmp_unsigned("!=", counter, i64(0))
+        last = b.select(has_issued, b.sub(counter, i64(1)), i64(0))
+        self._mark_used(b.select(has_issued, b.shl(i64(1), last), i64(0)), self.version_type)
+        return b.select(has_issued, b.add(self._rank_of(last), i64(1)), i64(0))
 
-    def renumber(self, place: PackedPlace) -> None:
-        """Put ranks in the place of the versions."""
-        self._each(place, lambda one: self.store(one, self._rank_of(self.load(one))), changes=True)
+    def renumber(self, ref: PackedRef) -> None:
+        """Replace every version stored in `ref` with its rank."""
+        self._traverse(ref, lambda leaf: self.store(leaf, self._rank_of(self.load(leaf))), writes=True)
 
     def _rank_of(self, version: Value) -> Value:
         b = self.b
         below = b.sub(b.shl(i64(1), version), i64(1))
         return b.popcount(b.and_(self.used.get(), below))
 
-    def _each(self, place: PackedPlace, do: Callable[[PackedPlace], None], *, changes: bool) -> None:
-        """Do something at each place that holds a version."""
-        kind, b = place.type, self.b
-        if self.wanted not in versions_in(kind):
+    def _traverse(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
+        """Call `visit` on each version nested in `ref`. With `writes`, store unpacked copies back afterward."""
+        kind, b = ref.type, self.b
+        if self.version_type not in version_types(kind):
             return
         match kind:
             case VersionType():
-                do(place)
+                visit(ref)
             case RecordType():
                 for name in kind.fields:
-                    self._each(self.field(place, name), do, changes=changes)
+                    self._traverse(self.field(ref, name), visit, writes=writes)
             case OptionType():
-                value = self.load(place)
+                value = self.load(ref)
                 with b.if_(self.is_some(kind, value)):
-                    if not narrow(kind):
-                        self._each(self.content(kind, kind.of, value), do, changes=changes)
+                    if not is_narrow(kind):
+                        self._traverse(self.payload_ref(kind, kind.of, value), visit, writes=writes)
                         return
-                    inner = self.spilled(kind.of, self.inside(kind, value))
-                    self._each(inner, do, changes=changes)
-                    if changes:
-                        self.store(place, self.some(kind, self.load(inner)))
+                    inner = self.spill(kind.of, self.unwrap(kind, value))
+                    self._traverse(inner, visit, writes=writes)
+                    if writes:
+                        self.store(ref, self.wrap_some(kind, self.load(inner)))
             case UnionType():
-                value = self.load(place)
-                for number, option in enumerate(kind.options):
-                    with b.if_(self.tagged(kind, number, value)):
-                        if not narrow(kind):
-                            self._each(self.content(kind, option, value), do, changes=changes)
+                value = self.load(ref)
+                for tag, option in enumerate(kind.options):
+                    with b.if_(self.has_tag(kind, tag, value)):
+                        if not is_narrow(kind):
+                            self._traverse(self.payload_ref(kind, option, value), visit, writes=writes)
                             continue
-                        inner = self.spilled(option, self.payload(kind, number, value))
-                        self._each(inner, do, changes=changes)
-                        if changes:
-                            self.store(place, self.inject(kind, option, self.load(inner)))
+                        inner = self.spill(option, self.payload(kind, tag, value))
+                        self._traverse(inner, visit, writes=writes)
+                        if writes:
+                            self.store(ref, self.wrap_message(kind, option, self.load(inner)))
             case MapType():
                 with b.for_range(0, kind.key_type.cardinality) as key:
-                    self._each(self.cell(place, key), do, changes=changes)
+                    self._traverse(self.cell(ref, key), visit, writes=writes)
             case SeqType():
-                with b.for_range(i64(0), self.seq_length(place)) as index:
-                    self._each(self.cell(place, index), do, changes=changes)
+                with b.for_range(i64(0), self.seq_length(ref)) as index:
+                    self._traverse(self.cell(ref, index), visit, writes=writes)
             case SetType() if kind.has_bits:
-                self._bits(place, do, changes=changes)
+                self._visit_bitset(ref, visit, writes=writes)
             case SetType() | BagType():
                 with b.for_range(0, kind.slots) as index:
-                    self._each(self.cell(place, index), do, changes=changes)
+                    self._traverse(self.cell(ref, index), visit, writes=writes)
 
-    def _bits(self, place: PackedPlace, do: Callable[[PackedPlace], None], *, changes: bool) -> None:
-        """Go through a set of bits. It is made anew if they change, for its elements have other ranks."""
-        kind = place.type
+    def _visit_bitset(self, ref: PackedRef, visit: Callable[[PackedRef], None], *, writes: bool) -> None:
+        """Visit the versions in a bitset. With `writes`, rebuild the set, because its elements change rank."""
+        kind = ref.type
         assert isinstance(kind, SetType)
-        if isinstance(kind.element, VersionType) and not changes:
-            self._note(self.load(place), kind.element)
+        if isinstance(kind.element, VersionType) and not writes:
+            self._mark_used(self.load(ref), kind.element)
             return
-        made = self.zeroed(kind)
-        with self.each_element(place) as element:
-            inner = self.spilled(kind.element, element)
-            self._each(inner, do, changes=changes)
-            if changes:
-                address, number = self.bit(made, self.rank(kind.element, self.load(inner)))
-                self.b.store(self.b.or_(self.b.load(address), self.b.shl(i64(1), number)), address)
-        if changes:
-            self.store(place, self.load(made))
+        rebuilt = self.allocate_zeroed(kind)
+        with self.each_element(ref) as element:
+            inner = self.spill(kind.element, element)
+            self._traverse(inner, visit, writes=writes)
+            if writes:
+                address, shift = self.locate_bit(rebuilt, self.rank(kind.element, self.load(inner)))
+                self.b.store(self.b.or_(self.b.load(address), self.b.shl(i64(1), shift)), address)
+        if writes:
+            self.store(ref, self.load(rebuilt))

@@ -1,1 +1,4 @@
-"""From a model's Python source to the typed intermediate representation (IR)."""
+"""The compiler front end, which translates a model's Python source to the typed intermediate representation (IR).
+
+Read `ir` first, then `compile`.
+"""

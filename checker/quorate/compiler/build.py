@@ -1,4 +1,4 @@
-"""`Build`: a model and what is made of it, for all that is asked about it in one go."""
+"""A cache of the artifacts derived from one model instance, shared by the analyses of one command."""
 
 from __future__ import annotations
 
@@ -8,79 +8,78 @@ from pathlib import Path
 from typing import Any, Self, TypeVar
 
 from quorate.compiler import ir
-from quorate.compiler.compile import Compilation
+from quorate.compiler.compile import ModelCompiler
 from quorate.host.cache import default_cache_dir
-from quorate.language.model import Model, instance
+from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
 
 T = TypeVar("T")
 
 
-class Build:
-    """A model at its parameter values, and what is made of it: each thing once, when it is first asked for.
+class ModelBuild:
+    """A model instance with its lazily computed artifacts, such as the IR and compiled kernels.
 
-    Whoever asks several questions makes one and hands it on. It is good for as long as the class stays as it is, so no
-    build outlives the call that made it. While it is open as a context it keeps a search that found all states.
+    A caller that runs several analyses creates one build and passes it to each. It is valid only while the model class
+    is unchanged, so it must not outlive that call. As a context manager it also retains a completed search for reuse.
     """
 
     def __init__(self, model: Model | type[Model], cache_dir: Path | None = None) -> None:
-        """What is kept for later calls lies in `cache_dir`, by default in the user's cache folder."""
-        self.model, self.cache_dir = instance(model), cache_dir or default_cache_dir()
-        self._compilation = Compilation(self.model)
-        self._made: dict[tuple[Hashable, ...], Any] = {}
-        self._others = {_point(self.model): self}
-        self._closing: ExitStack | None = None
+        """Create a build whose persistent artifacts go to `cache_dir`, by default the user's cache folder."""
+        self.model, self.cache_dir = as_model_instance(model), cache_dir or default_cache_dir()
+        self._compilation = ModelCompiler(self.model)
+        self._artifacts: dict[tuple[Hashable, ...], Any] = {}
+        self._by_parameters = {_parameter_key(self.model): self}
+        self._exit_stack: ExitStack | None = None
         self.space: Any = None
-        """The search that found all states, a `quorate.search.exploration.Exploration`; None if none is kept."""
+        """The retained exhaustive search, a `quorate.search.exploration.Exploration`, or None."""
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """A spawned process compiles the model again: see `quorate.host.pickler`."""
+        """Make a spawned process recompile the model instead of copying it; see `quorate.host.pickler`."""
         return (self.model, self.cache_dir), {}
 
     def __enter__(self) -> Self:
-        self._closing = ExitStack()
+        self._exit_stack = ExitStack()
         return self
 
     def __exit__(self, *_: object) -> None:
-        assert self._closing is not None
-        self._closing.close()
-        self._closing = self.space = None
+        assert self._exit_stack is not None
+        self._exit_stack.close()
+        self._exit_stack = self.space = None
 
-    def keep(self, space: Any, close: Callable[[], None]) -> bool:
-        """Keep a search that found all states, and `close` it at the end. False if nothing is kept here."""
-        if self._closing is None:
+    def retain_search(self, space: Any, close: Callable[[], None]) -> bool:
+        """Retain an exhaustive search and call `close` on exit. Return False outside a `with` block."""
+        if self._exit_stack is None:
             return False
         self.space = space
-        self._closing.callback(close)
+        self._exit_stack.callback(close)
         return True
 
-    def system(self, chosen: Sequence[Property] | None = None) -> ir.System:
-        """The IR with all properties of the model, or only the chosen ones. Raises LoadError as `Compilation` does."""
-        return self._compilation.system(chosen)
+    def system(self, selected: Sequence[Property] | None = None) -> ir.System:
+        """Return the IR with the selected properties, by default all. Raise LoadError for compile errors."""
+        return self._compilation.system(selected)
 
-    def once(self, make: Callable[..., T], *arguments: Hashable) -> T:
-        """What `make(self, *arguments)` gives. It is called the first time."""
-        key = (make, *arguments)
-        if key not in self._made:
-            self._made[key] = make(self, *arguments)
-        made: T = self._made[key]
-        return made
+    def cached(self, factory: Callable[..., T], *arguments: Hashable) -> T:
+        """Return `factory(self, *arguments)`, computing it only on the first call."""
+        key = (factory, *arguments)
+        if key not in self._artifacts:
+            self._artifacts[key] = factory(self, *arguments)
+        artifact: T = self._artifacts[key]
+        return artifact
 
-    def at(self, values: Mapping[str, Any]) -> Build:
-        """The build of the model with other values of some parameters. Raises ParameterError or LoadError for those at
-        which it is no model."""
+    def with_parameters(self, values: Mapping[str, Any]) -> ModelBuild:
+        """Return the build for other parameter values. Raise ParameterError or LoadError if they are invalid."""
         model = type(self.model)(**(dict(self.model.parameters_in_use) | dict(values)))
-        other = self._others.get(_point(model))
+        other = self._by_parameters.get(_parameter_key(model))
         if other is None:
-            other = self._others[_point(model)] = Build(model, self.cache_dir)
-            other._others = self._others
+            other = self._by_parameters[_parameter_key(model)] = ModelBuild(model, self.cache_dir)
+            other._by_parameters = self._by_parameters
         return other
 
 
-def _point(model: Model) -> tuple[tuple[str, Any], ...]:
+def _parameter_key(model: Model) -> tuple[tuple[str, Any], ...]:
     return tuple(model.parameter_values.items())
 
 
-def build_of(model: Model | type[Model] | Build, cache_dir: Path | None) -> Build:
-    """The build that a question is about: the one it is given, or a new one."""
-    return model if isinstance(model, Build) else Build(model, cache_dir)
+def as_build(model: Model | type[Model] | ModelBuild, cache_dir: Path | None) -> ModelBuild:
+    """Return `model` if it is already a build, or else create a build for it."""
+    return model if isinstance(model, ModelBuild) else ModelBuild(model, cache_dir)

@@ -1,4 +1,4 @@
-"""Mistakes in what a model declares: initial values, properties of one name, arguments of actions."""
+"""Static checks of a model's declarations: initial values, duplicate names and action arguments."""
 
 from __future__ import annotations
 
@@ -6,36 +6,43 @@ import ast
 from collections.abc import Iterator, Mapping, Sequence
 
 from quorate.compiler import ir
-from quorate.compiler.check_temporal_formulas import joined_by_python
-from quorate.compiler.compile_error import Mistake
-from quorate.compiler.ir_walk import written
+from quorate.compiler.check_temporal_formulas import boolean_operator_errors
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.ir_walk import write_set
 from quorate.compiler.source import SourceFunction
-from quorate.data.errors import Diagnostic, nearest
+from quorate.data.errors import Diagnostic, did_you_mean
 from quorate.language.actions import Action
-from quorate.language.initial_value_hints import with_first_value
-from quorate.language.model import Model, own_classes
+from quorate.language.initial_value_hints import suggest_init
+from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
-from quorate.language.source.locations import declaration, names_used, replaced_class, replaced_methods
+from quorate.language.source.locations import (
+    find_declaration,
+    find_redefined_class,
+    names_read_in_classes,
+    redefined_methods,
+)
 from quorate.language.types import BagType, BoolType, MapType, NodeType, OptionType, SeqType, SetType, Type
 
 
-def argument_mistake(action: Action, function: SourceFunction, types: Mapping[str, Type]) -> Mistake | None:
-    """The mistake in the parameters of an action's method, if its decorator declares others."""
-    first = ["self", *(["the message"] if action.message is not None else [])]
+def signature_error(action: Action, function: SourceFunction, types: Mapping[str, Type]) -> CompileError | None:
+    """Return the error if an action's parameters do not match the arguments that its decorator declares."""
+    fixed = ["self", *(["the message"] if action.message is not None else [])]
     parameters = function.tree.args.args
-    own = function.name_span()
+    def_span = function.name_span()
     if function.tree.args.posonlyargs:
-        return Mistake("Q101", f"{action.name} has positional-only parameters", own, "remove the /")
-    if len(parameters) < len(first):
-        what = " and ".join(first)
-        return Mistake("Q601", f"{action.name} takes {what} first", own, f"write def {action.name}(self, ...)")
-    rest = parameters[len(first) :]
+        return CompileError("Q101", f"{action.name} has positional-only parameters", def_span, "remove the /")
+    if len(parameters) < len(fixed):
+        needed = " and ".join(fixed)
+        return CompileError(
+            "Q601", f"{action.name} takes {needed} first", def_span, f"write def {action.name}(self, ...)"
+        )
+    rest = parameters[len(fixed) :]
     for parameter in rest:
         if parameter.arg not in action.arguments:
-            near = nearest(parameter.arg, action.arguments)
-            cure = near or f"declare it: @{action.kind}({parameter.arg}={_type_meant(parameter, types)})"
+            suggestion = did_you_mean(parameter.arg, action.arguments)
+            hint = suggestion or f"declare it: @{action.kind}({parameter.arg}={_guess_type(parameter, types)})"
             span = function.span(parameter)
-            return Mistake("Q601", f"{action.name} has an argument {parameter.arg} without a type", span, cure)
+            return CompileError("Q601", f"{action.name} has an argument {parameter.arg} without a type", span, hint)
     names = [parameter.arg for parameter in rest]
     for name in action.arguments:
         if name not in names:
@@ -46,71 +53,72 @@ def argument_mistake(action: Action, function: SourceFunction, types: Mapping[st
                 for keyword in decorator.keywords
                 if keyword.arg == name
             ]
-            span = function.span(keywords[0]) if keywords else own
+            span = function.span(keywords[0]) if keywords else def_span
             message = f"{name} has a type, but {action.name} takes no argument {name}"
             if action.message is not None and parameters[1].arg == name:
                 message = f"{action.name} takes {name} in the place of the message it receives"
-                cure = f"write def {action.name}(self, m, {name})"
-                return Mistake("Q602", message, function.span(parameters[1]), cure)
-            return Mistake("Q602", message, span, f"write def {action.name}({', '.join([*first[:1], *names, name])})")
+                hint = f"write def {action.name}(self, m, {name})"
+                return CompileError("Q602", message, function.span(parameters[1]), hint)
+            return CompileError(
+                "Q602", message, span, f"write def {action.name}({', '.join([*fixed[:1], *names, name])})"
+            )
     return None
 
 
-def _type_meant(parameter: ast.arg, types: Mapping[str, Type]) -> str:
-    """The type that an argument is meant to have: what is written behind it, or the one kind of nodes."""
-    written = "" if parameter.annotation is None else ast.unparse(parameter.annotation)
+def _guess_type(parameter: ast.arg, types: Mapping[str, Type]) -> str:
+    """Suggest an argument's type: its annotation, or the only node type if their initials match."""
+    annotation = "" if parameter.annotation is None else ast.unparse(parameter.annotation)
     nodes = [name for name, kind in types.items() if isinstance(kind, NodeType) and kind.name == name]
-    if written in types:
-        return written
+    if annotation in types:
+        return annotation
     return nodes[0] if len(nodes) == 1 and parameter.arg[0].lower() == nodes[0][0].lower() else "..."
 
 
-def declaration_mistakes(model: Model) -> Iterator[Diagnostic]:
-    """Initial values that do not fit, and methods or properties that share a name."""
+def declaration_errors(model: Model) -> Iterator[Diagnostic]:
+    """Yield errors for ill-typed initial values, duplicate names, and `and`/`or`/`not` in temporal formulas."""
     for name, message in model.unfit_initial_values().items():
-        place = declaration(type(model), name)
-        span = None if place is None else place.argument("init")
-        hint = _cure(model, name)
+        declared = find_declaration(type(model), name)
+        span = None if declared is None else declared.keyword_span("init")
+        hint = _initial_value_hint(model, name)
         yield Diagnostic("Q006", f"the init= of {name} does not fit its type: {message}", span, hint)
-    for owner in own_classes(type(model)):
-        for name, span in replaced_methods(owner):
-            what = f"{name} is defined twice in the class, and Python keeps the other one"
-            yield Diagnostic("Q608", what, span, "rename one of them, or take it out")
-        replaced = replaced_class(owner)
+    for owner in user_classes(type(model)):
+        for name, span in redefined_methods(owner):
+            problem = f"{name} is defined twice in the class, and Python keeps the other one"
+            yield Diagnostic("Q608", problem, span, "rename one of them, or take it out")
+        replaced = find_redefined_class(owner)
         if replaced is not None:
-            what = f"{owner.__name__} is defined twice in the file, and Python keeps the other one"
-            yield Diagnostic("Q609", what, replaced, "rename one of them, or take it out")
-    # classes of one module share what stands beside them
-    yield from dict.fromkeys(one for owner in own_classes(type(model)) for one in joined_by_python(owner))
+            problem = f"{owner.__name__} is defined twice in the file, and Python keeps the other one"
+            yield Diagnostic("Q609", problem, replaced, "rename one of them, or take it out")
+    # Deduplicate, because classes in one module share its top-level assignments.
+    yield from dict.fromkeys(error for owner in user_classes(type(model)) for error in boolean_operator_errors(owner))
     seen: dict[str, Property] = {}
     for prop in (*model.model_properties(), *model.constraints()):
         if prop.name in seen:
-            place = declaration(type(model), prop.name)
-            span = None if place is None else place.span()
+            declared = find_declaration(type(model), prop.name)
+            span = None if declared is None else declared.span()
             yield Diagnostic("Q607", f"there are two properties named {prop.name}", span, "rename one of them")
         seen[prop.name] = prop
 
 
-def forgotten_init(model: Model) -> Iterator[Diagnostic]:
-    """Collections that are declared without init= and used in no other declaration: hardly meant as types."""
+def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
+    """Warn about unused collection types, which are probably state variables that lack `init=`."""
     collections = {
-        name: declaration(type(model), name)
+        name: find_declaration(type(model), name)
         for name, kind in model.types.items()
         if name not in model.variables
         and isinstance(kind, MapType | SetType | SeqType | BagType | OptionType)
         and kind.name == name
     }
-    used = names_used(own_classes(type(model))) if collections else set()
-    for name, place in collections.items():
-        if place is not None and place.value is not None and name not in used:
-            what = f"{name} names a type that no declaration uses, and is no variable"
-            written_out = with_first_value(type(model), name, model.types[name])
-            hint = f"write {written_out or 'a value behind init='}, if it is a state variable"
-            yield Diagnostic("Q905", what, place.span(), hint, "warning")
+    used = names_read_in_classes(user_classes(type(model))) if collections else set()
+    for name, declared in collections.items():
+        if declared is not None and declared.value is not None and name not in used:
+            message = f"{name} names a type that no declaration uses, and is no variable"
+            suggestion = suggest_init(type(model), name, model.types[name])
+            hint = f"write {suggestion or 'a value behind init='}, if it is a state variable"
+            yield Diagnostic("Q905", message, declared.span(), hint, "warning")
 
 
-def _cure(model: Model, name: str) -> str | None:
-    """A cure for an initial value that does not fit."""
+def _initial_value_hint(model: Model, name: str) -> str | None:
     kind = model.variables[name]
     if isinstance(kind, MapType) and isinstance(model._declared[name].init, dict):
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
@@ -124,23 +132,23 @@ def _cure(model: Model, name: str) -> str | None:
     return None
 
 
-def left_out(model: Model, inits: Sequence[tuple[SourceFunction, ir.ActionIR]]) -> Iterator[Diagnostic]:
-    """Variables with `init=...` that an @init method, or the lack of one, leaves without a value."""
-    open_ones = [name for name in model.variables if model._declared[name].init is ...]
+def uninitialized_errors(model: Model, inits: Sequence[tuple[SourceFunction, ir.ActionIR]]) -> Iterator[Diagnostic]:
+    """Yield errors for `init=...` variables that an `@init` method does not assign, or that have no such method."""
+    deferred = [name for name in model.variables if model._declared[name].init is ...]
     if not any(action.kind == "init" for action in model.actions):
-        for name in open_ones:
-            place = declaration(type(model), name)
-            span = None if place is None else place.argument("init")
-            written_out = with_first_value(type(model), name, model.variables[name])
-            cure = f"write {written_out}; or an @init method that assigns self.{name}"
-            if written_out is None:
-                cure = f"write an @init method that assigns self.{name}"
-            yield Diagnostic("Q606", f"nothing initialises {name}", span, cure)
+        for name in deferred:
+            declared = find_declaration(type(model), name)
+            span = None if declared is None else declared.keyword_span("init")
+            suggestion = suggest_init(type(model), name, model.variables[name])
+            hint = f"write {suggestion}; or an @init method that assigns self.{name}"
+            if suggestion is None:
+                hint = f"write an @init method that assigns self.{name}"
+            yield Diagnostic("Q606", f"nothing initialises {name}", span, hint)
         return
-    numbers = list(model.variables)
+    names = list(model.variables)
     for function, action in inits:
-        assigned = written(action.body)
-        for name in open_ones:
-            if numbers.index(name) not in assigned:
+        assigned = write_set(action.body)
+        for name in deferred:
+            if names.index(name) not in assigned:
                 message = f"{action.name} gives {name} no value, and it was declared with init=..."
                 yield Diagnostic("Q606", message, function.name_span(), f"assign self.{name} there")

@@ -1,15 +1,15 @@
-"""The exception that carries a mistake in a model to where all of a model's are collected."""
+"""The internal exceptions that carry a diagnostic to the point where the compiler collects it."""
 
 from __future__ import annotations
 
 from quorate.data.errors import Diagnostic, Span
 
 
-class Mistake(Exception):  # noqa: N818 - collected, and raised to the user as diagnostics of a LoadError
-    """One mistake, on its way to the list of them. Its code is one of the catalogue's."""
+class CompileError(Exception):
+    """One error in a model's source. Its code must be in the diagnostics catalog."""
 
     def __init__(self, code: str, message: str, span: Span | None, hint: str | None = None) -> None:
-        # a model without mistakes does without the catalogue
+        # Imported lazily, because a model without errors never needs the catalog.
         from quorate.compiler.diagnostics import ENTRIES
 
         assert any(entry.code == code for entry in ENTRIES), code
@@ -17,5 +17,5 @@ class Mistake(Exception):  # noqa: N818 - collected, and raised to the user as d
         self.diagnostic = Diagnostic(code, message, span, hint)
 
 
-class Consequence(Mistake):
-    """What cannot be lowered only because of another mistake, which is reported."""
+class CascadingError(CompileError):
+    """An error that occurs only because of an earlier error, which is already reported."""

@@ -1,10 +1,10 @@
-"""The typed intermediate representation of a model: the narrow waist between the language and the engines.
+"""The typed intermediate representation (IR) of a model: the interface between the language and the engines.
 
-Frozen data without behaviour. Types are the concrete ones of `quorate.language`. Spans and site numbers say where in
-the model's text a node comes from; spans take no part in equality.
+Nodes are frozen dataclasses without behavior, typed with the concrete types of `quorate.language`. Spans and site
+numbers locate a node in the model's source; spans are ignored in comparisons.
 
-A *local* is a numbered slot of an action or property. A *site* is a number in `System.sites`: a place where a partial
-operation may fail, or a `require`, `within` or `assert` stands.
+A *local* is a numbered slot of an action or property. A *site* is an index into `System.sites`: the source location of
+a partial operation that may fail, or of a `require`, `within` or `assert`.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ from quorate.language.types import Type
 
 @dataclass(frozen=True)
 class Const:
-    """A scalar constant: an int, a bool, the rank of an enum member or node; None is the absent option.
+    """A scalar constant: an int, a bool, the rank of an enum member or node, or None for an absent option.
 
-    One that is computed from parameters keeps the expression that it came from, for engines that answer for more than
-    the parameters in use. Its type holds whatever it may then be.
+    A constant computed from parameters keeps its `source` expression for parameterized proofs, and its type covers
+    every value that the expression can take.
     """
 
     type: Type
@@ -32,15 +32,13 @@ class Const:
 
 @dataclass(frozen=True)
 class Local:
-    """The value of a local."""
-
     type: Type
     slot: int
 
 
 @dataclass(frozen=True)
 class Variable:
-    """The value of a state variable. `state` is 0 for the current (new) state, 1 for a step invariant's old one."""
+    """A read of a state variable. `state` is 0 for the current state, or 1 for the old state in a step invariant."""
 
     type: Type
     index: int
@@ -49,8 +47,6 @@ class Variable:
 
 @dataclass(frozen=True)
 class Field:
-    """A field of a record or message."""
-
     type: Type
     record: Expr
     name: str
@@ -58,7 +54,7 @@ class Field:
 
 @dataclass(frozen=True)
 class Index:
-    """An element of a map (by key) or sequence (by position, negative from the end)."""
+    """A map lookup by key, or a sequence lookup by position (negative positions count from the end)."""
 
     type: Type
     container: Expr
@@ -68,9 +64,10 @@ class Index:
 
 @dataclass(frozen=True)
 class Operate:
-    """An operator of the table in `quorate.compiler.ops`, applied to arguments of its register types.
+    """An application of an operator from `quorate.compiler.ops` to arguments of its register types.
 
-    `site` is where it is not defined, `overflow` where its result may leave the range of integers."""
+    `site` reports operands for which it is undefined, and `overflow` a result outside the integer range.
+    """
 
     type: Type
     operator: str
@@ -81,7 +78,7 @@ class Operate:
 
 @dataclass(frozen=True)
 class Lazy:
-    """`and` / `or` over booleans, from left to right, no further than needed."""
+    """A short-circuiting `and` or `or` over booleans, evaluated from left to right."""
 
     type: Type
     operator: str
@@ -90,7 +87,7 @@ class Lazy:
 
 @dataclass(frozen=True)
 class Choose:
-    """A conditional expression; both branches have its type."""
+    """A conditional expression. Both branches have the type of the expression."""
 
     type: Type
     condition: Expr
@@ -100,7 +97,7 @@ class Choose:
 
 @dataclass(frozen=True)
 class Convert:
-    """A value in another type: a wider or narrower integer, into or out of an Option, a message as one of several."""
+    """A type conversion: between integer ranges, into or out of an Option, or from a message to a message union."""
 
     type: Type
     value: Expr
@@ -109,7 +106,7 @@ class Convert:
 
 @dataclass(frozen=True)
 class Make:
-    """A record or message from its fields, in order."""
+    """A record or message constructor, with the fields in declaration order."""
 
     type: Type
     fields: tuple[Expr, ...]
@@ -117,7 +114,7 @@ class Make:
 
 @dataclass(frozen=True)
 class Display:
-    """A set or sequence from its elements."""
+    """A set or sequence literal."""
 
     type: Type
     elements: tuple[Expr, ...]
@@ -136,14 +133,14 @@ class Slice:
 
 @dataclass(frozen=True)
 class AllOf:
-    """All values of a type, in order."""
+    """The domain of all values of a type, in order."""
 
     type: Type
 
 
 @dataclass(frozen=True)
 class Range:
-    """The integers from start up to, not including, stop."""
+    """The domain of the integers from `start` up to but excluding `stop`."""
 
     type: Type
     start: Expr
@@ -152,8 +149,7 @@ class Range:
 
 @dataclass(frozen=True)
 class Elements:
-    """The elements of a set, sequence or bag, in order. With `option`, of a network's contents, only the messages of
-    that position in its union."""
+    """The domain of a collection's elements, in order. For a network, `option` selects one variant of its messages."""
 
     type: Type
     container: Expr
@@ -165,7 +161,7 @@ Domain: TypeAlias = AllOf | Range | Elements
 
 @dataclass(frozen=True)
 class Loop:
-    """One `for` of a comprehension: a local that ranges over a domain, locals computed from it, and conditions."""
+    """One `for` clause of a comprehension: the loop variable, its domain, derived locals (`lets`) and filters."""
 
     slot: int
     domain: Domain
@@ -175,8 +171,8 @@ class Loop:
 
 @dataclass(frozen=True)
 class Fold:
-    """A comprehension. `kind` is "all", "any", "sum", "min", "max", "set", "seq" or "map"; `element` is its body
-    (for "map" the value, the only loop going over the keys). `default` is what `min` and `max` of nothing are."""
+    """A comprehension whose `kind` is "all", "any", "sum", "min", "max", "set", "seq" or "map" (one loop, over the
+    keys). `element` is its body, and `default` is the result of an empty `min` or `max`."""
 
     type: Type
     kind: str
@@ -188,7 +184,7 @@ class Fold:
 
 @dataclass(frozen=True)
 class Do:
-    """Statements, then a value: a helper inlined into an expression. The statements write no state."""
+    """A block expression for an inlined helper: statements that write no state, followed by a result."""
 
     type: Type
     body: tuple[Statement, ...]
@@ -202,7 +198,7 @@ Expr: TypeAlias = (
 
 @dataclass(frozen=True)
 class Target:
-    """A place in the state: a variable and the way into it, each step a field name or a key with its site."""
+    """An lvalue in the state: a variable and a path into it. Each path element is a field name or (key, site)."""
 
     type: Type
     variable: int
@@ -211,15 +207,13 @@ class Target:
 
 @dataclass(frozen=True)
 class Assign:
-    """Set a local."""
-
     slot: int
     value: Expr
 
 
 @dataclass(frozen=True)
 class Store:
-    """Set a place in the state to a value of its type."""
+    """An assignment to a part of the state. The value has the target's type."""
 
     target: Target
     value: Expr
@@ -227,7 +221,7 @@ class Store:
 
 @dataclass(frozen=True)
 class Update:
-    """Change a collection in the state in place. `operator` is "add", "discard", "append", "pop", "clear"."""
+    """An in-place update of a collection in the state. `operator` is "add", "discard", "append", "pop" or "clear"."""
 
     target: Target
     operator: str
@@ -237,7 +231,7 @@ class Update:
 
 @dataclass(frozen=True)
 class Branch:
-    """`if` / `else`. The site is that of its condition in the text; None for a branch that is not in the text."""
+    """An `if` statement. `site` locates its condition, or is None for a compiler-generated branch."""
 
     condition: Expr
     then: tuple[Statement, ...]
@@ -247,7 +241,7 @@ class Branch:
 
 @dataclass(frozen=True)
 class For:
-    """A loop over a domain, as it was when the loop began. `label` is left by `continue`."""
+    """A loop over a snapshot of its domain, taken when the loop starts. `continue` is `Leave(label)`."""
 
     slot: int
     domain: Domain
@@ -257,7 +251,7 @@ class For:
 
 @dataclass(frozen=True)
 class Block:
-    """Statements that `Leave(label)` jumps behind: an inlined helper, or a loop that is broken out of."""
+    """A labeled block that `Leave(label)` exits: an inlined helper, or the wrapper of a loop with `break`."""
 
     label: int
     body: tuple[Statement, ...]
@@ -265,14 +259,14 @@ class Block:
 
 @dataclass(frozen=True)
 class Leave:
-    """Jump behind the block or to the next turn of the loop with this label."""
+    """A jump to the end of the block, or to the next iteration of the loop, that has this label."""
 
     label: int
 
 
 @dataclass(frozen=True)
 class Guard:
-    """A condition the step needs. `kind` is "require", "within" or "assert"; the site says where it stands."""
+    """A condition that a step must satisfy. `kind` is "require", "within" or "assert"."""
 
     kind: str
     condition: Expr
@@ -284,7 +278,7 @@ Statement: TypeAlias = Assign | Store | Update | Branch | For | Block | Leave | 
 
 @dataclass(frozen=True)
 class Choice:
-    """One argument of an action: a local that ranges over a domain."""
+    """A nondeterministic argument of an action: a local that ranges over a domain."""
 
     name: str
     slot: int
@@ -293,10 +287,10 @@ class Choice:
 
 @dataclass(frozen=True)
 class ActionIR:
-    """An action: for each choice of its arguments the body makes the next state out of the current one.
+    """An action, whose body computes the successor state for each combination of its `choices`.
 
-    `receives` is the index of the network variable whose message the first choice takes out beforehand, or None;
-    `label` is left by a `return` of the body.
+    `receives` is the index of the network variable from which the first choice is removed before the body runs, or
+    None.
     """
 
     name: str
@@ -308,7 +302,7 @@ class ActionIR:
 
 @dataclass(frozen=True)
 class PropertyIR:
-    """A property as a boolean expression. `kind` as in `quorate.language.properties.base.Property`."""
+    """A property as a boolean expression. `kind` is as in `quorate.language.properties.base.Property`."""
 
     name: str
     kind: str
@@ -319,8 +313,7 @@ class PropertyIR:
 
 @dataclass(frozen=True)
 class TemporalIR:
-    """A temporal property: its kind, and the conditions on states that it says something of, in the order of
-    `Property.conditions`."""
+    """A temporal property with its atomic state predicates, in the order of `Property.conditions`."""
 
     name: str
     kind: str
@@ -329,8 +322,8 @@ class TemporalIR:
 
 @dataclass(frozen=True)
 class Site:
-    """A place where something may fail: its kind ("range", "index", …, "require", "within", "assert"). A condition that
-    is not written there, but part of what is, is not observed."""
+    """The location of a check that may fail. `kind` is "range", "index", …, "require", "within" or "assert".
+    `is_written` is false for a compiler-generated condition, which coverage ignores."""
 
     kind: str
     span: Span = field(compare=False, repr=False)
@@ -339,7 +332,7 @@ class Site:
 
 @dataclass(frozen=True)
 class System:
-    """A model at given parameter values, compiled: what the engines work on."""
+    """A compiled model instance: the transition system that the engines work on."""
 
     name: str
     variables: tuple[tuple[str, Type], ...]

@@ -1,8 +1,8 @@
-"""What is plain of the condition of an action without a search: whether it is false in every state.
+"""Interval analysis that finds guards that are false in every state.
 
-The types may say so, whatever the parameters are: that is a mistake. Or a constant does, as in `require(self.syncs)`
-without syncs, or `within(self.crashed < self.crashes)` without crashes: then a parameter, or a variant of the model,
-has switched the action off, and that is meant.
+If the types make a guard false at all parameter values, the model has a bug. If a constant makes it false, as in
+`require(self.syncs)` without syncs or `within(self.crashed < self.crashes)` without crashes, then a parameter or a
+variant has disabled the action intentionally.
 """
 
 from __future__ import annotations
@@ -10,89 +10,94 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes, read
+from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.language import declarations
 from quorate.language.model import Model
 from quorate.language.params import Expression
 from quorate.language.types import IntType, Type
 
 
-def impossible(model: Model, action: ir.ActionIR) -> Iterator[ir.Guard]:
-    """The conditions of an action that the types forbid, whatever the parameters are."""
-    free = _bounded_by_parameters(model)
+def unsatisfiable_guards(model: Model, action: ir.ActionIR) -> Iterator[ir.Guard]:
+    """Yield the `require` guards of an action that the types make false at all parameter values."""
+    parametric = _parametric_variables(model)
     return (
-        guard for guard in _guards(action.body) if guard.kind == "require" and _truth(guard.condition, free) is False
+        guard
+        for guard in _leading_guards(action.body)
+        if guard.kind == "require" and _static_truth(guard.condition, parametric) is False
     )
 
 
-def switched_off(model: Model, action: ir.ActionIR) -> bool:
-    """True if a constant, such as a parameter, keeps an action from ever happening."""
-    return not any(impossible(model, action)) and any(
-        _truth(guard.condition, None) is False for guard in _guards(action.body)
+def is_switched_off(model: Model, action: ir.ActionIR) -> bool:
+    """Return whether a constant, such as a parameter, disables an action."""
+    return not any(unsatisfiable_guards(model, action)) and any(
+        _static_truth(guard.condition, None) is False for guard in _leading_guards(action.body)
     )
 
 
-class _ParameterBounds(declarations.Resolver):
-    """Notes whether it meets an integer whose least or greatest value is computed from parameters."""
+class _ParametricBoundFinder(declarations.Resolver):
+    """A resolver that records whether any integer bound depends on a parameter."""
 
-    computed = False
+    is_parametric = False
 
-    def integers(self, declaration: declarations.Int) -> IntType:
-        self.computed |= isinstance(declaration.lo, Expression) or isinstance(declaration.hi, Expression)
-        return super().integers(declaration)
+    def int_type(self, declaration: declarations.Int) -> IntType:
+        self.is_parametric |= isinstance(declaration.lo, Expression) or isinstance(declaration.hi, Expression)
+        return super().int_type(declaration)
 
 
-def _bounded_by_parameters(model: Model) -> frozenset[int]:
-    """The indices of the variables whose numbers have another range at other parameters."""
-    found = set()
+def _parametric_variables(model: Model) -> frozenset[int]:
+    """Return the indices of the variables whose integer ranges depend on parameters."""
+    indices = set()
     for index, name in enumerate(model.variables):
-        bounds = _ParameterBounds(model.parameters_in_use)
-        model._declared[name].resolve(bounds)
-        if bounds.computed:
-            found.add(index)
-    return frozenset(found)
+        finder = _ParametricBoundFinder(model.parameters_in_use)
+        model._declared[name].resolve(finder)
+        if finder.is_parametric:
+            indices.add(index)
+    return frozenset(indices)
 
 
-def _guards(body: tuple[ir.Statement, ...]) -> Iterator[ir.Guard]:
-    """The `require`s and `within`s that every run of a body comes to, as far as is plain: before any branch or jump."""
+def _leading_guards(body: tuple[ir.Statement, ...]) -> Iterator[ir.Guard]:
+    """Yield the `require` and `within` guards that every execution of a body reaches, stopping at the first jump."""
     for statement in body:
         match statement:
             case ir.Block(_, inner):
-                yield from _guards(inner)
-                if any(isinstance(node, ir.Leave) for node in nodes(inner)):
+                yield from _leading_guards(inner)
+                if any(isinstance(node, ir.Leave) for node in walk_ir(inner)):
                     return
             case ir.Guard(kind="require" | "within"):
                 yield statement
-            case ir.Branch() if any(isinstance(node, ir.Leave) for node in nodes(statement)):
+            case ir.Branch() if any(isinstance(node, ir.Leave) for node in walk_ir(statement)):
                 return
             case ir.Leave():
                 return
 
 
-def _truth(condition: ir.Expr, free: frozenset[int] | None) -> bool | None:
-    """What a condition is in every state, or None if that is not plain. Constants and the `free` variables may be
-    anything; if `free` is None, the parameters are as they are in use."""
+def _static_truth(condition: ir.Expr, parametric: frozenset[int] | None) -> bool | None:
+    """Return a condition's value if it is provably the same in every state, or else None.
+
+    Constants and `parametric` variables count as unknown, unless `parametric` is None, which fixes the current
+    parameters.
+    """
     match condition:
         case ir.Const(_, bool(value)):
-            return value if free is None else None
+            return value if parametric is None else None
         case ir.Lazy(_, operator, parts):
-            known = [_truth(part, free) for part in parts]
+            truths = [_static_truth(part, parametric) for part in parts]
             decisive = operator == "or"
-            if decisive in known:
+            if decisive in truths:
                 return decisive
-            return None if None in known else not decisive
+            return None if None in truths else not decisive
         case ir.Operate(_, "not", (inner,)):
-            truth = _truth(inner, free)
+            truth = _static_truth(inner, parametric)
             return None if truth is None else not truth
         case ir.Operate(_, "eq", (ir.Const(left_type, left), ir.Const(right_type, right))) if left_type == right_type:
-            return left == right if free is None else None
+            return left == right if parametric is None else None
         case ir.Operate(_, operator, (left, right)):
-            return _comparison(operator, _range(left, free), _range(right, free))
+            return _compare_intervals(operator, _value_interval(left, parametric), _value_interval(right, parametric))
     return None
 
 
-def _comparison(operator: str, left: tuple[int, int] | None, right: tuple[int, int] | None) -> bool | None:
-    """The answer where the ranges alone give it."""
+def _compare_intervals(operator: str, left: tuple[int, int] | None, right: tuple[int, int] | None) -> bool | None:
+    """Return the result of a comparison if the operands' intervals determine it, or else None."""
     if left is None or right is None:
         return None
     match operator:
@@ -101,21 +106,21 @@ def _comparison(operator: str, left: tuple[int, int] | None, right: tuple[int, i
         case "le":
             return True if left[1] <= right[0] else False if left[0] > right[1] else None
         case "gt" | "ge":
-            return _comparison("lt" if operator == "gt" else "le", right, left)
+            return _compare_intervals("lt" if operator == "gt" else "le", right, left)
         case "eq":
             return False if left[1] < right[0] or right[1] < left[0] else None
     return None
 
 
-def _range(value: ir.Expr, free: frozenset[int] | None) -> tuple[int, int] | None:
-    """The least and greatest value of an integer, before it was made wider for a comparison."""
+def _value_interval(value: ir.Expr, parametric: frozenset[int] | None) -> tuple[int, int] | None:
+    """Return the bounds of an integer expression before any widening conversion, or None if they are unknown."""
     while isinstance(value, ir.Convert):
         if not isinstance(value.value.type, IntType):
             break
         value = value.value
     kind: Type = value.type
-    computed = any(isinstance(node, ir.Const) and node.source is not None for node in nodes(value))
-    if not isinstance(kind, IntType) or (free is not None and (computed or read(value) & free)):
+    uses_parameter = any(isinstance(node, ir.Const) and node.source is not None for node in walk_ir(value))
+    if not isinstance(kind, IntType) or (parametric is not None and (uses_parameter or read_set(value) & parametric)):
         return None
     assert isinstance(kind.lo, int)
     assert isinstance(kind.hi, int)

@@ -1,11 +1,11 @@
-"""The operator table: one row for each operator of the language, its meaning in every engine side by side.
+"""The operator table, which defines each operator's semantics for every engine in one row.
 
-`python` is the reference. `llvm` emits machine code for operands in register form (bool: i1, anything else: i64), given
-a builder with the methods of `quorate.codegen.llvm.builder.Builder`. `z3` builds a term, given z3 operands of one sort
-and what differs between sorts: `quorate.smt.terms.BitVectors` (wide enough for the result) or `Integers`; the two
-engines' emissions share nothing, so that each can confirm the other. `bitwise` operators have no meaning over unbounded
-integers. `partial` names the kind of fault where the operator is not defined and `defined` emits the condition under
-which it is. `interval` gives the range of an integer result.
+`python` is the reference semantics. `llvm` emits code for operands in register form (i1 for bool, otherwise i64), given
+a `quorate.codegen.llvm.builder.Builder`. `z3` builds a term from operands of one sort, given the helper for that sort:
+`quorate.smt.terms.BitVectors` (wide enough for the result) or `IntegerOps`. The LLVM and z3 definitions share no code, so
+each can validate the other. `bitwise` operators are undefined on unbounded integers. For a partial operator,
+`fault_kind` names the runtime error and `precondition` emits the test that it is defined. `interval` bounds an integer
+result.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ Interval = tuple[int, int]
 
 @dataclass(frozen=True)
 class Operator:
-    """One row of the table. `operands` and `result` are "int", "bool" or "scalar" (anything of one word)."""
+    """One row of the operator table. `operands` and `result` are "int", "bool" or "scalar" (any one-word value)."""
 
     name: str
     symbol: str
@@ -30,13 +30,13 @@ class Operator:
     llvm: Callable[..., Any]
     z3: Callable[..., Any]
     interval: Callable[..., Interval] | None = None
-    partial: str | None = None
-    defined: Callable[..., Any] | None = None
+    fault_kind: str | None = None
+    precondition: Callable[..., Any] | None = None
     bitwise: bool = False
 
 
-def _corners(function: Callable[[int, int], int]) -> Callable[[Interval, Interval], Interval]:
-    """The range of a function that is monotone in each argument: its extremes lie in the corners."""
+def _lift_monotone(function: Callable[[int, int], int]) -> Callable[[Interval, Interval], Interval]:
+    """Lift a function that is monotone in each argument to intervals, by evaluating it at the four corners."""
 
     def interval(x: Interval, y: Interval) -> Interval:
         values = [function(a, b) for a in x for b in y]
@@ -45,13 +45,13 @@ def _corners(function: Callable[[int, int], int]) -> Callable[[Interval, Interva
     return interval
 
 
-def _nonzero(y: Interval) -> list[int]:
-    """The divisors nearest to and farthest from zero."""
+def _extreme_divisors(y: Interval) -> list[int]:
+    """Return the nonzero values of an interval that are nearest to and farthest from zero."""
     return [d for d in {y[0], y[1], -1, 1} if d != 0 and y[0] <= d <= y[1]]
 
 
 def _floordiv_interval(x: Interval, y: Interval) -> Interval:
-    values = [a // d for a in x for d in _nonzero(y)]
+    values = [a // d for a in x for d in _extreme_divisors(y)]
     return (min(values), max(values)) if values else (0, 0)
 
 
@@ -61,83 +61,83 @@ def _mod_interval(x: Interval, y: Interval) -> Interval:
     return min(0, y[0] + 1), max(0, y[1] - 1)
 
 
-def _bits_interval(x: Interval, y: Interval) -> Interval:
-    """A range that holds every bitwise combination: the powers of two around both operands."""
+def _bitwise_interval(x: Interval, y: Interval) -> Interval:
+    """Return the power-of-two interval around both operands, which contains every bitwise combination of them."""
     width = max(abs(v).bit_length() for v in (*x, *y))
     negative = min(x[0], y[0]) < 0
     return (-(1 << width) if negative else 0, (1 << width) - 1)
 
 
 def _shift_left_interval(x: Interval, y: Interval) -> Interval:
-    # by more places it is a fault, or 0 shifted; the bound is never computed with
+    # A longer shift overflows unless the operand is 0, so clamping the count loses no valid result.
     y = (min(62, max(0, y[0])), min(62, max(0, y[1])))
-    return _corners(lambda a, s: a << s)(x, y)
+    return _lift_monotone(lambda a, s: a << s)(x, y)
 
 
 def _shift_right_interval(x: Interval, y: Interval) -> Interval:
-    return _corners(lambda a, s: a >> s)(x, (max(0, y[0]), max(0, min(y[1], 64))))
+    return _lift_monotone(lambda a, s: a >> s)(x, (max(0, y[0]), max(0, min(y[1], 64))))
 
 
-def _floordiv(b: Any, x: Any, y: Any) -> Any:
-    """LLVM's division truncates; where the remainder is not zero and the signs differ, the floor is one below."""
+def _emit_floordiv(b: Any, x: Any, y: Any) -> Any:
+    """Emit floor division: LLVM's `sdiv` truncates, so subtract one if the quotient is negative and inexact."""
     quotient, remainder = b.sdiv(x, y), b.srem(x, y)
-    differ = b.icmp_signed("<", b.xor(remainder, y), b.i64(0))
-    adjust = b.and_(b.icmp_signed("!=", remainder, b.i64(0)), differ)
+    signs_differ = b.icmp_signed("<", b.xor(remainder, y), b.i64(0))
+    adjust = b.and_(b.icmp_signed("!=", remainder, b.i64(0)), signs_differ)
     return b.sub(quotient, b.zext(adjust, b.i64_type))
 
 
-def _mod(b: Any, x: Any, y: Any) -> Any:
-    """Python's modulo has the sign of the divisor."""
+def _emit_mod(b: Any, x: Any, y: Any) -> Any:
+    """Emit Python's modulo, whose result has the sign of the divisor."""
     remainder = b.srem(x, y)
-    differ = b.icmp_signed("<", b.xor(remainder, y), b.i64(0))
-    adjust = b.and_(b.icmp_signed("!=", remainder, b.i64(0)), differ)
+    signs_differ = b.icmp_signed("<", b.xor(remainder, y), b.i64(0))
+    adjust = b.and_(b.icmp_signed("!=", remainder, b.i64(0)), signs_differ)
     return b.select(adjust, b.add(remainder, y), remainder)
 
 
-def _smaller(b: Any, x: Any, y: Any) -> Any:
+def _emit_min(b: Any, x: Any, y: Any) -> Any:
     return b.select(b.icmp_signed("<=", x, y), x, y)
 
 
-def _larger(b: Any, x: Any, y: Any) -> Any:
+def _emit_max(b: Any, x: Any, y: Any) -> Any:
     return b.select(b.icmp_signed(">=", x, y), x, y)
 
 
-def _shift_left(b: Any, x: Any, y: Any) -> Any:
-    """By 63 at most, as LLVM leaves more undefined: zero stays zero, and for any other number that is an overflow."""
-    return b.shl(x, _smaller(b, y, b.i64(63)))
+def _emit_shift_left(b: Any, x: Any, y: Any) -> Any:
+    """Emit a left shift, clamped to 63 because LLVM leaves more undefined. Any nonzero operand overflows by then."""
+    return b.shl(x, _emit_min(b, y, b.i64(63)))
 
 
-def _shift_right(b: Any, x: Any, y: Any) -> Any:
-    """LLVM leaves shifts by 64 and more undefined; Python's right shift reaches the sign by 63 already."""
-    return b.ashr(x, _smaller(b, y, b.i64(63)))
+def _emit_shift_right(b: Any, x: Any, y: Any) -> Any:
+    """Emit a right shift, clamped to 63 because LLVM leaves more undefined. Only the sign remains by then."""
+    return b.ashr(x, _emit_min(b, y, b.i64(63)))
 
 
-def _compare(symbol: str) -> Callable[[Any, Any, Any], Any]:
+def _comparison_emitter(symbol: str) -> Callable[[Any, Any, Any], Any]:
     return lambda b, x, y: b.icmp_signed(symbol, x, y)
 
 
-def _nonzero_divisor(b: Any, x: Any, y: Any) -> Any:
+def _emit_divisor_check(b: Any, x: Any, y: Any) -> Any:
     return b.icmp_signed("!=", y, b.i64(0))
 
 
-def _shift_count(b: Any, x: Any, y: Any) -> Any:
+def _emit_shift_check(b: Any, x: Any, y: Any) -> Any:
     return b.icmp_signed(">=", y, b.i64(0))
 
 
 def _floordiv_term(t: Any, x: Any, y: Any) -> Any:
-    """The quotient rounded towards zero, less one where it was rounded up: the quotient is negative and not exact."""
+    """Build the z3 term for floor division: the truncated quotient, minus one if it is negative and inexact."""
     inexact = t.remainder(x, y) != t.number(0)
     return t.quotient(x, y) - t.choose(t.both(inexact, (x < 0) != (y < 0)), t.number(1), t.number(0))
 
 
 def _mod_term(t: Any, x: Any, y: Any) -> Any:
-    """The remainder, moved by the divisor where their signs differ."""
-    rest = t.remainder(x, y)
-    return t.choose(t.both(rest != t.number(0), (rest < 0) != (y < 0)), rest + y, rest)
+    """Build the z3 term for Python's modulo: the remainder, plus the divisor if their signs differ."""
+    remainder = t.remainder(x, y)
+    return t.choose(t.both(remainder != t.number(0), (remainder < 0) != (y < 0)), remainder + y, remainder)
 
 
 def _shift_left_term(t: Any, x: Any, y: Any) -> Any:
-    """By 63 at most: any number but zero is beyond every range by then."""
+    """Build the z3 term for a left shift, clamped to 63, by which any nonzero operand is out of range."""
     return x << t.choose(y > t.number(63), t.number(63), y)
 
 
@@ -152,7 +152,7 @@ _ROWS = (
         operator.add,
         lambda b, x, y: b.add(x, y),
         lambda t, x, y: x + y,
-        _corners(operator.add),
+        _lift_monotone(operator.add),
     ),
     Operator(
         "sub",
@@ -162,7 +162,7 @@ _ROWS = (
         operator.sub,
         lambda b, x, y: b.sub(x, y),
         lambda t, x, y: x - y,
-        _corners(operator.sub),
+        _lift_monotone(operator.sub),
     ),
     Operator(
         "mul",
@@ -172,7 +172,7 @@ _ROWS = (
         operator.mul,
         lambda b, x, y: b.mul(x, y),
         lambda t, x, y: x * y,
-        _corners(operator.mul),
+        _lift_monotone(operator.mul),
     ),
     Operator(
         "floordiv",
@@ -180,13 +180,15 @@ _ROWS = (
         INT2,
         "int",
         operator.floordiv,
-        _floordiv,
+        _emit_floordiv,
         _floordiv_term,
         _floordiv_interval,
         "division",
-        _nonzero_divisor,
+        _emit_divisor_check,
     ),
-    Operator("mod", "%", INT2, "int", operator.mod, _mod, _mod_term, _mod_interval, "division", _nonzero_divisor),
+    Operator(
+        "mod", "%", INT2, "int", operator.mod, _emit_mod, _mod_term, _mod_interval, "division", _emit_divisor_check
+    ),
     Operator(
         "neg",
         "-",
@@ -213,7 +215,7 @@ _ROWS = (
         ("int",),
         "int",
         abs,
-        lambda b, x: _larger(b, x, b.sub(b.i64(0), x)),
+        lambda b, x: _emit_max(b, x, b.sub(b.i64(0), x)),
         lambda t, x: t.choose(x < 0, -x, x),
         lambda x: (0 if x[0] <= 0 <= x[1] else min(map(abs, x)), max(map(abs, x))),
     ),
@@ -223,11 +225,11 @@ _ROWS = (
         INT2,
         "int",
         operator.lshift,
-        _shift_left,
+        _emit_shift_left,
         _shift_left_term,
         _shift_left_interval,
         "shift",
-        _shift_count,
+        _emit_shift_check,
         bitwise=True,
     ),
     Operator(
@@ -236,11 +238,11 @@ _ROWS = (
         INT2,
         "int",
         operator.rshift,
-        _shift_right,
+        _emit_shift_right,
         lambda t, x, y: x >> y,
         _shift_right_interval,
         "shift",
-        _shift_count,
+        _emit_shift_check,
         bitwise=True,
     ),
     Operator(
@@ -251,7 +253,7 @@ _ROWS = (
         operator.and_,
         lambda b, x, y: b.and_(x, y),
         lambda t, x, y: x & y,
-        _bits_interval,
+        _bitwise_interval,
         bitwise=True,
     ),
     Operator(
@@ -262,7 +264,7 @@ _ROWS = (
         operator.or_,
         lambda b, x, y: b.or_(x, y),
         lambda t, x, y: x | y,
-        _bits_interval,
+        _bitwise_interval,
         bitwise=True,
     ),
     Operator(
@@ -273,15 +275,15 @@ _ROWS = (
         operator.xor,
         lambda b, x, y: b.xor(x, y),
         lambda t, x, y: x ^ y,
-        _bits_interval,
+        _bitwise_interval,
         bitwise=True,
     ),
-    Operator("min2", "min", INT2, "int", min, _smaller, lambda t, x, y: t.choose(x <= y, x, y), _corners(min)),
-    Operator("max2", "max", INT2, "int", max, _larger, lambda t, x, y: t.choose(x >= y, x, y), _corners(max)),
-    Operator("lt", "<", INT2, "bool", operator.lt, _compare("<"), lambda t, x, y: x < y),
-    Operator("le", "<=", INT2, "bool", operator.le, _compare("<="), lambda t, x, y: x <= y),
-    Operator("gt", ">", INT2, "bool", operator.gt, _compare(">"), lambda t, x, y: x > y),
-    Operator("ge", ">=", INT2, "bool", operator.ge, _compare(">="), lambda t, x, y: x >= y),
+    Operator("min2", "min", INT2, "int", min, _emit_min, lambda t, x, y: t.choose(x <= y, x, y), _lift_monotone(min)),
+    Operator("max2", "max", INT2, "int", max, _emit_max, lambda t, x, y: t.choose(x >= y, x, y), _lift_monotone(max)),
+    Operator("lt", "<", INT2, "bool", operator.lt, _comparison_emitter("<"), lambda t, x, y: x < y),
+    Operator("le", "<=", INT2, "bool", operator.le, _comparison_emitter("<="), lambda t, x, y: x <= y),
+    Operator("gt", ">", INT2, "bool", operator.gt, _comparison_emitter(">"), lambda t, x, y: x > y),
+    Operator("ge", ">=", INT2, "bool", operator.ge, _comparison_emitter(">="), lambda t, x, y: x >= y),
     Operator("not", "not", ("bool",), "bool", operator.not_, lambda b, x: b.not_(x), lambda t, x: t.negation(x)),
     Operator(
         "int",
@@ -297,8 +299,8 @@ _ROWS = (
 
 OPERATORS = {row.name: row for row in _ROWS}
 
-# Operators on values with parts work on the packed layout, which is the kernel's: their emission stands in
-# `quorate.codegen.collections`, their meaning here.
+# The reference semantics of operators on compound values. Their code generation depends on the packed layout, and is in
+# `quorate.codegen.collections`.
 COLLECTION_OPERATORS: dict[str, Callable[..., Any]] = {
     "eq": operator.eq,
     "contains": lambda container, item: item in container,

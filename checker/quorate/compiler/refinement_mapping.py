@@ -1,4 +1,4 @@
-"""A function from the states of a model to those of another one, compiled as a step that writes them down."""
+"""Compilation of a refinement mapping into an action that stores the abstract state in extra variables."""
 
 from __future__ import annotations
 
@@ -13,25 +13,25 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
 from quorate.compiler.lowering.scope import SharedScope
-from quorate.compiler.source import Sources
+from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError, Span
 from quorate.language.actions import Action
 from quorate.language.declarations import Declaration, Resolver
-from quorate.language.model import Model, version_of
+from quorate.language.model import Model, derive_model
 from quorate.language.refinement import Refinement
-from quorate.language.source.locations import declaration, span_of
-from quorate.language.transform.generated_functions import made_function
-from quorate.language.transform.text_templates import statements
-from quorate.language.types import BoolType, NetworkType, Type, versions_in
+from quorate.language.source.locations import find_declaration, node_span
+from quorate.language.transform.generated_functions import compile_function
+from quorate.language.transform.text_templates import parse_statements
+from quorate.language.types import BoolType, NetworkType, Type, version_types
 
-IMAGE = "image_of_"
-"""The prefix of the variables that hold the state of the other model."""
-DONE = "image_is_there"
-"""A variable that the step sets, so that it always changes something."""
+MAPPED_PREFIX = "image_of_"
+"""The name prefix of the variables that hold the abstract state."""
+MAPPED_FLAG = "image_is_there"
+"""A variable that the mapping action sets, so that the action always changes the state."""
 
 
-class KnownType(Declaration):
-    """A variable whose type is known."""
+class TypedVariable(Declaration):
+    """A variable declaration whose type is already resolved."""
 
     def __init__(self, kind: Type) -> None:
         super().__init__(init=None)
@@ -42,111 +42,115 @@ class KnownType(Declaration):
 
 
 @dataclass(frozen=True)
-class ImageSystem:
-    """The model with variables for a state of another one, and a step that sets them: all but those that are `copied`,
-    each from the variable of this model that it is."""
+class CompiledMapping:
+    """The concrete model, extended with the abstract variables and one action that computes them.
+
+    `copied` maps each abstract variable that needs no computation to the concrete variable that it equals.
+    """
 
     system: ir.System
     copied: Mapping[str, str]
 
 
-def image_system(
-    model: Model, mapping: Callable[..., Any] | None, wanted: Mapping[str, Type], place: Span | None
-) -> ImageSystem:
-    """The mapping, compiled. It returns a dict with the `wanted` variables, in its last line; without one, each is the
-    variable of that name.
+def compile_mapping(
+    model: Model, mapping: Callable[..., Any] | None, abstract: Mapping[str, Type], span: Span | None
+) -> CompiledMapping:
+    """Compile a mapping whose last statement returns a dict of the `abstract` variables.
 
-    Raises LoadError with what is wrong in it; where there is none, at the `place` that asks for it.
+    If `mapping` is None, match variables by name. Raise LoadError for errors in the mapping, or at `span` without one.
     """
-    sources = Sources()
-    if any(map(versions_in, wanted.values())):
-        what = "a model with versions cannot be refined"
+    sources = SourceCache()
+    if any(map(version_types, abstract.values())):
+        message = "a model with versions cannot be refined"
         hint = "declare an Int instead of the Version, in both models"
-        raise LoadError(what, diagnostics=(Diagnostic("Q617", what, place, hint),))
+        raise LoadError(message, diagnostics=(Diagnostic("Q617", message, span, hint),))
     if mapping is None:
-        strange = [name for name, kind in wanted.items() if model.variables.get(name) != kind]
-        if strange:
-            what = f"{type(model).__name__} has no variable like {', '.join(strange)} of the other model"
+        unmatched = [name for name, kind in abstract.items() if model.variables.get(name) != kind]
+        if unmatched:
+            message = f"{type(model).__name__} has no variable like {', '.join(unmatched)} of the other model"
             hint = "write a function that returns a dict with its variables, and name it: refines(Voting, as_voting)"
-            raise LoadError(what, diagnostics=(Diagnostic("Q617", what, place, hint),))
-        values, copied = dict[str, ast.expr](), {name: name for name in wanted}
+            raise LoadError(message, diagnostics=(Diagnostic("Q617", message, span, hint),))
+        values, copied = dict[str, ast.expr](), {name: name for name in abstract}
         tree = ast.parse("def as_it_is(self): pass").body[0]
         assert isinstance(tree, ast.FunctionDef)
-        assert isinstance(_like, FunctionType)
-        like = _like
+        assert isinstance(_identity_template, FunctionType)
+        template = _identity_template
     else:
         function = sources.function(mapping)
-        tree, like = copy.deepcopy(function.tree), function.code
-        values = _returned(tree.body[-1]) or {}
-        _refuse_other_variables(values, wanted, tree, function.path)
+        tree, template = copy.deepcopy(function.tree), function.code
+        values = _returned_items(tree.body[-1]) or {}
+        _check_mapping_keys(values, abstract, tree, function.path)
         copied = {
             name: value.attr
             for name, value in values.items()
             if isinstance(value, ast.Attribute)
             and ast.unparse(value.value) == function.parameters[0]
-            and model.variables.get(value.attr) == wanted[name]
+            and model.variables.get(value.attr) == abstract[name]
         }
     kinds = {
         name: kind.contents if isinstance(kind, NetworkType) else kind
-        for name, kind in wanted.items()
+        for name, kind in abstract.items()
         if name not in copied
     }
-    more = {IMAGE + name: KnownType(kind) for name, kind in kinds.items()} | {DONE: KnownType(BoolType())}
-    other = version_of(type(model), more)(**model.parameters_in_use)
+    extra = {MAPPED_PREFIX + name: TypedVariable(kind) for name, kind in kinds.items()} | {
+        MAPPED_FLAG: TypedVariable(BoolType())
+    }
+    extended = derive_model(type(model), extra)(**model.parameters_in_use)
     tree.decorator_list = []
-    tree.body[-1:] = _stored(tree.args.args[0].arg, {name: values[name] for name in kinds}, tree.body[-1])
-    step, shared = made_function(tree, like, {}), SharedScope(other, sources)
+    tree.body[-1:] = _store_statements(tree.args.args[0].arg, {name: values[name] for name in kinds}, tree.body[-1])
+    step, shared = compile_function(tree, template, {}), SharedScope(extended, sources)
     lowerer = BodyLowerer(shared, pure=False)
-    lowered = lowerer.settle(step, partial(lowerer.action, Action("action", step), None, None))
+    lowered = lowerer.lower_to_fixpoint(step, partial(lowerer.lower_action, Action("action", step), None, None))
     if shared.diagnostics:
         count = len(shared.diagnostics)
-        what = f"{like.__name__} has {count} mistake{'s' * (count > 1)}"
-        raise LoadError(what, diagnostics=tuple(shared.diagnostics))
-    made = ir.System(type(model).__name__, packed_variables(other), (lowered,), (), (), tuple(shared.sites))
-    return ImageSystem(made, copied)
+        message = f"{template.__name__} has {count} mistake{'s' * (count > 1)}"
+        raise LoadError(message, diagnostics=tuple(shared.diagnostics))
+    system = ir.System(type(model).__name__, packed_variables(extended), (lowered,), (), (), tuple(shared.sites))
+    return CompiledMapping(system, copied)
 
 
-def mapping_mistakes(model: Model, prop: Refinement) -> tuple[Diagnostic, ...]:
-    """The mistakes in the mapping of a refinement."""
-    place = declaration(type(model), prop.name)
+def mapping_errors(model: Model, prop: Refinement) -> tuple[Diagnostic, ...]:
+    decl = find_declaration(type(model), prop.name)
     try:
-        image_system(model, prop.mapping, prop.model_above(model).variables, None if place is None else place.span())
+        compile_mapping(
+            model, prop.mapping, prop.abstract_model(model).variables, None if decl is None else decl.span()
+        )
     except LoadError as error:
         return error.diagnostics
     return ()
 
 
-def _refuse_other_variables(
-    values: Mapping[str, ast.expr], wanted: Mapping[str, Type], tree: ast.FunctionDef, path: str
+def _check_mapping_keys(
+    values: Mapping[str, ast.expr], abstract: Mapping[str, Type], tree: ast.FunctionDef, path: str
 ) -> None:
-    """Raises LoadError unless a mapping returns all variables, and no others."""
-    if values.keys() == wanted.keys():
+    """Raise LoadError unless a mapping returns exactly the abstract variables."""
+    if values.keys() == abstract.keys():
         return
-    missing = ", ".join(name for name in wanted if name not in values)
-    strange = ", ".join(name for name in values if name not in wanted)
-    told = f"{tree.name} leaves out {missing}" if missing else f"the other model has no {strange}"
-    what = told if values else f"{tree.name} does not end by returning the variables of the other model"
-    hint = f"write return {{...}}, once and at the end, with {', '.join(wanted)}"
-    raise LoadError(what, diagnostics=(Diagnostic("Q617", what, span_of(tree.body[-1], path), hint),))
+    missing = ", ".join(name for name in abstract if name not in values)
+    unknown = ", ".join(name for name in values if name not in abstract)
+    mismatch = f"{tree.name} leaves out {missing}" if missing else f"the other model has no {unknown}"
+    message = mismatch if values else f"{tree.name} does not end by returning the variables of the other model"
+    hint = f"write return {{...}}, once and at the end, with {', '.join(abstract)}"
+    raise LoadError(message, diagnostics=(Diagnostic("Q617", message, node_span(tree.body[-1], path), hint),))
 
 
-def _like() -> None:
-    """Gives its place to functions that have no text."""
+def _identity_template() -> None:
+    """Supply the globals and file name for the generated identity mapping, which has no source."""
 
 
-def _stored(owner: str, values: Mapping[str, ast.expr], where: ast.AST) -> list[ast.stmt]:
-    lines = [f"{owner}.{IMAGE}{name} = VALUE_OF_{name}" for name in values]
+def _store_statements(owner: str, values: Mapping[str, ast.expr], location: ast.AST) -> list[ast.stmt]:
+    lines = [f"{owner}.{MAPPED_PREFIX}{name} = VALUE_OF_{name}" for name in values]
     parts = {f"VALUE_OF_{name}": value for name, value in values.items()}
-    return statements("\n".join([*lines, f"{owner}.{DONE} = True"]), where, parts)
+    return parse_statements("\n".join([*lines, f"{owner}.{MAPPED_FLAG} = True"]), location, parts)
 
 
-def _returned(last: ast.stmt) -> dict[str, ast.expr] | None:
-    """The names and values of the dict that a statement returns, if it is written out there."""
-    match last:
-        case ast.Return(ast.Dict(keys, values)) if all(isinstance(one, ast.Constant) for one in keys):
+def _returned_items(statement: ast.stmt) -> dict[str, ast.expr] | None:
+    """Return the items of the dict literal or `dict(...)` call that a statement returns, or None."""
+    match statement:
+        case ast.Return(ast.Dict(keys, values)) if all(isinstance(key, ast.Constant) for key in keys):
             return {
-                str(one.value): value for one, value in zip(keys, values, strict=True) if isinstance(one, ast.Constant)
+                str(key.value): value for key, value in zip(keys, values, strict=True) if isinstance(key, ast.Constant)
             }
-        case ast.Return(ast.Call(ast.Name("dict"), [], keywords)) if all(one.arg for one in keywords):
-            return {str(one.arg): one.value for one in keywords}
+        case ast.Return(ast.Call(ast.Name("dict"), [], keywords)) if all(keyword.arg for keyword in keywords):
+            return {str(key.arg): key.value for key in keywords}
     return None

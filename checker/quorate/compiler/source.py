@@ -1,4 +1,4 @@
-"""The Python source of a model's methods: syntax trees and spans."""
+"""Access to the Python source of a model's functions: ASTs and spans."""
 
 from __future__ import annotations
 
@@ -13,18 +13,16 @@ from importlib.machinery import SourceFileLoader
 from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError, Span
-from quorate.language.loading.importer import RECORD
-from quorate.language.source.locations import name_span, span_of
-from quorate.language.source.parse_cache import SourceText, text_of
-from quorate.language.transform.generated_functions import tree_of
+from quorate.language.loading.importer import SOURCES_KEY
+from quorate.language.source.locations import name_span, node_span
+from quorate.language.source.parse_cache import ParsedSource, parse_file
+from quorate.language.transform.generated_functions import generated_tree
 
 COMPREHENSIONS = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp)
 
 
 @dataclass(frozen=True)
 class SourceFunction:
-    """A function with its syntax tree and the file it stands in."""
-
     code: types.FunctionType
     tree: ast.FunctionDef
     path: str
@@ -35,62 +33,59 @@ class SourceFunction:
 
     @property
     def parameters(self) -> list[str]:
-        """The names of its positional parameters."""
+        """The names of the positional parameters."""
         return [argument.arg for argument in (*self.tree.args.posonlyargs, *self.tree.args.args)]
 
     @property
     def keyword_only(self) -> list[str]:
-        """The names of its keyword-only parameters."""
         return [argument.arg for argument in self.tree.args.kwonlyargs]
 
     @property
     def keyword_defaults(self) -> dict[str, Any]:
-        """The values of those keyword-only parameters that have a default."""
         return {name: value for name, value in (self.code.__kwdefaults__ or {}).items() if name in self.keyword_only}
 
     @property
     def variadic(self) -> list[str]:
-        """The names of its `*args` and `**kwargs`."""
+        """The names of the `*args` and `**kwargs` parameters."""
         return [argument.arg for argument in (self.tree.args.vararg, self.tree.args.kwarg) if argument is not None]
 
     @functools.cached_property
     def nodes(self) -> list[ast.AST]:
-        """All parts of its syntax tree."""
+        """All nodes of the AST."""
         return list(ast.walk(self.tree))
 
     @functools.cached_property
-    def stored(self) -> frozenset[str]:
-        """The names that its body gives a value."""
+    def bound_names(self) -> frozenset[str]:
+        """The names that the body binds, including comprehension variables."""
         return frozenset(assigned_names(self.nodes))
 
     @functools.cached_property
-    def own(self) -> frozenset[str]:
-        """The names that are its own because its body gives them a value; those of comprehensions are not."""
+    def local_names(self) -> frozenset[str]:
+        """The names that the body binds, excluding comprehension variables."""
         scopes = (node for node in self.nodes if isinstance(node, COMPREHENSIONS))
         inner = {id(name) for scope in scopes for part in scope.generators for name in ast.walk(part.target)}
         return frozenset(assigned_names(node for node in self.nodes if id(node) not in inner))
 
     @functools.cached_property
-    def read(self) -> frozenset[str]:
-        """The names that its body reads, or updates with an augmented assignment."""
-        names = (node.target if isinstance(node, ast.AugAssign) else node for node in self.nodes if _reads(node))
+    def read_names(self) -> frozenset[str]:
+        """The names that the body reads, or updates with an augmented assignment."""
+        names = (node.target if isinstance(node, ast.AugAssign) else node for node in self.nodes if _is_name_read(node))
         return frozenset(name.id for name in names if isinstance(name, ast.Name))
 
     def in_comprehension(self, node: ast.AST) -> bool:
-        """True if a node is evaluated anew for each element of a comprehension, which is a function of its own."""
+        """Return whether a node is evaluated in a comprehension's own scope, once per element."""
         for part in self.nodes:
             if isinstance(part, COMPREHENSIONS):
-                once = {id(inner) for inner in ast.walk(part.generators[0].iter)}
-                if any(inner is node and id(inner) not in once for inner in ast.walk(part)):
+                outer_iterable = {id(inner) for inner in ast.walk(part.generators[0].iter)}
+                if any(inner is node and id(inner) not in outer_iterable for inner in ast.walk(part)):
                     return True
         return False
 
     def name_span(self) -> Span:
-        """Where its name stands in the line of its `def`."""
+        """Return the span of the function's name in its `def` line."""
         return name_span(self.tree, self.path)
 
     def span(self, node: ast.AST) -> Span:
-        """Where a node of the tree stands."""
         line: int = getattr(node, "lineno", self.tree.lineno)
         column: int = getattr(node, "col_offset", 0)
         return Span(
@@ -111,78 +106,81 @@ def assigned_names(nodes: Iterable[ast.AST]) -> Iterator[str]:
             yield node.name
 
 
-def _reads(node: ast.AST) -> bool:
+def _is_name_read(node: ast.AST) -> bool:
     return isinstance(node, ast.AugAssign) or (isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load))
 
 
-class Sources:
-    """Finds functions in files, as these are when they are first asked for."""
+class SourceCache:
+    """A lookup of functions' source code that reads each file once, on first use."""
 
     def __init__(self) -> None:
-        self._files: dict[str, SourceText] = {}
+        self._files: dict[str, ParsedSource] = {}
         self._functions: dict[types.FunctionType, SourceFunction] = {}
 
     def function(self, code: Callable[..., Any]) -> SourceFunction:
-        """The source of a function. Raises LoadError if there is none to read: a built-in, or typed at a prompt; and if
-        the file was edited after Python imported it, so that its text is not what Python runs."""
+        """Return the source of a function.
+
+        Raise LoadError if it has none (a builtin, or typed at a prompt), or if its file was edited after Python
+        imported it.
+        """
         if not isinstance(code, types.FunctionType):
             raise LoadError(f"{code!r} has no Python source")
         if code not in self._functions:
-            self._functions[code] = self._found(code)
+            self._functions[code] = self._load_function(code)
         return self._functions[code]
 
-    def _found(self, code: types.FunctionType) -> SourceFunction:
+    def _load_function(self, code: types.FunctionType) -> SourceFunction:
         path, line = code.__code__.co_filename, code.__code__.co_firstlineno
-        if (made := tree_of(code)) is not None:
-            return SourceFunction(code, made, path)
-        text = self._text(path)
-        tree = text.functions.get((line, code.__name__))
+        if (generated := generated_tree(code)) is not None:
+            return SourceFunction(code, generated, path)
+        source = self._parse_file(path)
+        tree = source.functions.get((line, code.__name__))
         if code.__name__ == "<lambda>":
-            raise self._lambda(text, path, line)
+            raise self._lambda_error(source, path, line)
         if tree is None:
             raise LoadError(
                 f"the source of {code.__name__} cannot be found in {path}",
                 hint="a model is compiled from its text: write it in a .py file or a notebook",
             )
-        if _is_plain(code) and not _is_same(code.__code__, text.codes[line, code.__name__]):
-            self._refuse_another(code, text, line)
+        if _is_unrewritten(code) and not _is_same_code(code.__code__, source.code_objects[line, code.__name__]):
+            self._check_mismatch(code, source, line)
         return SourceFunction(code, tree, path)
 
     @staticmethod
-    def _refuse_another(code: types.FunctionType, text: SourceText, line: int) -> None:
-        """Raises LoadError for a function that does something else than its text says. Without docstrings it does the
-        same, and without asserts if it has none."""
-        name, optimize = code.__name__, sys.flags.optimize
-        if not _is_same(code.__code__, text.codes_without(optimize)[line, name]):
+    def _check_mismatch(function: types.FunctionType, source: ParsedSource, line: int) -> None:
+        """Raise LoadError if a bytecode mismatch is due to an edit or to stripped asserts. Stripped docstrings are
+        fine."""
+        name, optimize = function.__name__, sys.flags.optimize
+        if not _is_same_code(function.__code__, source.compile_code_objects(optimize)[line, name]):
             raise LoadError(
-                f"{text.path} was edited after Python read it: {name} is another one there",
+                f"{source.path} was edited after Python read it: {name} is another one there",
                 hint="import it again, with importlib.reload(), or run the cell again",
             )
-        if any(isinstance(node, ast.Assert) for node in ast.walk(text.functions[line, name])):
+        if any(isinstance(node, ast.Assert) for node in ast.walk(source.functions[line, name])):
             raise LoadError(
                 f"Python has left out the asserts of {name}, which are a part of the model",
                 hint="run it without PYTHONOPTIMIZE, and without -O",
             )
 
     @staticmethod
-    def _lambda(text: SourceText, path: str, line: int) -> LoadError:
-        """The error of a lambda in place of a property: it has no name by which it could be told."""
-        found = [node for node in ast.walk(text.tree) if isinstance(node, ast.Lambda) and node.lineno == line]
-        span = span_of(found[0], path) if found else None
-        what, cure = (
+    def _lambda_error(source: ParsedSource, path: str, line: int) -> LoadError:
+        """Return the error for a lambda used as a property, which has no name to report."""
+        lambdas = [node for node in ast.walk(source.tree) if isinstance(node, ast.Lambda) and node.lineno == line]
+        span = node_span(lambdas[0], path) if lambdas else None
+        message, hint = (
             "a property cannot be a lambda, which has no name",
             "write a method with def, and name that here",
         )
-        return LoadError(f"{path} has 1 mistake", diagnostics=(Diagnostic("Q104", what, span, cure),))
+        return LoadError(f"{path} has 1 mistake", diagnostics=(Diagnostic("Q104", message, span, hint),))
 
-    def _text(self, path: str) -> SourceText:
-        """The text of a file. Raises LoadError with the place if Python cannot read it."""
+    def _parse_file(self, path: str) -> ParsedSource:
+        """Return the parsed source of a file. Raise LoadError with the location of a syntax error."""
         if path not in self._files:
-            if _is_file(path):
-                # what was read once may be old
+            if _is_cached_file(path):
+                # The cached lines may be stale.
                 del linecache.cache[path]
             try:
-                self._files[path] = text_of(path)
+                self._files[path] = parse_file(path)
             except SyntaxError as error:
                 span = Span(path, error.lineno or 1, (error.offset or 1) - 1, error.lineno or 1, error.offset or 1)
                 diagnostic = Diagnostic("Q001", f"Python cannot read this: {error.msg}", span)
@@ -190,24 +188,25 @@ class Sources:
         return self._files[path]
 
 
-def _is_file(path: str) -> bool:
-    """True if lines that were read are those of a file, and not of a text that was made while running."""
-    known = linecache.cache.get(path)
-    return known is not None and len(known) > 1 and known[1] is not None
+def _is_cached_file(path: str) -> bool:
+    """Return whether linecache holds lines for this path that came from disk rather than from generated source."""
+    entry = linecache.cache.get(path)
+    return entry is not None and len(entry) > 1 and entry[1] is not None
 
 
-def _is_plain(function: types.FunctionType) -> bool:
-    """True if Python made a function of a text as it stands there; pytest, for one, changes the text of tests."""
+def _is_unrewritten(function: types.FunctionType) -> bool:
+    """Return whether a function was compiled from its source unchanged. pytest, for example, rewrites test modules."""
     module = sys.modules.get(function.__module__)
     spec = getattr(module, "__spec__", None)
-    return spec is None or type(spec.loader) is SourceFileLoader or RECORD in vars(module)
+    return spec is None or type(spec.loader) is SourceFileLoader or SOURCES_KEY in vars(module)
 
 
-def _is_same(one: types.CodeType, other: types.CodeType) -> bool:
-    """True if two functions do the same, wherever they stand."""
-    if (one.co_code, one.co_names, one.co_varnames) != (other.co_code, other.co_names, other.co_varnames):
+def _is_same_code(x: types.CodeType, y: types.CodeType) -> bool:
+    """Return whether two code objects have the same bytecode, names and constants, ignoring source positions."""
+    if (x.co_code, x.co_names, x.co_varnames) != (y.co_code, y.co_names, y.co_varnames):
         return False
-    pairs = list(zip(one.co_consts, other.co_consts, strict=False))
-    return len(one.co_consts) == len(other.co_consts) and all(
-        _is_same(a, b) if isinstance(a, types.CodeType) and isinstance(b, types.CodeType) else a == b for a, b in pairs
+    pairs = list(zip(x.co_consts, y.co_consts, strict=False))
+    return len(x.co_consts) == len(y.co_consts) and all(
+        _is_same_code(a, b) if isinstance(a, types.CodeType) and isinstance(b, types.CodeType) else a == b
+        for a, b in pairs
     )

@@ -1,1 +1,1 @@
-"""What comes out, as plain data: verdicts, traces and errors. It knows no engine."""
+"""Results as plain data that depend on no engine: verdicts, traces and errors. Start with `verdict`."""

@@ -1,4 +1,4 @@
-"""What Quorate raises: one root, a closed set of exit codes, errors that carry their place and their cure."""
+"""The exception hierarchy, exit codes, and compile diagnostics with their source spans."""
 
 from __future__ import annotations
 
@@ -7,17 +7,14 @@ import linecache
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-NOTHING = "nothing was checked"
-"""How everything begins that would otherwise be a success without a check."""
-REPORT = "this is a bug in Quorate; please report it with the model"
-"""The cure in every message that says two engines disagree."""
+NOTHING_CHECKED = "nothing was checked"
+"""The prefix of every message about a run that would otherwise succeed vacuously."""
+BUG_REPORT_HINT = "this is a bug in Quorate; please report it with the model"
+"""The hint for internal errors, such as a disagreement between two engines."""
 
 
 class Exit(enum.IntEnum):
-    """Exit codes of the command line; TLC's where TLC has one, so that scripts port.
-
-    They stand here from the worst to the best: of several findings the first in this order is the code of all.
-    """
+    """Exit codes of the command line, from most to least severe. They match TLC's where TLC has one."""
 
     INTERNAL = 255
     LOAD = 150
@@ -34,28 +31,28 @@ class Exit(enum.IntEnum):
 
     @staticmethod
     def of_all(codes: Iterable[Exit]) -> Exit:
-        """The code of several findings together; of none at all, that all is well."""
+        """Return the most severe of `codes`, or `HOLDS` if there are none."""
         return min(codes, key=list(Exit).index, default=Exit.HOLDS)
 
 
-def listed(names: Sequence[str]) -> str:
-    """Names in a sentence: `a`, `a and b`, `a, b and c`."""
+def join_names(names: Sequence[str]) -> str:
+    """Join names for use in a sentence: `a`, `a and b`, `a, b and c`."""
     return " and ".join(part for part in (", ".join(names[:-1]), *names[-1:]) if part)
 
 
-def nearest(name: str, known: Iterable[str]) -> str | None:
-    """A "did you mean" for a misspelt name, whatever its case; None if nothing known is near."""
-    by_lower = {one.lower(): one for one in known}
-    # nobody waits for it who names nothing wrong
+def did_you_mean(name: str, candidates: Iterable[str]) -> str | None:
+    """Return a hint with the closest candidate to a misspelled name, ignoring case, or None if none is close."""
+    by_lower = {candidate.lower(): candidate for candidate in candidates}
+    # Imported lazily, because only error paths need it.
     import difflib
 
-    near = difflib.get_close_matches(name.lower(), by_lower, 1)
-    return f"did you mean {by_lower[near[0]]}?" if near else None
+    matches = difflib.get_close_matches(name.lower(), by_lower, 1)
+    return f"did you mean {by_lower[matches[0]]}?" if matches else None
 
 
 @dataclass(frozen=True)
 class Span:
-    """A stretch of source text: 1-based lines, 0-based columns, the end exclusive (as in the `ast` module)."""
+    """A range of source code. As in `ast`, lines are 1-based, columns are 0-based, and the end is exclusive."""
 
     path: str
     line: int
@@ -64,32 +61,32 @@ class Span:
     end_column: int
 
     def place(self) -> str:
-        """Where it begins, as editors and terminals understand it: `raft.py:41:9`."""
+        """Return the start position in the form that editors and terminals recognize: `raft.py:41:9`."""
         return f"{self.path}:{self.line}:{self.column + 1}"
 
     def excerpt(self) -> list[str]:
-        """Its first line with the number, and a mark under it; nothing when the file is gone."""
+        """Return the numbered first line and a line of carets under it, or [] if the file is missing."""
         if not self.source_line().strip():
             return []
         return [f"{self.line} | {self.source_line()}", f"{' ' * len(str(self.line))} | {self.mark()}"]
 
     def source_line(self) -> str:
-        """The first line of the stretch, without its line end; empty when the file is gone."""
+        """Return the first line of the span without its newline, or "" if the file is missing."""
         return linecache.getline(self.path, self.line).rstrip("\n")
 
     def mark(self) -> str:
-        """What stands under the first line of the stretch to show where in it the stretch is: spaces, then carets."""
+        """Return the indented carets that underline the span in its first line."""
         source = self.source_line().encode()
         stop = self.end_column if self.end_line == self.line else len(source)
         width = max(1, len(source[self.column : stop].decode()))
         return "".join(c if c == "\t" else " " for c in source[: self.column].decode()) + "^" * width
 
     def text(self) -> str:
-        """The source text of the stretch, its lines joined by single spaces."""
+        """Return the source code of the span, with its lines joined by single spaces."""
         lines = [linecache.getline(self.path, n).rstrip("\n") for n in range(self.line, self.end_line + 1)]
         if not lines or not lines[0]:
             return ""
-        # ast counts columns in UTF-8 bytes
+        # ast counts columns in UTF-8 bytes.
         if len(lines) == 1:
             return lines[0].encode()[self.column : self.end_column].decode()
         first = lines[0].encode()[self.column :].decode()
@@ -99,9 +96,9 @@ class Span:
 
 @dataclass(frozen=True)
 class Diagnostic:
-    """One mistake in a model: what is wrong, where, and what to write instead.
+    """A compile error or warning in a model, with its location and a suggested fix.
 
-    `severity` is "error"; or "warning" for what can be checked all the same, but is hardly meant.
+    `severity` is "error", or "warning" for code that can be checked but is probably unintended.
     """
 
     code: str
@@ -111,7 +108,7 @@ class Diagnostic:
     severity: str = "error"
 
     def render(self) -> str:
-        """The diagnostic as plain text: place and message, the source line, a caret under the expression, the hint."""
+        """Format the diagnostic as plain text: location, message, underlined source line and hint."""
         lines = [f"{self.severity}[{self.code}]: {self.message}"]
         if self.span is not None:
             lines = [f"{self.span.place()}: {lines[0]}", *(f"  {line}" for line in self.span.excerpt())]
@@ -121,10 +118,10 @@ class Diagnostic:
 
 
 class QuorateError(Exception):
-    """Root of every error that Quorate raises on purpose.
+    """The base class of the errors that Quorate raises deliberately.
 
-    `exit_code` is what the command line exits with; `hint` is the cure, one sentence, or None. A traceback shows it as
-    a note.
+    `exit_code` is the exit status of the command line. `hint` is a one-sentence suggested fix, or None; tracebacks show
+    it as a note.
     """
 
     exit_code: Exit = Exit.INTERNAL
@@ -138,23 +135,22 @@ class QuorateError(Exception):
 
 
 class UsageError(QuorateError):
-    """The command or call itself is wrong: an unknown option value, a limit that is not a number."""
+    """An invalid command or call, such as an unknown option value or a non-numeric limit."""
 
     exit_code = Exit.USAGE
 
 
 class NothingCheckedError(QuorateError):
-    """There is nothing that the command or call could be about: a suite without checks, a log without events. It would
-    be a success without a check."""
+    """An input that would pass vacuously, such as a suite without checks or a log without events."""
 
     exit_code = Exit.VACUOUS
 
     def __init__(self, why: str, *, hint: str | None = None) -> None:
-        super().__init__(f"{NOTHING}: {why}", hint=hint)
+        super().__init__(f"{NOTHING_CHECKED}: {why}", hint=hint)
 
 
 class LoadError(QuorateError):
-    """A model cannot be loaded or compiled. `diagnostics` holds every mistake that was found, in source order."""
+    """A failure to load or compile a model. `diagnostics` lists all compile errors in source order."""
 
     exit_code = Exit.LOAD
 
@@ -166,10 +162,7 @@ class LoadError(QuorateError):
 
 
 class DeclarationError(TypeError):
-    """A declaration in a class body that cannot be meant, while Python runs the class body.
-
-    `code` and `hint` are those of the diagnostic that it becomes.
-    """
+    """An invalid declaration in the class body of a model. It becomes a diagnostic with the same `code` and `hint`."""
 
     def __init__(self, code: str, message: str, hint: str | None = None) -> None:
         super().__init__(message)
@@ -179,12 +172,12 @@ class DeclarationError(TypeError):
 
 
 class ParameterError(QuorateError):
-    """A parameter is unknown or its value is not allowed."""
+    """An unknown model parameter, or an invalid value for one."""
 
     exit_code = Exit.PARAMETER
 
 
 class InternalError(QuorateError):
-    """Quorate contradicts itself (two engines disagree, a replay fails): a bug in Quorate, never in the model."""
+    """A bug in Quorate, never in the model: for example, two engines disagree or a replay fails."""
 
     exit_code = Exit.INTERNAL

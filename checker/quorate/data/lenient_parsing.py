@@ -1,4 +1,4 @@
-"""What people mean who spell a number, a truth or a name in their own way."""
+"""Lenient parsing of user-supplied integers, booleans, names and enum members."""
 
 from __future__ import annotations
 
@@ -8,84 +8,84 @@ import unicodedata
 from collections.abc import Iterable
 from typing import Any
 
-NUMBER = re.compile(r"([+-]?)([0-9]{1,3}(?:,[0-9]{3})+|[0-9]+(?:_[0-9]+)*)(?:\.0)?")
-"""A whole number: `3`, `-3`, `20,000`, `1_000`, and `3.0`. More zeros might be thousands."""
-LONGEST = 4000
-"""The most digits of a number: Python reads no more."""
+INTEGER_PATTERN = re.compile(r"([+-]?)([0-9]{1,3}(?:,[0-9]{3})+|[0-9]+(?:_[0-9]+)*)(?:\.0)?")
+"""Matches `3`, `-3`, `20,000`, `1_000` and `3.0`, but not `3.000`, whose dot may be a thousands separator."""
+MAX_DIGITS = 4000
+"""A limit below Python's own limit on converting strings to integers."""
 
 
-def composed(text: str) -> str:
-    """A text as Python reads names: with each letter in one piece, and no special form of it.
+def normalize_name(text: str) -> str:
+    """Apply NFKC normalization, as Python does to identifiers.
 
-    >>> composed("ho\\u0308he")
+    >>> normalize_name("ho\\u0308he")
     'höhe'
     """
     return text if text.isascii() else unicodedata.normalize("NFKC", text)
 
 
-def number_meant(given: object) -> int | None:
-    """The whole number that a number or a text means, or None.
+def parse_int(value: object) -> int | None:
+    """Convert a number or a string to an integer, or return None if it denotes no integer.
 
-    >>> [number_meant(one) for one in (3, 3.0, "20,000", "-1_000", " 7 ", True, 1.5, "1.000")]
+    >>> [parse_int(value) for value in (3, 3.0, "20,000", "-1_000", " 7 ", True, 1.5, "1.000")]
     [3, 3, 20000, -1000, 7, None, None, None]
     """
-    if isinstance(given, str):
-        match = NUMBER.fullmatch(composed(given).replace("\N{MINUS SIGN}", "-").strip())
-        return None if match is None or len(match[2]) > LONGEST else int(match[1] + match[2].replace(",", ""))
-    if isinstance(given, bool) or not isinstance(given, int | float):
+    if isinstance(value, str):
+        match = INTEGER_PATTERN.fullmatch(normalize_name(value).replace("\N{MINUS SIGN}", "-").strip())
+        return None if match is None or len(match[2]) > MAX_DIGITS else int(match[1] + match[2].replace(",", ""))
+    if isinstance(value, bool) or not isinstance(value, int | float):
         return None
-    return int(given) if given == given // 1 else None
+    return int(value) if value == value // 1 else None
 
 
-def truth_meant(given: object) -> bool | None:
-    """What is true or false in a text, or as a number; None if it is neither.
+def parse_bool(value: object) -> bool | None:
+    """Convert a number or a string to a boolean, or return None if it denotes no boolean.
 
-    >>> [truth_meant(one) for one in (True, "False", "true", 1, 0.0, "yes", 2)]
+    >>> [parse_bool(value) for value in (True, "False", "true", 1, 0.0, "yes", 2)]
     [True, False, True, True, False, None, None]
     """
-    if isinstance(given, str):
-        return {"true": True, "false": False, "1": True, "0": False}.get(given.strip().lower())
-    return bool(given) if isinstance(given, int | float) and given in (0, 1) else None
+    if isinstance(value, str):
+        return {"true": True, "false": False, "1": True, "0": False}.get(value.strip().lower())
+    return bool(value) if isinstance(value, int | float) and value in (0, 1) else None
 
 
-def name_meant(given: str, names: Iterable[str]) -> str | None:
-    """The one of some names that a text means, whatever its case; None if it is none of them, or may be several.
+def match_name(text: str, names: Iterable[str]) -> str | None:
+    """Return the name that equals `text`, or else the only case-insensitive match, or else None.
 
-    >>> [name_meant(one, ["LEADER", "leader", "FOLLOWER"]) for one in ("leader", "follower", "Leader", "lead")]
+    >>> [match_name(text, ["LEADER", "leader", "FOLLOWER"]) for text in ("leader", "follower", "Leader", "lead")]
     ['leader', 'FOLLOWER', None, None]
     """
-    known, wanted = list(names), composed(given).strip()
-    if wanted in known:
-        return wanted
-    near = [name for name in known if name.casefold() == wanted.casefold()]
-    return near[0] if len(near) == 1 else None
+    candidates, normalized = list(names), normalize_name(text).strip()
+    if normalized in candidates:
+        return normalized
+    matches = [name for name in candidates if name.casefold() == normalized.casefold()]
+    return matches[0] if len(matches) == 1 else None
 
 
-def member_meant(members: type[enum.Enum], given: Any) -> str | None:
-    """The name of the member of an enumeration that its name means, or its value, whatever the case."""
-    if isinstance(given, members):
-        return given.name
-    if isinstance(given, enum.Enum):
-        # code has one of its own
-        return member_meant(members, given.name) or member_meant(members, given.value)
-    if isinstance(given, str):
-        text = given.removeprefix(f"{members.__name__}.")
-        if text in members.__members__:
-            return members[text].name
-    values = {str(member.value): member.name for member in members}
-    if str(given) in values:
-        return values[str(given)]
-    named = name_meant(text, members.__members__) if isinstance(given, str) else None
-    valued = name_meant(str(given), values) if named is None else None
-    return named or (None if valued is None else values[valued])
+def match_enum_member(enum_type: type[enum.Enum], value: Any) -> str | None:
+    """Return the name of the member whose name or value matches `value`, ignoring case, or None."""
+    if isinstance(value, enum_type):
+        return value.name
+    if isinstance(value, enum.Enum):
+        # The implementation under test defines its own enum.
+        return match_enum_member(enum_type, value.name) or match_enum_member(enum_type, value.value)
+    if isinstance(value, str):
+        text = value.removeprefix(f"{enum_type.__name__}.")
+        if text in enum_type.__members__:
+            return enum_type[text].name
+    names = {str(member.value): member.name for member in enum_type}
+    if str(value) in names:
+        return names[str(value)]
+    by_name = match_name(text, enum_type.__members__) if isinstance(value, str) else None
+    by_value = match_name(str(value), names) if by_name is None else None
+    return by_name or (None if by_value is None else names[by_value])
 
 
-def plain_letter(letter: str) -> str | None:
-    """The cure for a letter that came with a text out of a document or a web page."""
-    if not letter or letter.isascii():
+def ascii_hint(char: str) -> str | None:
+    """Suggest an ASCII replacement for a typographic character pasted from a document or web page."""
+    if not char or char.isascii():
         return None
-    plain = {**dict.fromkeys("“”„«»", '"'), **dict.fromkeys("‘’‚‹›", "'"), **dict.fromkeys("‐‑‒–—−", "-")}
-    meant = plain.get(letter) or unicodedata.normalize("NFKC", letter)
-    if meant.isspace() or not meant.isprintable():
+    replacements = {**dict.fromkeys("“”„«»", '"'), **dict.fromkeys("‘’‚‹›", "'"), **dict.fromkeys("‐‑‒–—−", "-")}
+    replacement = replacements.get(char) or unicodedata.normalize("NFKC", char)
+    if replacement.isspace() or not replacement.isprintable():
         return "write a plain space there: this one was pasted from elsewhere"
-    return f"write {meant} in place of {letter}" if meant.isascii() else None
+    return f"write {replacement} in place of {char}" if replacement.isascii() else None

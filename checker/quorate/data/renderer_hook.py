@@ -1,6 +1,6 @@
-"""How results look in Python: a package that draws and words them names its renderer in an entry-point group.
+"""The hook through which a separate package renders results as text and diagrams.
 
-Nothing here draws or words anything. The renderer is loaded when the first result is shown, and not before.
+That package registers its renderer as an entry point, which is loaded when the first result is displayed.
 """
 
 from __future__ import annotations
@@ -11,46 +11,45 @@ from typing import Any, Protocol
 
 from quorate.data.errors import UsageError
 
-GROUP = "quorate.renderer"
-"""The entry-point group that names the renderer."""
+ENTRY_POINT_GROUP = "quorate.renderer"
 
 
 class Renderer(Protocol):
-    """Turns results into text and drawings."""
+    """The interface of a plugin that renders results as text and diagrams."""
 
-    def line(self, shown: Any) -> str:
-        """One line, as a repr."""
+    def line(self, result: Any) -> str:
+        """Return a one-line summary for `repr`."""
 
-    def text(self, shown: Any) -> str:
-        """What a terminal shows."""
+    def text(self, result: Any) -> str:
+        """Return the full report for a terminal."""
 
-    def html(self, shown: Any) -> str:
-        """What a notebook shows."""
+    def html(self, result: Any) -> str:
+        """Return the HTML for a notebook."""
 
-    def save(self, shown: Any, path: Path) -> None:
-        """Write it to a file, in the format that the ending of its name says."""
+    def save(self, result: Any, path: Path) -> None:
+        """Write the result to a file in the format that the file's suffix selects."""
 
 
 @functools.cache
-def renderer() -> Renderer:
-    """The renderer that is installed. Raises UsageError if there is none."""
-    # slow to import, and of no use to one who prints nothing
+def load_renderer() -> Renderer:
+    """Return the installed renderer. Raise UsageError if there is none."""
+    # Imported lazily, because it is slow to import and only printing needs it.
     from importlib.metadata import entry_points
 
-    for entry in entry_points(group=GROUP):
-        found: Renderer = entry.load()
-        return found
-    raise UsageError(f"no package is installed that names a {GROUP}", hint="install Quorate again")
+    for entry in entry_points(group=ENTRY_POINT_GROUP):
+        renderer: Renderer = entry.load()
+        return renderer
+    raise UsageError(f"no package is installed that names a {ENTRY_POINT_GROUP}", hint="install Quorate again")
 
 
-class Shown:
-    """What the renderer can show: its repr is one line, its str the text of a terminal; a notebook shows a drawing."""
+class Renderable:
+    """A mixin that delegates `repr`, `str` and notebook display to the installed renderer."""
 
     def __repr__(self) -> str:
-        return renderer().line(self)
+        return load_renderer().line(self)
 
     def __str__(self) -> str:
-        return renderer().text(self)
+        return load_renderer().text(self)
 
     def _repr_html_(self) -> str:
-        return renderer().html(self)
+        return load_renderer().html(self)

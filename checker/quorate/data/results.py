@@ -1,4 +1,4 @@
-"""What a check and a proof found: verdicts, and all that was counted on the way."""
+"""The results of `check` and `prove`: verdicts, state counts, coverage and timings."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Self, SupportsIndex, overload
 
-from quorate.data.errors import Diagnostic, Exit, Span, listed
+from quorate.data.errors import Diagnostic, Exit, Span, join_names
 from quorate.data.reasons import coverage_warnings, parameterized, symmetry, trace_notes
-from quorate.data.reasons.coverage_warnings import Suspicion
-from quorate.data.reasons.parameterized import Gap, WhyNoLemmas
-from quorate.data.reasons.symmetry import WhyEveryState
-from quorate.data.reasons.trace_notes import TrueInTime
-from quorate.data.renderer_hook import Shown
+from quorate.data.reasons.coverage_warnings import CoverageWarning
+from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
+from quorate.data.reasons.symmetry import NoSymmetryReason
+from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
+from quorate.data.renderer_hook import Renderable
 from quorate.data.trace import Data, Trace
 from quorate.data.verdict import Cut, FairAction, HoldsWithinBounds, Inconclusive, Proof, Verdict, Violated, exit_code
 
@@ -29,20 +29,20 @@ class CannotFail:
 
 @dataclass(frozen=True)
 class PropertyResult:
-    """The verdict on one property. `kind` is "invariant", "step_invariant", "reachable", a temporal kind, "deadlock"
-    or "fault".
+    """The verdict on one property.
 
-    `in_time` is there for a property of runs that holds though the search did not see everything. `witness` is a
-    shortest trace to a state a `@reachable` property asks for. `proof` is what z3 said of it beside.
-    `fairness` is what a temporal property that holds rests on. `cannot_fail` is set for an invariant that z3 showed to
-    be vacuous; None means that it can fail, or that this was not decided.
+    `kind` is "invariant", "step_invariant", "reachable", a temporal kind, "deadlock" or "fault". `in_time` is set for a
+    temporal property that holds although the search was incomplete. `witness` is a shortest trace to a state that
+    satisfies a `@reachable` property. `proof` is z3's result for the property. `fairness` lists the assumptions under
+    which a temporal property holds. `cannot_fail` is set if z3 showed an invariant to be vacuous; None means that it
+    can fail, or that this was not decided.
     """
 
     name: str
     kind: str
     verdict: Verdict
     doc: str = ""
-    in_time: TrueInTime | None = None
+    in_time: HoldsBeforeCutoff | None = None
     witness: Trace | None = None
     proof: Proof | None = None
     fairness: tuple[FairAction, ...] = ()
@@ -50,14 +50,14 @@ class PropertyResult:
 
     @property
     def explanation(self) -> str | None:
-        """Why it is violated, or holds though the search did not see everything, for a reader."""
+        """An explanation of why the property is violated, or holds despite an incomplete search."""
         if isinstance(self.verdict, Violated):
             return "\n".join(self.verdict.trace.reasons) or None
-        return None if self.in_time is None else trace_notes.in_words(self.in_time)
+        return None if self.in_time is None else trace_notes.describe_note(self.in_time)
 
 
 class PropertyResults(tuple[PropertyResult, ...]):
-    """The results of several properties, in order. Each can be had by its name, too: `results["charged_once"]`."""
+    """A tuple of property results that can also be indexed by name: `results["charged_once"]`."""
 
     __slots__ = ()
 
@@ -73,14 +73,17 @@ class PropertyResults(tuple[PropertyResult, ...]):
         for item in self:
             if item.name == key:
                 return item
-        raise KeyError(f"{key}: checked was {listed([item.name for item in self]) or 'nothing'}")
+        raise KeyError(f"{key}: checked was {join_names([item.name for item in self]) or 'nothing'}")
 
 
 @dataclass(frozen=True)
 class States:
-    """Counts in TLC's words. `generated` counts every successor and the initial states; `distinct` the different
-    states kept; `left_on_queue` those not expanded; `depth` the states on the longest shortest path; `terminal` the
-    expanded states without any step; `cut` the steps and states that bounds dropped."""
+    """State counts, named as in TLC.
+
+    `generated` counts the initial states and all successors, `distinct` the distinct states, `left_on_queue` the
+    unexpanded states, `depth` the states on the longest shortest path, `terminal` the expanded states without a
+    successor, and `cut` the steps and states that bounds pruned.
+    """
 
     generated: int
     distinct: int
@@ -92,7 +95,7 @@ class States:
 
 @dataclass(frozen=True)
 class Seconds:
-    """Wall-clock seconds. `liveness` is the time that temporal properties took after the search."""
+    """Wall-clock seconds per phase. `liveness` is the time spent on temporal properties after the search."""
 
     total: float
     load: float
@@ -103,10 +106,8 @@ class Seconds:
 
 @dataclass(frozen=True)
 class ActionCoverage:
-    """How often an action could happen: states it is `enabled` in, and steps it `generated`.
-
-    One that `is_off` cannot happen at these parameters, and that is meant.
-    """
+    """The number of states in which an action is `enabled`, and of the steps that it `generated`. `is_off` means that
+    the parameter values disable the action intentionally."""
 
     name: str
     enabled: int
@@ -116,10 +117,10 @@ class ActionCoverage:
 
 @dataclass(frozen=True)
 class Covered:
-    """A condition in the model's text, and whether the search ever met it true and ever false.
+    """The coverage of one condition in the model's source: whether it was ever true and ever false.
 
-    `kind` is "require", "within", "branch" (an `if`) or "quantifier" (of a property; then `was_true` says that it ever
-    ranged over something, `was_false` that it was evaluated). Both are false for one that was never evaluated.
+    `kind` is "require", "within", "branch" (an `if`) or "quantifier" (in a property). For a quantifier, `was_true`
+    means that its range was ever nonempty, and `was_false` that it was evaluated. Unevaluated conditions have neither.
     """
 
     kind: str
@@ -130,14 +131,13 @@ class Covered:
 
     @property
     def suspicion(self) -> str | None:
-        """What is strange about it, in words, or None."""
-        return coverage_warnings.met(self.kind, was_true=self.was_true, was_false=self.was_false)
+        """A description of the coverage gap, such as "never true", or None."""
+        return coverage_warnings.describe_coverage(self.kind, was_true=self.was_true, was_false=self.was_false)
 
 
 @dataclass(frozen=True)
 class Growth:
-    """How many different values a variable takes in a sample of some levels: `depths` are the levels, from 1,
-    `values` the different values there, `states` the states looked at."""
+    """The number of distinct `values` of a variable in samples of `states` states at several 1-based BFS `depths`."""
 
     variable: str
     depths: tuple[int, ...]
@@ -147,10 +147,12 @@ class Growth:
 
 @dataclass(frozen=True)
 class Progress:
-    """A snapshot of a running search. `rate` is distinct states a second since the start; `widest` names the variable
-    that takes most values, and `busiest` the action that took most steps, once the search runs long. A search in a
-    folder takes `disk_bytes` there, and `disk_free` are left. While initial states are made, `choices` says how many
-    ways there are to make one, and `generated` how many were tried."""
+    """A snapshot of a running search.
+
+    `rate` is the average of distinct states per second. In a long search, `widest` is the variable with the most values
+    and `busiest` the action with the most steps. A disk search uses `disk_bytes` and has `disk_free` left. While
+    initial states are enumerated, `generated` of `choices` candidates have been tried.
+    """
 
     depth: int
     generated: int
@@ -168,8 +170,8 @@ class Progress:
 
 @dataclass(frozen=True)
 class Walks:
-    """Random walks in place of a search: how many (`count`), the steps of the `longest` and of all together (`steps`).
-    With the same `seed` they can be taken again."""
+    """Statistics of a random simulation: the `count` of walks, the length of the `longest`, and the total `steps`. The
+    same `seed` reproduces the walks."""
 
     seed: int
     count: int
@@ -180,27 +182,29 @@ class Walks:
 
 @dataclass(frozen=True)
 class Symmetry:
-    """Whether a search kept one state for all that differ only in which node is which.
+    """The outcome of symmetry reduction in a search.
 
-    `nodes` names the types of the nodes that were interchangeable in it; then `kept` states stood for all. Otherwise
-    `reason` says why the search looked at every state.
+    `nodes` names the node types that were treated as interchangeable, and `kept` counts the orbit representatives. If
+    symmetry reduction was not used, `reason` explains why.
     """
 
     nodes: tuple[str, ...]
     kept: int
-    why_not: WhyEveryState | None = None
+    why_not: NoSymmetryReason | None = None
 
     @property
     def reason(self) -> str | None:
-        """Why the search looked at every state, for a reader; None if it did not."""
-        return None if self.why_not is None else symmetry.in_words(self.why_not)
+        """An explanation of why symmetry reduction was not used, or None if it was."""
+        return None if self.why_not is None else symmetry.describe_reason(self.why_not)
 
 
 @dataclass(frozen=True)
 class Audit:
-    """A second opinion on a search, which agreed: how many `states` were looked at (`all` of them, or a sample), how
-    many native `successors` were found among its states, how many `values` of properties native Python computed, and
-    how many states, in how many batches, z3 looked at."""
+    """Statistics of a successful cross-check of a search.
+
+    For `states` states (`all`, or a sample), native Python confirmed `successors` successors and `values` property
+    values. z3 checked `z3_states` states in `z3_batches` batches.
+    """
 
     states: int
     all: bool
@@ -212,16 +216,17 @@ class Audit:
 
 
 @dataclass(frozen=True, repr=False)
-class CheckResult(Shown):
-    """Everything a check found. It is true if every property holds.
+class CheckResult(Renderable):
+    """The result of a model check. It is truthy if every property holds.
 
-    `verdict` is the worst of its properties' (see `worst`). `growth` is there when the search ended before the space
-    did: what made it large. `coverage` has the conditions of the model's text, `unchanged` the variables that have one
-    value in all states. Of a model in which nothing is ever possible, `blocked` has the reason for each action.
-    `levels` are the new states at each depth, from the initial ones on; `digest`, if it was asked for, 16 hexadecimal
-    digits that stand for the set of states. `symmetry` says how many of the states were looked at. `walks` says that
-    these were random walks, which count no distinct states. `along` is the sequence of steps that all runs were kept
-    to; a state counts once for each place in it. `failing` is the kind of nodes that may crash or be parted."""
+    `verdict` is the worst verdict of any property. `growth` shows which variables made the state space large if the
+    search stopped early. `coverage` lists the conditions in the model's source, and `unchanged` the variables that are
+    constant in all states. If no action is ever enabled, `blocked` gives the reason for each. `levels` counts the new
+    states at each depth, starting with the initial states. `digest`, if requested, is a hash of the state set in 16
+    hexadecimal digits. `symmetry` reports on symmetry reduction. `walks` is set for random simulation, which counts no
+    distinct states. `along` is the scenario that constrained the search; a state counts once per position in it.
+    `failing` is the type of the nodes that may crash or be partitioned.
+    """
 
     model: str
     parameters: Mapping[str, Data]
@@ -232,7 +237,7 @@ class CheckResult(Shown):
     actions: tuple[ActionCoverage, ...]
     properties: PropertyResults
     cuts: tuple[Cut, ...] = ()
-    suspicions: tuple[Suspicion, ...] = ()
+    suspicions: tuple[CoverageWarning, ...] = ()
     growth: tuple[Growth, ...] = ()
     coverage: tuple[Covered, ...] = ()
     unchanged: tuple[str, ...] = ()
@@ -247,55 +252,57 @@ class CheckResult(Shown):
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """What makes a success suspicious, for a reader."""
-        return tuple(map(coverage_warnings.in_words, self.suspicions))
+        """Messages that cast doubt on a successful check, such as an action that was never taken."""
+        return tuple(map(coverage_warnings.describe_warning, self.suspicions))
 
     @property
     def exit_code(self) -> Exit:
-        """The exit code of the design for this verdict."""
+        """The command-line exit code for the verdict."""
         return exit_code(self.verdict)
 
     @property
     def trace(self) -> Trace | None:
-        """A shortest trace to the failure, or None."""
+        """A shortest counterexample, or None."""
         return self.verdict.trace if isinstance(self.verdict, Violated) else None
 
     def __bool__(self) -> bool:
         return self.exit_code is Exit.HOLDS
 
     def assert_holds(self, *, complete: bool = False) -> Self:
-        """Every property holds; with `complete`, in all reachable states, without a bound. Raises AssertionError, whose
-        text shows the trace; and KeyboardInterrupt if Ctrl-C ended the search, which is no failure."""
+        """Raise AssertionError, showing the trace, unless every property holds.
+
+        With `complete`, also fail if a bound pruned the search. Raise KeyboardInterrupt if Ctrl-C stopped the search.
+        """
         __tracebackhide__ = True
-        self._pass_interrupt_on()
+        self._raise_if_interrupted()
         if not self or (complete and isinstance(self.verdict, HoldsWithinBounds)):
             raise AssertionError(str(self))
         return self
 
     def assert_violates(self, name: str, *, steps: int | None = None) -> Self:
-        """The property of this name is violated, by a trace of so many `steps` if they are given. Raises what
-        `assert_holds` does."""
+        """Raise AssertionError unless the property `name` is violated, after exactly `steps` steps if given. Raise
+        KeyboardInterrupt if Ctrl-C stopped the search."""
         __tracebackhide__ = True
-        self._pass_interrupt_on()
+        self._raise_if_interrupted()
         verdict = next((item.verdict for item in self.properties if item.name == name), None)
         match verdict:
             case Violated(trace):
-                # a step that fails leads to no state
+                # A failing step has no successor state in the trace.
                 taken = len(trace) - (trace.fault is None or trace.property is not None)
-                wrong = f"fails after {taken} steps, not after {steps}" if steps not in (None, taken) else None
+                problem = f"fails after {taken} steps, not after {steps}" if steps not in (None, taken) else None
             case Inconclusive(reason):
-                wrong = f"may fail or not: {reason}; properties=[{name!r}] looks for it alone"
+                problem = f"may fail or not: {reason}; properties=[{name!r}] looks for it alone"
             case None:
-                known = listed([item.name for item in self.properties]) or "nothing"
-                wrong = f"was not checked, but {known}"
+                checked = join_names([item.name for item in self.properties]) or "nothing"
+                problem = f"was not checked, but {checked}"
             case _:
-                wrong = "does not fail"
-        if wrong is not None:
-            raise AssertionError(f"{name} {wrong}\n{self}")
+                problem = "does not fail"
+        if problem is not None:
+            raise AssertionError(f"{name} {problem}\n{self}")
         return self
 
-    def _pass_interrupt_on(self) -> None:
-        """A test that somebody stops has not failed, and the next one is not to begin."""
+    def _raise_if_interrupted(self) -> None:
+        """Re-raise Ctrl-C, so that the test runner stops instead of reporting a failure."""
         __tracebackhide__ = True
         if isinstance(self.verdict, Inconclusive) and self.verdict.cause == "interrupted":
             raise KeyboardInterrupt
@@ -303,8 +310,8 @@ class CheckResult(Shown):
 
 @dataclass(frozen=True)
 class FoundLemma:
-    """A lemma that was found by search: its name, and its Python text. `condition` is the short form for a reader, and
-    `sentence` says it in words."""
+    """An inferred lemma. `source` is its Python code, `condition` a short form for display, and `sentence` an English
+    paraphrase."""
 
     name: str
     source: str
@@ -314,10 +321,10 @@ class FoundLemma:
 
 @dataclass(frozen=True)
 class ProofBound:
-    """A bound that a proof rests on. `kind` is "within" or "constraint", and `condition` its source text or its name.
+    """A bound that a proof assumes. `kind` is "within" or "constraint", and `condition` is its source or its name.
 
-    With `lifted_by` it is no restriction: it only sets limits by these parameters, and the proof holds for all their
-    values.
+    If `lifted_by` is nonempty, the bound is no restriction: its limits are these parameters, and the proof holds for
+    all their values.
     """
 
     kind: str
@@ -346,20 +353,20 @@ class SkippedProperty:
 
 
 @dataclass(frozen=True, repr=False)
-class ProofResult(Shown):
-    """Everything that `prove` found. It is true if every property is proved.
+class ProofResult(Renderable):
+    """The result of `prove`. It is truthy if every property is proved.
 
-    `properties` are those that were to be proved, `lemmas` the hypotheses that were
-    proved along with them; each has its proof. `unbounded` names the parameters for whose every value the proofs marked
-    `for_any` are, `sizes` those among them that say how many nodes there are. If not all could be proved so, `tried`
-    names these parameters, `refused` says what has no formula then, and `missing` where z3 has no proof.
-    `is_smallest` says that the parameters are the smallest at which a search finds a property false. `failing` is the
-    kind of nodes that may crash or be parted. `found` are the lemmas that a search found, and `why_no_lemmas` says what
-    stood in its way.
+    `properties` are the goals, and `lemmas` the auxiliary invariants proved with them; each has its proof. Proofs
+    marked `for_any` hold for all values of the `unbounded` parameters, of which `sizes` are the node counts. If the
+    parameterized proof failed, `tried` names its parameters, `refused` lists the constructs that could not be encoded,
+    and `missing` the obligations that z3 did not prove. `is_smallest` means that the parameters are the smallest at
+    which a search finds a violation. `failing` is the type of the nodes that may crash or be partitioned. `found` lists
+    the inferred lemmas, and `why_no_lemmas` explains why inference failed.
 
-    `bounds` are the `within` conditions and constraints that the proofs rest on. `possible_failures` has examples of
+    `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has examples of
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
-    only `check` decides. A failing step that a search finds is a violation, and the last of `properties`."""
+    only `check` decides. A failing step that a search finds is a violation, and the last of `properties`.
+    """
 
     model: str
     parameters: Mapping[str, Data]
@@ -371,30 +378,30 @@ class ProofResult(Shown):
     sizes: tuple[str, ...] = ()
     tried: tuple[str, ...] = ()
     refused: tuple[Diagnostic, ...] = ()
-    gaps: tuple[Gap, ...] = ()
+    gaps: tuple[ProofGap, ...] = ()
     is_smallest: bool = False
     failing: str | None = None
     found: tuple[FoundLemma, ...] = ()
-    why_no_lemmas: WhyNoLemmas | None = None
+    why_no_lemmas: InferenceFailure | None = None
     bounds: tuple[ProofBound, ...] = ()
     possible_failures: tuple[PossibleFailure, ...] = ()
     skipped: tuple[SkippedProperty, ...] = ()
 
     @property
     def missing(self) -> tuple[str, ...]:
-        """Where z3 has no proof for any number, for a reader."""
-        return tuple(map(parameterized.gap_in_words, self.gaps))
+        """Descriptions of the parameterized proof obligations that z3 did not prove."""
+        return tuple(map(parameterized.describe_gap, self.gaps))
 
     @property
     def exit_code(self) -> Exit:
-        """The exit code of the design for this verdict."""
+        """The command-line exit code for the verdict."""
         return exit_code(self.verdict)
 
     def __bool__(self) -> bool:
         return self.exit_code is Exit.HOLDS
 
     def assert_proved(self) -> Self:
-        """Every property is proved. Raises AssertionError, whose text shows what is missing."""
+        """Raise AssertionError, with the proof report as its message, unless every property is proved."""
         __tracebackhide__ = True
         if not self:
             raise AssertionError(str(self))

@@ -1,9 +1,9 @@
-"""Counterexamples as plain data: no engine, no model class, nothing but what can be written to a file.
+"""Counterexample traces as serializable data, independent of the engines and of the model class.
 
-Values are in data form (`Data`), readable without the model:
-booleans and integers as they are; an enum member or a node as its name ("LEADER", "s1"); None for an absent option;
-a sequence as a list; a set or bag `{"#set": [...]}` / `{"#bag": [...]}` (sorted); a map
-`{"#map": [[key, value], ...]}`; a record as a dict of its fields; a message `{"tag": "Vote", "value": {fields}}`.
+Values are in *data form* (`Data`). Booleans and integers are unchanged, an enum member or node is its name ("LEADER",
+"s1"), an absent option is None, a sequence is a list, a set or bag is `{"#set": [...]}` or `{"#bag": [...]}` (sorted),
+a map is `{"#map": [[key, value], ...]}`, a record is a dict of its fields, and a message is `{"tag": "Vote", "value":
+{fields}}`.
 """
 
 from __future__ import annotations
@@ -15,29 +15,37 @@ from pathlib import Path
 from typing import Any, TypeAlias, overload
 
 from quorate.data.errors import Span
-from quorate.data.renderer_hook import Shown, renderer
-from quorate.data.trace_values import Fields
+from quorate.data.renderer_hook import Renderable, load_renderer
+from quorate.data.trace_values import FieldDict
 
 Data: TypeAlias = Any
-Place: TypeAlias = tuple[str, ...]
-"""A place in a state: a variable, and the keys and fields that lead on from there, as `("voted", "a1", "bal")`."""
-GIVEN = "_given_"
-"""The prefix of the variables that count versions."""
-TEMPORAL = ("eventually", "always_eventually", "eventually_always", "leads_to", "recoverable", "temporal", "refines")
-"""The kinds of properties that speak of whole runs, or of what can still come."""
-VIOLATED = "Violated"
-"""The first word of a heading in `Trace.reasons` that is followed by conditions that are true."""
+StatePath: TypeAlias = tuple[str, ...]
+"""A variable name followed by map keys and field names, such as `("voted", "a1", "bal")`."""
+VERSION_COUNTER_PREFIX = "_given_"
+"""The name prefix of the generated variables that count `Version` values."""
+TEMPORAL_KINDS = (
+    "eventually",
+    "always_eventually",
+    "eventually_always",
+    "leads_to",
+    "recoverable",
+    "temporal",
+    "refines",
+)
+"""The kinds of properties that depend on whole executions or on future reachability."""
+VIOLATED_HEADING = "Violated"
+"""The first word of a heading in `Trace.reasons` that introduces a list of true conditions."""
 
 
 @dataclass(frozen=True)
 class StepData:
-    """A state and the step that led to it, in data form. That of the start has no action.
+    """A step and its resulting state, in data form. The entry for the initial state has no action.
 
-    `node` is the lane it happens on, None where it belongs to no node. `received` is the message that the step took,
-    `sent` are those that it sent, in order, each as often as it was sent. `failure` says which fault of the environment
-    the step is: "crash", "restart", "partition", "heal", "loss" or "duplication". `is_tick` says that the step is time
-    passing for all timers, `is_guess` that real code may have taken it then, and nobody reported it. `title` is what
-    the step calls itself, if it does: it is shown in place of the action.
+    `node` is the node that takes the step, if any. `received` is the message that the step consumed, and `sent` lists
+    the messages that it sent, in order and with repetitions. `failure` names an injected fault: "crash", "restart",
+    "partition", "heal", "loss" or "duplication". `is_tick` marks a step that advances all timers. `is_guess` marks an
+    inferred step that the implementation may have taken but did not report. `title`, if set, is displayed instead of
+    the action name.
     """
 
     action: str | None
@@ -54,10 +62,12 @@ class StepData:
 
 @dataclass(frozen=True)
 class Fault:
-    """A step that failed while it ran: `kind` is "range", "index", "key", "division", "empty", "capacity", "none",
-    "shift", "overflow", "assert", or "forbidden" for a step of real code that the model does not have; `message` says
-    what happened, and what would keep it from happening. `values` are the sources and values of what the failing
-    statement reads, and `title` is what the step called itself before it failed."""
+    """A runtime error in a step of a model.
+
+    `kind` is "range", "index", "key", "division", "empty", "capacity", "none", "shift", "overflow", "assert", or
+    "forbidden" for an implementation step that the model does not allow. `message` describes the error and its fix.
+    `values` pairs each expression that the failing statement reads with its value. `title` is the step's title so far.
+    """
 
     kind: str
     message: str
@@ -70,8 +80,8 @@ class Fault:
 
 @dataclass(frozen=True)
 class Source:
-    """The model of a trace: its `place`, such as `raft` or `my_raft.py`, the `name` of the class there if it was given,
-    and how often each fault may happen. As text it is what one writes: `my_raft.py:Raft`."""
+    """A reference to the model of a trace, written `my_raft.py:Raft`. `place` is a model name or file, `name` an
+    optional class name, and `faults` the budget of each injected fault."""
 
     place: str
     name: str = ""
@@ -82,24 +92,23 @@ class Source:
 
 
 @dataclass(frozen=True, repr=False)
-class Trace(Shown, Sequence["Step"]):
-    """A finite behaviour from an initial state, and what it shows.
+class Trace(Renderable, Sequence["Step"]):
+    """A finite execution of a model, usually a counterexample or a witness.
 
-    `trace[5]` is the fifth step with the state after it, as plain Python; `trace[0]` is the start. `steps` has the same
-    in data form.
+    `trace[0]` is the initial state, and `trace[5]` is the fifth step with its resulting state, as Python values.
+    `steps` holds the same in data form.
 
-    `kind` is "invariant", "step_invariant", "reachable" (a witness), "deadlock", "fault", a temporal kind, "induction"
-    (two states or more of a counterexample to induction), "difference" (the last step, or the only state, is one that
-    the model named by `property` does not have) or "run" (one of which nothing is said).
-    For "invariant" the last state violates `property`; for "step_invariant" the last step does; for "fault" the step
-    in `fault`, taken from the last state, fails, or `property` cannot be evaluated there. `loop` is the index of the
-    state where the loop of a lasso begins: its last step leads back there, so that this state stands at the end once
-    more; or it is the last state, and the run stops there. `is_stuck` says that no step is possible in the last state.
-    `reasons` say why the property fails, when that is known, and `decided_by` which places of the state they are about.
-    `lanes` are the names of the nodes that take part, in order. `reproduce` is the command that finds it, for a reader;
-    `source` says what it is of.
-    `doc` is what the author says of the property, and `reads` are the variables that it reads. Those that are `hidden`
-    are there, and not shown unless somebody asks for them.
+    `kind` is "invariant" (the last state violates `property`), "step_invariant" (the last step does), "reachable" (a
+    witness), "deadlock", "fault" (the step in `fault` fails from the last state, or `property` cannot be evaluated
+    there), a temporal kind, "induction" (a counterexample to induction of two or more states), "difference" (the model
+    named by `property` lacks the last step or the only state) or "run" (an execution without a claim).
+
+    `loop` is the index of the state at which the loop of a lasso starts. Either the last step returns to that state,
+    which then appears twice, or it is the last state and the execution stutters there. `is_stuck` means that no step is
+    enabled in the last state. `reasons` explain the violation, if known, and `decided_by` lists the parts of the state
+    that they mention. `lanes` names the participating nodes in order. `reproduce` is a command that finds the trace
+    again, and `source` identifies the model. `doc` is the property's docstring, and `reads` lists the variables that it
+    reads. The `hidden` variables are stored, but displayed only on request.
     """
 
     model: str
@@ -110,7 +119,7 @@ class Trace(Shown, Sequence["Step"]):
     fault: Fault | None = None
     loop: int | None = None
     reasons: tuple[str, ...] = ()
-    decided_by: tuple[Place, ...] = ()
+    decided_by: tuple[StatePath, ...] = ()
     reproduce: str | None = field(default=None, compare=False)
     source: Source | None = field(default=None, compare=False)
     lanes: tuple[str, ...] = ()
@@ -121,16 +130,16 @@ class Trace(Shown, Sequence["Step"]):
 
     @builtins.property
     def explanation(self) -> str | None:
-        """The `reasons` as one text, a line for each; None if there are none."""
+        """The `reasons` joined by newlines, or None if there are none."""
         return "\n".join(self.reasons) or None
 
     def shown(self, number: int) -> Mapping[str, Data]:
-        """The variables after a step that are to be shown."""
+        """Return the state after step `number`, without the hidden variables."""
         state = self.steps[number].state
         return {name: state[name] for name in state if name not in self.hidden} if self.hidden else state
 
     def failing(self) -> StepData | None:
-        """The step that fails at the end, as one that leads nowhere; None if none does."""
+        """Return the failing final step, paired with the unchanged last state, or None if no step fails."""
         fault = self.fault
         if fault is None:
             return None
@@ -138,13 +147,13 @@ class Trace(Shown, Sequence["Step"]):
         return StepData(fault.action, fault.arguments, self.steps[-1].state, node=node, title=fault.title)
 
     def returns(self) -> bool:
-        """True if it ends with a step back to the state where its loop begins."""
+        """Return whether the last step leads back to the state at which the loop starts."""
         last = len(self.steps) - 1
         if self.loop is None or self.loop >= last:
             return False
-        # versions have grown when the loop begins anew
-        grows = any(name.startswith(GIVEN) for name in self.steps[last].state)
-        return grows or self.steps[last].state == self.steps[self.loop].state
+        # Version counters grow in each iteration, so the two states need not be equal.
+        has_versions = any(name.startswith(VERSION_COUNTER_PREFIX) for name in self.steps[last].state)
+        return has_versions or self.steps[last].state == self.steps[self.loop].state
 
     def __len__(self) -> int:
         return len(self.steps)
@@ -157,46 +166,46 @@ class Trace(Shown, Sequence["Step"]):
 
     def __getitem__(self, number: int | slice) -> Step | tuple[Step, ...]:
         numbers = range(len(self.steps))[number]
-        return tuple(Step(self, one) for one in numbers) if isinstance(numbers, range) else Step(self, numbers)
+        return tuple(Step(self, index) for index in numbers) if isinstance(numbers, range) else Step(self, numbers)
 
     def save(self, path: str | Path) -> None:
-        """Write it to a file, by its ending: `.json`, `.itf.json`, `.svg`, `.png`, `.html` or `.mmd` (Mermaid). Raises
-        UsageError for another one."""
-        renderer().save(self, Path(path))
+        """Write the trace to `path` in the format of its suffix: `.json`, `.itf.json`, `.svg`, `.png`, `.html` or
+        `.mmd` (Mermaid). Raise UsageError for any other suffix."""
+        load_renderer().save(self, Path(path))
 
 
 @dataclass(frozen=True)
 class Step:
-    """A step of a trace, and the state after it, as plain Python. Number 0 is the start."""
+    """A step of a trace and its resulting state, as Python values. Step 0 is the initial state."""
 
     trace: Trace
     number: int
 
     @property
     def action(self) -> str | None:
-        """The name of the action; None at the start, unless an `@init` makes it."""
+        """The name of the action. It is None for the initial state, unless an `@init` method created that state."""
         return self._data.action
 
     @property
-    def arguments(self) -> Fields:
+    def arguments(self) -> FieldDict:
         """The arguments of the action."""
-        return Fields(self._data.arguments)
+        return FieldDict(self._data.arguments)
 
     @property
-    def state(self) -> Fields:
+    def state(self) -> FieldDict:
         """The variables in the state after the step."""
-        return Fields(self._data.state)
+        return FieldDict(self._data.state)
 
     @property
-    def changes(self) -> Fields:
-        """The variables that the step gave another value, with that value."""
+    def changes(self) -> FieldDict:
+        """The variables that the step changed, with their new values."""
         before = self.trace.steps[self.number - 1].state if self.number else self._data.state
         changed = {name: value for name, value in self._data.state.items() if before.get(name) != value}
-        return Fields(changed)
+        return FieldDict(changed)
 
     @property
     def _data(self) -> StepData:
         return self.trace.steps[self.number]
 
     def __repr__(self) -> str:
-        return renderer().line(self)
+        return load_renderer().line(self)

@@ -1,7 +1,7 @@
-"""The values of a trace as plain Python: numbers, names, lists, sets and dicts.
+"""Conversion of trace values from data form to Python numbers, strings, lists, sets and dicts.
 
-A set may have any of them as elements, so that lists and dicts are hashable here. They are made anew each time that a
-trace is asked for them: changing one changes no trace.
+The list and dict subclasses are hashable, so that they can be set elements. They are created on each access, so
+mutating one does not affect the trace.
 """
 
 from __future__ import annotations
@@ -10,11 +10,11 @@ import enum
 from collections.abc import Mapping, Set
 from typing import Any
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 
 
-class Name(str):
-    """The name of a node or of a member of an enumeration. It equals that member, too: `state.job == Job.TAKEN`."""
+class MemberName(str):
+    """The name of a node or enum member. It also compares equal to the member: `state.job == Job.TAKEN`."""
 
     __slots__ = ()
 
@@ -24,12 +24,12 @@ class Name(str):
     def __ne__(self, other: object) -> bool:
         return not self == other
 
-    # an enumeration hashes its members by their names, too
+    # Enum members also hash by name.
     __hash__ = str.__hash__
 
 
-class Items(list[Any]):
-    """A sequence, or what is in a bag. It equals a tuple, too: a set that one writes has no lists."""
+class HashableList(list[Any]):
+    """A sequence or bag. It also compares equal to a tuple, because a set literal cannot contain lists."""
 
     __slots__ = ()
 
@@ -43,29 +43,27 @@ class Items(list[Any]):
         return hash(tuple(self))
 
 
-class Table(dict[Any, Any]):
-    """A map."""
-
+class HashableDict(dict[Any, Any]):
     __slots__ = ()
 
     def __hash__(self) -> int:  # type: ignore[override]
         return hash(frozenset(dict.items(self)))
 
 
-class Fields(Table):
-    """The variables of a state, or the fields of a record or message: `state["charges"]`, or `state.charges`.
+class FieldDict(HashableDict):
+    """The variables of a state or the fields of a record or message, read as `state["charges"]` or `state.charges`.
 
-    `message.tag` is the type of a message, as in `message.tag == "Vote"`.
+    `message.tag` is the name of a message's type, as in `message.tag == "Vote"`.
     """
 
     __slots__ = ("_tag",)
 
     def __init__(self, data: Mapping[str, Any], tag: str | None = None) -> None:
-        super().__init__((name, plain(value)) for name, value in data.items())
+        super().__init__((name, to_python(value)) for name, value in data.items())
         self._tag = tag
 
     def __getattribute__(self, name: str) -> Any:
-        # a variable may be called `items` or `values`, and is meant by those who ask for it
+        # A variable named `items` or `values` takes precedence over the dict method.
         if name[:1] != "_" and name in self:
             return self[name]
         return super().__getattribute__(name)
@@ -73,18 +71,18 @@ class Fields(Table):
     def __getattr__(self, name: str) -> Any:
         if name == "tag" and self._tag is not None:
             return self._tag
-        raise AttributeError(f"there is no {name} here, only {listed(list(self)) or 'nothing'}")
+        raise AttributeError(f"there is no {name} here, only {join_names(list(self)) or 'nothing'}")
 
     def __dir__(self) -> list[str]:
         return [*super().__dir__(), *self]
 
     def __eq__(self, other: object) -> bool:
-        return dict.__eq__(self, other) and (not isinstance(other, Fields) or self._tag == other._tag)
+        return dict.__eq__(self, other) and (not isinstance(other, FieldDict) or self._tag == other._tag)
 
     def __ne__(self, other: object) -> bool:
         return not self == other
 
-    __hash__ = Table.__hash__
+    __hash__ = HashableDict.__hash__
 
     def __repr__(self) -> str:
         if self._tag is None:
@@ -92,32 +90,31 @@ class Fields(Table):
         return f"{self._tag}({', '.join(f'{name}={value!r}' for name, value in dict.items(self))})"
 
 
-def plain(data: Any) -> Any:
-    """A value in data form (see `quorate.data.trace`) as plain Python."""
+def to_python(data: Any) -> Any:
+    """Convert a value from data form (see `quorate.data.trace`) to its Python representation."""
     match data:
         case str():
-            return Name(data)
+            return MemberName(data)
         case list():
-            return Items(map(plain, data))
+            return HashableList(map(to_python, data))
         case {"#set": list(elements), **rest} if not rest:
-            return frozenset(map(plain, elements))
+            return frozenset(map(to_python, elements))
         case {"#bag": list(elements), **rest} if not rest:
-            return Items(map(plain, elements))
+            return HashableList(map(to_python, elements))
         case {"#map": list(pairs), **rest} if not rest:
-            return Table((plain(key), plain(value)) for key, value in pairs)
+            return HashableDict((to_python(key), to_python(value)) for key, value in pairs)
         case {"tag": str(tag), "value": dict(fields), **rest} if not rest:
-            return Fields(fields, tag)
+            return FieldDict(fields, tag)
         case dict():
-            return Fields(data)
+            return FieldDict(data)
     return data
 
 
-def fields_of(message: Mapping[str, Any], names: Set[str]) -> Mapping[str, Any]:
-    """The fields of a message that somebody gives, in data form or beside its `tag`. `names` are all that it has: one
-    may be called `value`."""
-    inner = message.get("value")
-    # in data form there is nothing beside the two
-    is_whole = message.keys() == {"tag", "value"}
-    if isinstance(inner, Mapping) and ("value" not in names or (is_whole and inner.keys() <= names)):
-        return inner
+def message_fields(message: Mapping[str, Any], names: Set[str]) -> Mapping[str, Any]:
+    """Return a user-supplied message's fields, which are nested under "value" or next to "tag". `names` are the
+    declared field names, which may include `value`."""
+    nested = message.get("value")
+    is_data_form = message.keys() == {"tag", "value"}
+    if isinstance(nested, Mapping) and ("value" not in names or (is_data_form and nested.keys() <= names)):
+        return nested
     return {name: value for name, value in message.items() if name != "tag"}

@@ -1,4 +1,4 @@
-"""Verdicts and results: what a check found and what that is worth. A closed set of dataclasses, never a bool."""
+"""The verdicts of checks and proofs, as a closed union of dataclasses."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from typing import TypeAlias
 
 from quorate.data.errors import Exit, Span
 from quorate.data.reasons import inconclusive, induction, vacuous
-from quorate.data.reasons.inconclusive import Cause, WhyUnknown
-from quorate.data.reasons.vacuous import NothingAsked, WhyVacuous
-from quorate.data.trace import TEMPORAL, Trace
+from quorate.data.reasons.inconclusive import InconclusiveReason, StopCause
+from quorate.data.reasons.vacuous import NoVerdicts, VacuityReason
+from quorate.data.trace import TEMPORAL_KINDS, Trace
 
 
 @dataclass(frozen=True)
 class Cut:
-    """A bound that limited the search: the source of its condition and how many steps (or states) it cut."""
+    """A bound that pruned the search: the source of its condition, and the number of steps or states pruned."""
 
     condition: str
     count: int
@@ -24,14 +24,14 @@ class Cut:
 
 @dataclass(frozen=True)
 class Holds:
-    """True in all reachable states; no bound was hit."""
+    """The verdict that a property holds in all reachable states and that no bound pruned the search."""
 
     name = "holds"
 
 
 @dataclass(frozen=True)
 class HoldsWithinBounds:
-    """True in every state within the bounds; `cuts` says which bounds cut how many steps."""
+    """The verdict that a property holds in every state within the bounds. `cuts` lists the bounds that were hit."""
 
     cuts: tuple[Cut, ...]
     name = "holds within bounds"
@@ -39,7 +39,7 @@ class HoldsWithinBounds:
 
 @dataclass(frozen=True)
 class Proved:
-    """Inductive: true at every depth. `lemmas` are the names of the invariants the proof used beside it."""
+    """The verdict that a property is inductive, so it holds at every depth. `lemmas` names the auxiliary invariants."""
 
     lemmas: tuple[str, ...] = ()
     name = "proved"
@@ -47,7 +47,7 @@ class Proved:
 
 @dataclass(frozen=True)
 class Violated:
-    """False, and `trace` shows it."""
+    """The verdict that a property is false, with a counterexample `trace`."""
 
     trace: Trace
     name = "violated"
@@ -55,40 +55,40 @@ class Violated:
 
 @dataclass(frozen=True)
 class Vacuous:
-    """Nothing at all was checked (`is_nothing`), or a state that was asked for was never reached; `reason` says why."""
+    """The verdict that nothing was checked (`is_nothing`), or that a required state was never reached."""
 
-    why: WhyVacuous
+    why: VacuityReason
     name = "vacuous"
     __match_args__ = ("reason", "is_nothing")
 
     @property
     def reason(self) -> str:
-        """Why that is so, for a reader."""
-        return vacuous.in_words(self.why)
+        """An explanation of why the result is vacuous."""
+        return vacuous.describe_reason(self.why)
 
     @property
     def is_nothing(self) -> bool:
         """True if nothing at all was checked."""
-        return vacuous.is_nothing(self.why)
+        return vacuous.is_fully_vacuous(self.why)
 
 
 @dataclass(frozen=True)
 class Inconclusive:
-    """Not known: `reason` says why, for a reader, and `cause` what ended the search: an interrupt, or which limit."""
+    """The verdict that a property is undecided, for example because of an interrupt or a resource limit."""
 
-    why: WhyUnknown
+    why: InconclusiveReason
     name = "inconclusive"
     __match_args__ = ("reason", "cause")
 
     @property
     def reason(self) -> str:
-        """Why nothing is known, for a reader."""
-        return inconclusive.in_words(self.why)
+        """An explanation of why the property is undecided."""
+        return inconclusive.describe_reason(self.why)
 
     @property
-    def cause(self) -> Cause:
-        """What ended the search, for a program."""
-        return inconclusive.cause_of(self.why)
+    def cause(self) -> StopCause:
+        """A machine-readable keyword for the event that stopped the search."""
+        return inconclusive.stop_cause(self.why)
 
 
 Verdict: TypeAlias = Holds | HoldsWithinBounds | Proved | Violated | Vacuous | Inconclusive
@@ -96,12 +96,12 @@ Verdict: TypeAlias = Holds | HoldsWithinBounds | Proved | Violated | Vacuous | I
 
 @dataclass(frozen=True)
 class Induction:
-    """A counterexample to induction: states that satisfy every hypothesis, and a step by `action` after which
-    `property` is false. It need not be reachable.
+    """A counterexample to induction (CTI): possibly unreachable states that satisfy every hypothesis, followed by a
+    step of `action` that violates `property`.
 
-    `trace`, of the kind "induction", was replayed natively. `reachable` says whether a search found its first state;
-    None if that is not known. `contradicts` names the invariants and lemmas, not among the hypotheses, that are false
-    in the first state; `finding` says in a sentence what that means.
+    `trace` has the kind "induction" and was replayed natively. `reachable` records whether a search found its first
+    state, or is None if unknown. `contradicts` names the invariants and lemmas outside the hypotheses that are false in
+    the first state.
     """
 
     property: str
@@ -112,34 +112,34 @@ class Induction:
 
     @builtins.property
     def finding(self) -> str:
-        """What it means, for a reader."""
-        return induction.in_words(self.property, self.reachable, self.contradicts)
+        """A sentence that interprets the counterexample for the user."""
+        return induction.describe_cti(self.property, self.reachable, self.contradicts)
 
 
 @dataclass(frozen=True)
 class Preservation:
-    """What one action does to one property. `status` is "preserved", "broken" or "unknown" (`reason` says why)."""
+    """The result of the induction step for one action and property: `status` is "preserved", "broken" or "unknown"."""
 
     action: str
     status: str
     seconds: float
-    why: WhyUnknown | None = None
+    why: InconclusiveReason | None = None
 
     @property
     def reason(self) -> str:
-        """Why nothing is known, for a reader."""
-        return "" if self.why is None else inconclusive.in_words(self.why)
+        """An explanation of the status "unknown"; otherwise empty."""
+        return "" if self.why is None else inconclusive.describe_reason(self.why)
 
 
 @dataclass(frozen=True)
 class Proof:
-    """How far a proof of one property came.
+    """The outcome of an attempt to prove one property by induction.
 
-    `status` is "inductive", "trivial" (no state of the types violates it), "violated" (by an initial state, or within
-    the first `k` states), "not inductive" (`cti` shows why), "unknown" (`why` says why) or "skipped". `k` is how many
-    states before a step the hypotheses speak of: 1 for plain induction. `lemmas` are the other invariants that the
-    proof rests on, directly or by way of one another. `actions` has each action's part. `for_any` says that the proof
-    is for any number of nodes.
+    `status` is "inductive", "trivial" (no type-correct state violates it), "violated" (in an initial state or within
+    the first `k` states), "not inductive" (see `cti`), "unknown" (see `why`) or "skipped". `k` is the depth of
+    k-induction, 1 for ordinary induction. `lemmas` are the invariants on which the proof depends, directly or
+    transitively. `actions` has the result for each action. `for_any` means that the proof holds for any number of
+    nodes.
 
     A proof covers only runs within its `bounds`: conditions of `within` and names of constraints. It assumes that no
     step fails unless `possible_failures`, the kinds of failure that were not excluded, is empty.
@@ -151,22 +151,22 @@ class Proof:
     lemmas: tuple[str, ...] = ()
     cti: Induction | None = None
     actions: tuple[Preservation, ...] = ()
-    why: WhyUnknown | None = None
+    why: InconclusiveReason | None = None
     for_any: bool = False
     bounds: tuple[str, ...] = ()
     possible_failures: tuple[str, ...] = ()
 
     @property
     def reason(self) -> str:
-        """Why it is not proved, for a reader; empty if it is."""
+        """An explanation of why the proof is unknown or not inductive; otherwise empty."""
         if self.why is not None:
-            return inconclusive.in_words(self.why)
+            return inconclusive.describe_reason(self.why)
         return "" if self.cti is None or self.status != "not inductive" else self.cti.finding
 
 
 @dataclass(frozen=True)
 class FairAction:
-    """Fairness of an action: `strength` is "weak" or "strong", for each value of the arguments `per` apart."""
+    """A fairness assumption. `strength` is "weak" or "strong", and applies separately to each value of `per`."""
 
     action: str
     strength: str
@@ -174,7 +174,6 @@ class FairAction:
 
 
 def exit_code(verdict: Verdict) -> Exit:
-    """The process exit code for a verdict (design, section 4)."""
     match verdict:
         case Holds() | HoldsWithinBounds() | Proved():
             return Exit.HOLDS
@@ -185,13 +184,12 @@ def exit_code(verdict: Verdict) -> Exit:
         case Violated(trace):
             if trace.fault is not None:
                 return Exit.ASSERTION if trace.fault.kind == "assert" else Exit.MODEL_FAULT
-            if trace.kind in TEMPORAL:
+            if trace.kind in TEMPORAL_KINDS:
                 return Exit.LIVENESS
             return Exit.DEADLOCK if trace.kind == "deadlock" else Exit.SAFETY
 
 
-def worst(verdicts: tuple[Verdict, ...]) -> Verdict:
-    """The verdict of several together: a violation first, then inconclusive, vacuous, bounded, full. Of none at all:
-    nothing was checked."""
+def worst_verdict(verdicts: tuple[Verdict, ...]) -> Verdict:
+    """Return the most severe verdict, or `Vacuous` if there are none."""
     order = (Violated, Inconclusive, Vacuous, HoldsWithinBounds, Holds, Proved)
-    return min(verdicts, key=lambda verdict: order.index(type(verdict)), default=Vacuous(NothingAsked()))
+    return min(verdicts, key=lambda verdict: order.index(type(verdict)), default=Vacuous(NoVerdicts()))

@@ -1,4 +1,4 @@
-"""Why a step happens, does not happen, or fails: native Python takes it, and what stops it is read off the frame."""
+"""Explanation of why a step is enabled, blocked or failing, read from the traceback of its native execution."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, Span
 from quorate.data.trace import Fault
-from quorate.execution.explain_property import Explainer, FailedPart, Reason, show
-from quorate.execution.expression_text import ExplainedText
-from quorate.execution.missing_guard_hints import with_cure
+from quorate.execution.explain_property import EvalFailure, Explainer, Reason, show_value
+from quorate.execution.expression_text import SourcePrinter
+from quorate.execution.missing_guard_hints import with_hint
 from quorate.execution.partial_state_match import mismatches
-from quorate.execution.step_patterns import read_steps, step_meant
-from quorate.language.actions import Action, CutOff, Disabled
+from quorate.execution.step_patterns import parse_step_patterns, resolve_step
+from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.display_hints import title_of
-from quorate.language.model import Model, each_initial_state, instance
+from quorate.language.model import Model, as_model_instance, iter_initial_states
 from quorate.language.processes.declarations import Process
-from quorate.language.runtime_errors import fault_of, place_of
-from quorate.language.source.parse_cache import text_of
-from quorate.language.state import State, data_of
+from quorate.language.runtime_errors import exception_span, fault_from_exception
+from quorate.language.source.parse_cache import parse_file
+from quorate.language.state import State, value_to_data
 
 
 @dataclass(frozen=True)
 class Attempt:
-    """What came of a step: exactly one of `state` (it leads there), `blocked` (a `require` or `within` at `span` is
-    false, for this reason) and `fault` is set."""
+    """The result of attempting a step. Exactly one of `state` (the successor), `blocked` (why the guard at `span` is
+    false) and `fault` is set. `cut` is True if that guard is a `within` rather than a `require`."""
 
     action: str
     arguments: tuple[tuple[str, str], ...]
@@ -43,83 +43,83 @@ class Attempt:
         return f"{self.action}({', '.join(f'{name}={value}' for name, value in self.arguments)})"
 
 
-def attempt(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> Attempt:
-    """Take a step natively. `arguments` and `before` are as `Model.choices` gives them."""
-    shown = tuple((name, show(value)) for name, value in arguments.items())
-    working = model._begun(before, arguments)
+def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> Attempt:
+    """Execute one step natively. `arguments` and `before` come from `Model.choices`."""
+    shown = tuple((name, show_value(value)) for name, value in arguments.items())
+    working = model._begin_step(before, arguments)
     try:
         action.body(working, **arguments)
-    except (Disabled, CutOff) as stop:
-        reason = _blocked_by(stop)
-        return Attempt(action.name, shown, blocked=reason, span=place_of(stop), cut=isinstance(stop, CutOff))
-    except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
-        fault = fault_of(error, action.name, model.arguments_data(action, arguments))
-        fault = with_cure(dataclasses.replace(fault, values=values_at(error), title=title_of(working)), model)
+    except (StepDisabled, StepPruned) as stop:
+        reason = _explain_guard(stop)
+        return Attempt(action.name, shown, blocked=reason, span=exception_span(stop), cut=isinstance(stop, StepPruned))
+    except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
+        fault = fault_from_exception(error, action.name, model.arguments_data(action, arguments))
+        fault = with_hint(dataclasses.replace(fault, values=error_values(error), title=title_of(working)), model)
         return Attempt(action.name, shown, fault=fault)
-    return Attempt(action.name, shown, state=model._state(working._working))
+    return Attempt(action.name, shown, state=model._make_state(working._working))
 
 
 def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
-    """What comes of the steps that a text such as `on_vote(s1)` or `take(c=c2)` means, taken from a state.
+    """Attempt every step from `state` that matches `step`, a pattern such as `on_vote(s1)` or `take(c=c2)`.
 
-    Arguments are given by position or by name, as they are printed; those left out, and `...`, match any. Raises
-    ParameterError for a text that means no action of the model, or arguments that none of its choices has.
+    Arguments are positional or named, written as reports print them; omitted ones and `...` match any value. Raises
+    ParameterError if `model` has no such action, or if no choice of arguments matches.
     """
-    model = instance(model)
-    steps = read_steps(step)
+    model = as_model_instance(model)
+    steps = parse_step_patterns(step)
     if len(steps) != 1:
         raise ParameterError(f"{step} is not one step", hint="write it as it is printed: take(c=c1)")
-    action, wanted = step_meant(model, steps[0])
-    found, seen = [], []
+    action, pattern = resolve_step(model, steps[0])
+    attempts, seen = [], []
     for arguments, before in model.choices(action, state):
-        seen.append(f"{action.name}({', '.join(f'{key}={show(value)}' for key, value in arguments.items())})")
-        if not any(mismatches({key: data_of(value) for key, value in arguments.items()}, wanted)):
-            found.append(attempt(model, action, arguments, before))
-    if not found:
-        message = action.message is not None and not seen
-        known = "no such message is on its way" if message else f"there is, for example, {seen[0]}" if seen else None
-        raise ParameterError(f"in this state there is no choice of arguments like {step}", hint=known)
-    return found
+        seen.append(f"{action.name}({', '.join(f'{key}={show_value(value)}' for key, value in arguments.items())})")
+        if not any(mismatches({key: value_to_data(value) for key, value in arguments.items()}, pattern)):
+            attempts.append(attempt_step(model, action, arguments, before))
+    if not attempts:
+        no_message = action.message is not None and not seen
+        hint = "no such message is on its way" if no_message else f"there is, for example, {seen[0]}" if seen else None
+        raise ParameterError(f"in this state there is no choice of arguments like {step}", hint=hint)
+    return attempts
 
 
-def blocked_at_the_start(model: Model) -> tuple[tuple[str, str], ...]:
-    """Why each action is not possible in the first initial state, for those of which that is known."""
-    found = {}
-    for start in itertools.islice(each_initial_state(model), 1):
+def explain_initially_blocked(model: Model) -> tuple[tuple[str, str], ...]:
+    """Return (action, reason) for each action with a step that a guard blocks in the first initial state."""
+    reasons = {}
+    for start in itertools.islice(iter_initial_states(model), 1):
         for action in model.actions:
             if action.kind != "init":
-                tried = (attempt(model, action, *choice) for choice in model.choices(action, start))
-                found[action.name] = next((one.blocked.line() for one in tried if one.blocked is not None), "")
-    return tuple((name, reason) for name, reason in found.items() if reason)
+                attempts = (attempt_step(model, action, *choice) for choice in model.choices(action, start))
+                reasons[action.name] = next((step.blocked.line() for step in attempts if step.blocked is not None), "")
+    return tuple((name, reason) for name, reason in reasons.items() if reason)
 
 
-# -- reading frames
+# -- traceback inspection
 
 
-def _frames(error: BaseException) -> Iterator[tuple[types.FrameType, Span]]:
-    """The frames of the model's own text that an exception passed through, the innermost first, and where in them."""
-    found = []
+def _model_frames(error: BaseException) -> Iterator[tuple[types.FrameType, Span]]:
+    """Yield the traceback's frames in the model's source file, innermost first, each with its current span."""
+    frames = []
     trace = error.__traceback__
     while trace is not None:
         positions = list(trace.tb_frame.f_code.co_positions())[trace.tb_lasti // 2]
         line, end_line, column, end_column = positions
         if line is not None and column is not None:
             path = trace.tb_frame.f_code.co_filename
-            found.append((trace.tb_frame, Span(path, line, column, end_line or line, end_column or column)))
+            frames.append((trace.tb_frame, Span(path, line, column, end_line or line, end_column or column)))
         trace = trace.tb_next
-    place = place_of(error)
-    inner = [(frame, span) for frame, span in found if place is not None and span.path == place.path]
+    origin = exception_span(error)
+    inner = [(frame, span) for frame, span in frames if origin is not None and span.path == origin.path]
     return reversed(inner)
 
 
 def _node_at(span: Span, kind: type[ast.Call | ast.stmt]) -> ast.Call | ast.stmt | None:
-    """The call or statement at a place: the smallest that covers it."""
+    """Return the innermost call or statement that covers a span."""
     try:
-        nodes = text_of(span.path).parts[kind]
+        nodes = parse_file(span.path).nodes_by_type[kind]
     except SyntaxError:
         return None
     start, end = (span.line, span.column), (span.end_line, span.end_column)
-    covering = [node for node in nodes if _start(node) <= start and end <= _stop(node)]
+    covering = [node for node in nodes if _start(node) <= start and end <= _end(node)]
     return covering[-1] if covering else None
 
 
@@ -127,86 +127,85 @@ def _start(node: Any) -> tuple[int, int]:
     return node.lineno, node.col_offset
 
 
-def _stop(node: Any) -> tuple[int, int]:
+def _end(node: Any) -> tuple[int, int]:
     return node.end_lineno, node.end_col_offset
 
 
-def _blocked_by(stop: BaseException) -> Reason | None:
-    """The condition of the `require` or `within` that was false, and what made it so."""
-    for frame, span in _frames(stop):
+def _explain_guard(stop: BaseException) -> Reason | None:
+    """Explain the false condition of the `require` or `within` that raised `stop`."""
+    for frame, span in _model_frames(stop):
         node = _node_at(span, ast.Call)
         if isinstance(node, ast.Call) and node.args:
-            space = {**frame.f_globals, **frame.f_locals}
-            return Explainer().reason(node.args[0], space, ExplainedText(span.path, _shown_by_value(frame, span)))
-        if (reason := _waits_elsewhere(frame)) is not None:
+            env = {**frame.f_globals, **frame.f_locals}
+            return Explainer().explain(node.args[0], env, SourcePrinter(span.path, _inlined_values(frame, span)))
+        if (reason := _explain_blocked_process(frame)) is not None:
             return reason
     return None
 
 
-def _waits_elsewhere(frame: types.FrameType) -> Reason | None:
-    """The reason why a process cannot take a step at its `yield`: it waits at another one, or a message is for another
-    process."""
+def _explain_blocked_process(frame: types.FrameType) -> Reason | None:
+    """Explain why a process cannot resume at a `yield`: it is at another one, or the message is for another process."""
     code = frame.f_code
-    given = [frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]]
-    model = next(iter(given), None)
+    args = [frame.f_locals.get(name) for name in code.co_varnames[: code.co_argcount]]
+    model = next(iter(args), None)
     for name, process in model._declared.items() if isinstance(model, Model) else ():
         if isinstance(process, Process) and code.co_name in process.steps:
             nodes = [frame.f_locals[argument] for argument in process.arguments]
-            here = getattr(model, name)[nodes[0]] if nodes else getattr(model, name)
-            if here != code.co_name:
-                of = "".join(f"[{show(node)}]" for node in nodes)
-                return Reason(f'{code.co_varnames[0]}.{name}{of} == "{code.co_name}"', f"it is {show(here)}")
-            return Reason(f"{code.co_varnames[1]}.dst == {show(nodes[0])}", f"it is {show(given[1].dst)}")  # type: ignore[union-attr]
+            label = getattr(model, name)[nodes[0]] if nodes else getattr(model, name)
+            if label != code.co_name:
+                index = "".join(f"[{show_value(node)}]" for node in nodes)
+                return Reason(f'{code.co_varnames[0]}.{name}{index} == "{code.co_name}"', f"it is {show_value(label)}")
+            return Reason(f"{code.co_varnames[1]}.dst == {show_value(nodes[0])}", f"it is {show_value(args[1].dst)}")  # type: ignore[union-attr]
     return None
 
 
-def _shown_by_value(frame: types.FrameType, span: Span) -> dict[str, str]:
-    """The names that read better as their values: arguments and the variables of the loops around a place, not the
-    model. What the step itself has put under a name keeps it: `None is not None` would say nothing."""
+def _inlined_values(frame: types.FrameType, span: Span) -> dict[str, str]:
+    """Return the short values to print in place of arguments and enclosing loop variables, other than the model. Other
+    locals keep their names, because `None is not None` would explain nothing."""
     code = frame.f_code
     names = {*code.co_varnames[: code.co_argcount]}
-    for node in text_of(span.path).parts[ast.stmt]:
-        if isinstance(node, ast.For) and _start(node) <= (span.line, span.column) < _stop(node):
+    for node in parse_file(span.path).nodes_by_type[ast.stmt]:
+        if isinstance(node, ast.For) and _start(node) <= (span.line, span.column) < _end(node):
             names.update(part.id for part in ast.walk(node.target) if isinstance(part, ast.Name))
     return {
-        name: show(value)
+        name: show_value(value)
         for name, value in frame.f_locals.items()
-        if name in names and not isinstance(value, Model) and len(show(value)) <= 12
+        if name in names and not isinstance(value, Model) and len(show_value(value)) <= 12
     }
 
 
-def values_at(error: BaseException) -> tuple[tuple[str, str], ...]:
-    """The values of what is read in the statement that failed: source and value, in order, each once."""
-    for frame, span in _frames(error):
+def error_values(error: BaseException) -> tuple[tuple[str, str], ...]:
+    """Return (source, value) for each distinct expression that the failing statement reads, in order."""
+    for frame, span in _model_frames(error):
         statement = _node_at(span, ast.stmt)
         if statement is None:
             return ()
-        space = {**frame.f_globals, **frame.f_locals}
-        texts = ExplainedText(span.path, {})
-        found: dict[str, str] = {}
-        for node in _read_in(statement):
-            # parsed anew, because the target of an assignment cannot be evaluated as it stands
-            value = Explainer().value(ast.parse(ast.unparse(node), mode="eval").body, space)
-            if not callable(value) and not isinstance(value, Model | types.ModuleType | FailedPart):
-                found.setdefault(texts.of(node), show(value))
-        return tuple(found.items())
+        env = {**frame.f_globals, **frame.f_locals}
+        printer = SourcePrinter(span.path, {})
+        values: dict[str, str] = {}
+        for node in _expressions_read(statement):
+            # Reparse the node, because an assignment target has a Store context and cannot be evaluated.
+            value = Explainer().try_eval(ast.parse(ast.unparse(node), mode="eval").body, env)
+            if not callable(value) and not isinstance(value, Model | types.ModuleType | EvalFailure):
+                values.setdefault(printer.format(node), show_value(value))
+        return tuple(values.items())
     return ()
 
 
-def _read_in(node: ast.AST) -> Iterator[ast.expr]:
-    """The names, attributes and elements that a piece of code reads, each as a whole, with the indices it takes."""
+def _expressions_read(node: ast.AST) -> Iterator[ast.expr]:
+    """Yield each outermost name, attribute or subscript that a node reads, followed by those in its indices."""
     if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
-        # of `self.log.append(x)` what is read is self.log, not its method
+        # `self.log.append(x)` reads `self.log`, not the method.
         for part in (node.func.value, *node.args, *(keyword.value for keyword in node.keywords)):
-            yield from _read_in(part)
+            yield from _expressions_read(part)
         return
     if isinstance(node, ast.Attribute | ast.Subscript | ast.Name):
         yield node
         while isinstance(node, ast.Attribute | ast.Subscript):
             if isinstance(node, ast.Subscript):
-                yield from _read_in(node.slice)
+                yield from _expressions_read(node.slice)
             node = node.value
         return
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.stmt):
-            yield from _read_in(child)
+            yield from _expressions_read(child)

@@ -1,4 +1,4 @@
-"""The source text of an expression as an explanation prints it, with names replaced by what they stand for."""
+"""Printing of an expression's source for explanations, with names replaced by their values or arguments."""
 
 from __future__ import annotations
 
@@ -8,84 +8,87 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from quorate.data.trace import Place
+from quorate.data.trace import StatePath
 
 PRECEDENCE = (ast.Lambda, ast.IfExp, ast.Or, ast.And, ast.Not, ast.Compare, ast.BinOp, ast.USub, ast.Attribute)
 """Python's operators, lowest precedence first. All binary operators count as one."""
 
 
 @dataclass(frozen=True)
-class ExplainedText:
-    """How the source of one file reads in the explanation: loop variables as their values, parameters as the caller
-    wrote them, enum members by their name alone. `places` are the parameters that are given a place of the state."""
+class SourcePrinter:
+    """A printer for the expressions of one source file.
+
+    `names` maps loop variables to their values and parameters to the caller's argument source. `locations` maps
+    parameters to the state locations passed for them. Enum members are printed without their class.
+    """
 
     path: str
     names: Mapping[str, str]
-    places: Mapping[str, Place] = field(default_factory=dict)
+    locations: Mapping[str, StatePath] = field(default_factory=dict)
 
-    def bound(self, more: Mapping[str, str]) -> ExplainedText:
-        places = {name: place for name, place in self.places.items() if name not in more}
-        return ExplainedText(self.path, {**self.names, **more}, places)
+    def with_names(self, names: Mapping[str, str]) -> SourcePrinter:
+        locations = {name: location for name, location in self.locations.items() if name not in names}
+        return SourcePrinter(self.path, {**self.names, **names}, locations)
 
-    def without(self, names: set[str]) -> ExplainedText:
-        """Return a copy that leaves these names as they are, because they were bound again."""
+    def without(self, names: set[str]) -> SourcePrinter:
+        """Return a copy that no longer substitutes these names, because they were rebound."""
         texts = {name: text for name, text in self.names.items() if name not in names}
-        return ExplainedText(self.path, texts, {name: one for name, one in self.places.items() if name not in names})
+        return SourcePrinter(self.path, texts, {name: loc for name, loc in self.locations.items() if name not in names})
 
-    def of(self, node: ast.expr) -> str:
-        """The source of an expression, on one line."""
+    def format(self, node: ast.expr) -> str:
+        """Return the source of an expression on one line, with the substitutions applied."""
         if getattr(node, "is_sourceless", False):
             return re.sub(r"(?<![\w.])\w+", lambda name: self.names.get(name[0], name[0]), ast.unparse(node))
         lines = [linecache.getline(self.path, number).encode() for number in range(node.lineno, _end(node)[0] + 1)]
         pieces, (line, column) = [], (node.lineno, node.col_offset)
-        for part, text in sorted(self._replaced(node), key=lambda found: (found[0].lineno, found[0].col_offset)):
-            pieces += [_between(lines, node.lineno, (line, column), (part.lineno, part.col_offset)), text]
+        for part, text in sorted(self._substitutions(node), key=lambda pair: (pair[0].lineno, pair[0].col_offset)):
+            pieces += [_source_between(lines, node.lineno, (line, column), (part.lineno, part.col_offset)), text]
             line, column = _end(part)
-        pieces.append(_between(lines, node.lineno, (line, column), _end(node)))
+        pieces.append(_source_between(lines, node.lineno, (line, column), _end(node)))
         return " ".join("".join(pieces).split()).replace("( ", "(").replace(" )", ")")
 
-    def _replaced(self, node: ast.AST, parent: ast.AST | None = None) -> Iterator[tuple[ast.expr, str]]:
+    def _substitutions(self, node: ast.AST, parent: ast.AST | None = None) -> Iterator[tuple[ast.expr, str]]:
         if isinstance(node, ast.Name) and node.id in self.names:
             text = self.names[node.id]
             yield node, text if parent is None else as_operand(text, parent)
         elif isinstance(node, ast.GeneratorExp | ast.ListComp | ast.SetComp):
-            # only the first iterable is evaluated outside the scope of the loop variables
+            # Only the first iterable is evaluated outside the scope of the loop variables.
             first, *rest = node.generators
-            yield from self._replaced(first.iter)
+            yield from self._substitutions(first.iter)
             inner = self.without(loop_variables(node.generators))
             for child in (node.elt, *first.ifs, *rest):
-                yield from inner._replaced(child)
-        elif isinstance(node, ast.Attribute) and _is_member(node):
+                yield from inner._substitutions(child)
+        elif isinstance(node, ast.Attribute) and _is_enum_member(node):
             yield node, node.attr
         else:
             for child in ast.iter_child_nodes(node):
-                yield from self._replaced(child, node)
+                yield from self._substitutions(child, node)
 
 
 def _end(node: ast.expr) -> tuple[int, int]:
     return node.end_lineno or node.lineno, node.end_col_offset or node.col_offset
 
 
-def _between(lines: list[bytes], first: int, start: tuple[int, int], stop: tuple[int, int]) -> str:
-    """The text between two positions, without comments."""
-    found = []
+def _source_between(lines: list[bytes], first_line: int, start: tuple[int, int], stop: tuple[int, int]) -> str:
+    """Return the source between two (line, column) positions, without comments."""
+    pieces = []
     for number in range(start[0], stop[0] + 1):
-        line = lines[number - first]
+        line = lines[number - first_line]
         low = start[1] if number == start[0] else 0
         text = line[low : stop[1]] if number == stop[0] else line[low:].split(b"  #")[0]
-        found.append(text.decode())
-    return "\n".join(found)
+        pieces.append(text.decode())
+    return "\n".join(pieces)
 
 
-def _is_member(node: ast.Attribute) -> bool:
-    """True if this is `m.Role.LEADER`: a member of a class, written in capitals."""
+def _is_enum_member(node: ast.Attribute) -> bool:
+    """Return True if an attribute is capitalized like an enum member, as in `m.Role.LEADER`."""
     inner = node.value
     owner = inner.attr if isinstance(inner, ast.Attribute) else inner.id if isinstance(inner, ast.Name) else ""
     return owner[:1].isupper() and node.attr.isupper()
 
 
 def _precedence(node: ast.AST) -> int:
-    """The position of a node's operator in `PRECEDENCE`; an atom comes after all of them."""
+    """Return the index of a node's operator in `PRECEDENCE`. Atoms rank above all operators."""
     operator = node.op if isinstance(node, ast.BoolOp | ast.UnaryOp) else node
     return PRECEDENCE.index(type(operator)) if type(operator) in PRECEDENCE else len(PRECEDENCE)
 
@@ -96,9 +99,9 @@ def as_operand(text: str, operator: ast.AST) -> str:
     try:
         node = ast.parse(text, mode="eval").body
     except (SyntaxError, ValueError):
-        # the printed form of a value
+        # The text is a printed value, not Python source.
         return text
-    # an expression that is parenthesized already starts after the opening parenthesis
+    # An expression that is already parenthesized starts after column 0.
     inner, is_enclosed = _precedence(node), node.col_offset > 0
     may_chain = isinstance(operator, ast.BoolOp | ast.UnaryOp | ast.Attribute)
     is_safe = inner > outer or (inner == outer and may_chain) or len(PRECEDENCE) in (inner, outer)
@@ -107,4 +110,4 @@ def as_operand(text: str, operator: ast.AST) -> str:
 
 def loop_variables(generators: Iterable[ast.comprehension]) -> set[str]:
     """Return the names that the generators of a comprehension bind."""
-    return {node.id for one in generators for node in ast.walk(one.target) if isinstance(node, ast.Name)}
+    return {node.id for clause in generators for node in ast.walk(clause.target) if isinstance(node, ast.Name)}

@@ -1,4 +1,4 @@
-"""Steps that are taken though a `require` forbids them: what would come of them says what somebody meant."""
+"""Execution of a step with its `require` guards ignored, to find out what a blocked step would have done."""
 
 from __future__ import annotations
 
@@ -6,26 +6,26 @@ from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any
 
-from quorate.language.actions import Action, Disabled, require
+from quorate.language.actions import Action, StepDisabled, require
 from quorate.language.model import Model
 from quorate.language.state import State
 
 
-def with_other(body: Callable[..., None], require_instead: Callable[..., None]) -> Callable[..., None]:
-    """The body of an action with another function in the place of `require`."""
+def replace_require(body: Callable[..., None], replacement: Callable[..., None]) -> Callable[..., None]:
+    """Return a copy of an action body that calls `replacement` instead of `require`."""
     if not isinstance(body, FunctionType):
         return body
-    space = body.__globals__
-    others = {name: require_instead for name, value in space.items() if value is require}
-    return FunctionType(body.__code__, {**space, **others}, body.__name__, body.__defaults__, body.__closure__)
+    env = body.__globals__
+    overrides = {name: replacement for name, value in env.items() if value is require}
+    return FunctionType(body.__code__, {**env, **overrides}, body.__name__, body.__defaults__, body.__closure__)
 
 
-def forced(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> State | None:
-    """The state that a step would lead to if nothing forbade it; None if it fails all the same. `arguments` and
-    `before` are as `Model.choices` gives them."""
-    working = model._begun(before, arguments)
+def force_step(model: Model, action: Action, arguments: Mapping[str, Any], before: State) -> State | None:
+    """Return the successor that a step would have without its guards, or None if it still fails. `arguments` and
+    `before` come from `Model.choices`."""
+    working = model._begin_step(before, arguments)
     try:
-        with_other(action.body, lambda *_: None)(working, **arguments)
-        return model._state(working._working)
-    except (Disabled, Exception):  # noqa: BLE001 - there is more that keeps it from happening
+        replace_require(action.body, lambda *_: None)(working, **arguments)
+        return model._make_state(working._working)
+    except (StepDisabled, Exception):  # noqa: BLE001 - something other than a guard prevents the step
         return None

@@ -1,4 +1,4 @@
-"""A run of a model as native Python takes it, from which a trace is made."""
+"""A finite execution of a model in native Python, from which traces are built."""
 
 from __future__ import annotations
 
@@ -11,52 +11,51 @@ from quorate.language.state import State, Transition
 
 
 @dataclass(frozen=True)
-class Run:
-    """The state that a run begins in, and its steps, each with the state that it leads to.
+class Execution:
+    """An initial state and a sequence of transitions, each of which holds its successor state.
 
-    `guesses` are the numbers of the steps that nobody reported, of a run that explains what real code did.
+    In conformance checking, `inferred` holds the 1-based numbers of the steps that the real code did not report.
     """
 
     start: State
     steps: Sequence[Transition] = ()
-    guesses: frozenset[int] = frozenset()
+    inferred: frozenset[int] = frozenset()
 
     @functools.cached_property
     def states(self) -> tuple[State, ...]:
-        """All states, one more than steps."""
+        """The initial state, followed by the successor state of each step."""
         return (self.start, *(step.state for step in self.steps if step.state is not None))
 
     @property
-    def last(self) -> State:
-        """The state that it has come to."""
+    def last_state(self) -> State:
         state = self.steps[-1].state if self.steps else self.start
         assert state is not None
         return state
 
-    def latest(self, count: int) -> list[State]:
-        """The last states, at most so many."""
-        begins = [self.start] if len(self.steps) < count else []
-        return [*begins, *(step.state for step in self.steps[-count:] if step.state is not None)]
+    def last_states(self, count: int) -> list[State]:
+        """Return up to `count` of the most recent states, oldest first."""
+        initial = [self.start] if len(self.steps) < count else []
+        return [*initial, *(step.state for step in self.steps[-count:] if step.state is not None)]
 
-    def then(self, *steps: Transition) -> Run:
-        """The run with further steps."""
-        known = self.steps if isinstance(self.steps, _Shared) else _Shared(list(self.steps), len(self.steps))
-        return Run(self.start, known.then(steps), self.guesses)
+    def extended(self, *steps: Transition) -> Execution:
+        """Return a new execution with `steps` appended."""
+        shared = self.steps if isinstance(self.steps, _SharedSteps) else _SharedSteps(list(self.steps), len(self.steps))
+        return Execution(self.start, shared.extended(steps), self.inferred)
 
 
-class _Shared(Sequence[Transition]):
-    """Steps that a run has in common with longer ones: where a run grows step by step, none is copied."""
+class _SharedSteps(Sequence[Transition]):
+    """A prefix of a step list that is shared with longer executions, so that appending does not copy it."""
 
     __slots__ = ("_count", "_steps")
 
     def __init__(self, steps: list[Transition], count: int) -> None:
         self._steps, self._count = steps, count
 
-    def then(self, more: Sequence[Transition]) -> _Shared:
-        """These steps, and more. Only where another run went on from here already they are copied."""
+    def extended(self, new_steps: Sequence[Transition]) -> _SharedSteps:
+        """Return a longer prefix. The list is copied only if another execution has already extended this one."""
         steps = self._steps if len(self._steps) == self._count else self._steps[: self._count]
-        steps += more
-        return _Shared(steps, len(steps))
+        steps += new_steps
+        return _SharedSteps(steps, len(steps))
 
     def __len__(self) -> int:
         return self._count
@@ -68,8 +67,8 @@ class _Shared(Sequence[Transition]):
     def __getitem__(self, index: slice) -> Sequence[Transition]: ...
 
     def __getitem__(self, index: int | slice) -> Transition | Sequence[Transition]:
-        places = range(self._count)[index]
-        return self._steps[places] if isinstance(places, int) else [self._steps[place] for place in places]
+        indices = range(self._count)[index]
+        return self._steps[indices] if isinstance(indices, int) else [self._steps[i] for i in indices]
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Sequence) and tuple(self) == tuple(other)

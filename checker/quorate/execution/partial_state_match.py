@@ -1,4 +1,4 @@
-"""Compares what is seen of a program with a state of its model: plain JSON, and only in part."""
+"""Matching of a partial JSON observation of a program against a state of its model."""
 
 from __future__ import annotations
 
@@ -8,77 +8,76 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from quorate.data.trace import Data
-from quorate.data.trace_values import Fields, fields_of, plain
+from quorate.data.trace_values import FieldDict, message_fields, to_python
 
 
 def mismatches(data: Mapping[str, Data], observed: Mapping[str, Any]) -> Iterator[str]:
-    """The names in `observed` whose value is not the one in `data`: names that it does not mention may have any.
+    """Yield the names in `observed` whose values do not match `data`. Names that it omits may have any value.
 
-    `data` is in data form (see `quorate.data.trace`). What is seen is plain JSON: a map is an object with the keys
-    that are known (`{"s1": 3}`), a record or message an object with the fields that are known, a set or bag a list in
-    any order, an enum member or node its name. The data form itself is understood too.
+    `data` is in data form (see `quorate.data.trace`). `observed` is in data form or plain JSON. In JSON, a map, record
+    or message is an object with the known keys or fields (`{"s1": 3}`), a set or bag is a list in any order, and an
+    enum member or node is its name.
     """
-    return (name for name, value in observed.items() if name not in data or not fits(data[name], value))
+    return (name for name, value in observed.items() if name not in data or not partially_matches(data[name], value))
 
 
-def fits(data: Data, observed: Any) -> bool:
-    """True if a value is what was seen of it; `...` was not seen."""
+def partially_matches(data: Data, observed: Any) -> bool:
+    """Return True if a value is consistent with a partial observation of it. `...` matches any value."""
     if observed is ...:
         return True
-    observed = simple(observed)
+    observed = normalize_observation(observed)
     match data:
         case {"#map": list(pairs), **rest} if not rest:
-            known = {str(key): value for key, value in pairs}
+            entries = {str(key): value for key, value in pairs}
             return isinstance(observed, Mapping) and not any(
-                mismatches(known, {str(key): value for key, value in observed.items()})
+                mismatches(entries, {str(key): value for key, value in observed.items()})
             )
         case {"#set": list(items), **rest} | {"#bag": list(items), **rest} if not rest:
-            return isinstance(observed, list | tuple | set | frozenset) and _as_bags(items, list(observed))
+            return isinstance(observed, list | tuple | set | frozenset) and _match_unordered(items, list(observed))
         case {"tag": str(tag), "value": dict(fields), **rest} if not rest:
             if not isinstance(observed, Mapping) or observed.get("tag", tag) != tag:
                 return False
-            return not any(mismatches(fields, fields_of(observed, fields.keys())))
+            return not any(mismatches(fields, message_fields(observed, fields.keys())))
         case dict():
             return isinstance(observed, Mapping) and not any(mismatches(data, observed))
         case list():
-            same = isinstance(observed, list | tuple) and len(data) == len(observed)
-            return same and all(fits(one, other) for one, other in zip(data, observed, strict=True))
+            same_size = isinstance(observed, list | tuple) and len(data) == len(observed)
+            return same_size and all(partially_matches(item, seen) for item, seen in zip(data, observed, strict=True))
         case _:
-            # 1 is not True, though Python says so
+            # Compare the types too, because 1 == True in Python.
             return type(data) is type(observed) and bool(data == observed)
 
 
-def differences(name: str, data: Data, observed: Any) -> Iterator[tuple[str, Any, Any]]:
-    """The parts in which a value is not as it was seen: their names, such as `busy[w1]`, what was seen, and the value.
-    Both are plain Python."""
-    observed, parts = simple(observed), dict[str, tuple[str, Data]]()
+def mismatched_parts(name: str, data: Data, observed: Any) -> Iterator[tuple[str, Any, Any]]:
+    """Yield (path, observed, actual), with plain Python values, for each part such as `busy[w1]` that mismatches."""
+    observed, parts = normalize_observation(observed), dict[str, tuple[str, Data]]()
     match data:
         case {"#map": list(pairs), **rest} if not rest:
             parts = {str(key): (f"{name}[{key}]", value) for key, value in pairs}
         case dict() if not data.keys() & {"#set", "#bag", "tag"}:
             parts = {key: (f"{name}.{key}", value) for key, value in data.items()}
     if not isinstance(observed, Mapping) or not {str(key) for key in observed} <= parts.keys():
-        yield name, plain(observed), plain(data)
+        yield name, to_python(observed), to_python(data)
         return
     for key, value in observed.items():
-        part, own = parts[str(key)]
-        if not fits(own, value):
-            yield from differences(part, own, value)
+        path, actual = parts[str(key)]
+        if not partially_matches(actual, value):
+            yield from mismatched_parts(path, actual, value)
 
 
-def simple(observed: Any) -> Any:
-    """Anything that was seen as plain JSON, be it in data form or as `quorate.data.trace_values` gives it."""
+def normalize_observation(observed: Any) -> Any:
+    """Convert the outermost level of a value in data form, or from `quorate.data.trace_values`, to plain JSON."""
     if observed.__class__ is dict and len(observed) > 1:
-        # a message most often
+        # Fast path, mostly for messages.
         return observed
     match observed:
         case str():
             return str(observed)
         case enum.Enum():
             return observed.name
-        case Fields():
-            kind = getattr(observed, "tag", None)
-            return ({} if kind is None else {"tag": kind}) | dict(observed)
+        case FieldDict():
+            tag = getattr(observed, "tag", None)
+            return ({} if tag is None else {"tag": tag}) | dict(observed)
         case {"#map": list(pairs), **rest} if not rest:
             return {str(key): value for key, value in pairs}
         case {"#set": list(items), **rest} | {"#bag": list(items), **rest} if not rest:
@@ -86,21 +85,21 @@ def simple(observed: Any) -> Any:
     return observed
 
 
-def _as_bags(items: list[Data], observed: list[Any]) -> bool:
-    """True if each item can be given to something that was seen, one to one."""
+def _match_unordered(items: list[Data], observed: list[Any]) -> bool:
+    """Return True if the items can be matched one-to-one with the observations."""
     if len(items) != len(observed):
         return False
     if not observed:
         return True
     first, *others = observed
-    rests = ((item, items[:number] + items[number + 1 :]) for number, item in enumerate(items))
-    return any(fits(item, first) and _as_bags(rest, others) for item, rest in rests)
+    candidates = ((item, items[:i] + items[i + 1 :]) for i, item in enumerate(items))
+    return any(partially_matches(item, first) and _match_unordered(rest, others) for item, rest in candidates)
 
 
-def as_key(observed: Any) -> bytes | str:
-    """The same for what is seen twice, and for nothing that differs in what it fits: a key for what was found out."""
+def observation_key(observed: Any) -> bytes | str:
+    """Return a cache key that two observations share only if they match the same values."""
     try:
-        # in version 0 equal values are equal bytes
+        # Version 0 has no back-references, so equal values serialize to equal bytes.
         return marshal.dumps(observed, 0)
     except ValueError:
         return repr(observed)

@@ -1,7 +1,7 @@
-"""Who takes part in a run: the nodes of a model, on which of them a step happens, and what messages it takes and sends.
+"""Conversion of an execution to a trace, inferring the node that takes each step and the messages involved.
 
-A model need not say any of it. Identities that stand for mere values (`Value = Node(2)`, which no variable is kept
-for) are no participants.
+Models need not declare their participants. A node type that only represents values (`Value = Node(2)`, with no variable
+indexed by it) is not a participant.
 """
 
 from __future__ import annotations
@@ -10,122 +10,123 @@ from collections.abc import Iterator
 from typing import Any
 
 from quorate.data.trace import Fault, StepData, Trace
-from quorate.execution.explain_property import Reason, because
-from quorate.execution.native_run import Run
+from quorate.execution.explain_property import Reason, with_explanation
+from quorate.execution.native_run import Execution
 from quorate.execution.process_replay import replay_processes
-from quorate.execution.property_read_set import with_claim
+from quorate.execution.property_read_set import with_property_info
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
-from quorate.language.state import Transition, data_of
-from quorate.language.timers import lets_time_pass
-from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, OptionType, Type, losses, node_types
+from quorate.language.state import Transition, value_to_data
+from quorate.language.timers import is_generated_tick
+from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, OptionType, Type, loss_actions, node_types
 
-ADDRESSEES = ("dst", "to", "receiver", "recipient", "target")
-"""The fields of a message that say whom it is for."""
+RECIPIENT_FIELDS = ("dst", "to", "receiver", "recipient", "target")
+"""The message fields that may name the recipient."""
 
 
 class Participants:
-    """The nodes of a model that take part in its runs.
+    """The nodes that take part in a model's executions, and a builder of traces that attribute steps to them.
 
-    They are the values of each node type that messages go from or to (`src`, `dst`), and of each that acts and has a
-    variable of its own (`Map(Server, …)`). Where there is neither, they are those that an action is taken by. A party
-    always takes part; if there is only one, a step that happens at no node is its own.
+    A node type takes part if it sends or receives messages (`src`, `dst`), or if it is an action argument and indexes a
+    variable (`Map(Server, …)`). If no type qualifies, all node types among the action arguments do. A party always
+    takes part; a sole party also owns the steps that belong to no node.
     """
 
     def __init__(self, model: Model) -> None:
         self._model = model
-        self._types = _node_types(model)
-        self._ticks = [action.name for action in model.actions if lets_time_pass(action)]
-        # these are taken by the node that the process belongs to
-        processes = [one for one in model._declared.values() if isinstance(one, Process)]
-        self._of_processes = {step for one in processes if one.arguments for step in one.steps}
+        self._types = _participant_types(model)
+        self._ticks = [action.name for action in model.actions if is_generated_tick(action)]
+        # These steps belong to the node that runs the process.
+        processes = [process for process in model._declared.values() if isinstance(process, Process)]
+        self._process_steps = {step for process in processes if process.arguments for step in process.steps}
         names = [kind.label(index) for kind in self._types for index in range(kind.n)]
-        self._shared = {name for name in names if names.count(name) > 1}
-        self.lanes = tuple(self._name(value) for kind in self._types for value in kind.values())
+        self._ambiguous_names = {name for name in names if names.count(name) > 1}
+        self.lanes = tuple(self._node_name(value) for kind in self._types for value in kind.values())
 
-    def step(self, taken: Transition, *, is_guess: bool = False) -> StepData:
-        """A native step as that of a trace."""
-        assert taken.state is not None
-        received = next(iter(taken.arguments.values())) if self._receives(taken.action) else None
-        failure = self._failure(taken.action)
+    def step_data(self, step: Transition, *, is_guess: bool = False) -> StepData:
+        assert step.state is not None
+        received = next(iter(step.arguments.values())) if self._consumes_message(step.action) else None
+        failure = self._fault_kind(step.action)
         return StepData(
-            taken.action,
-            {name: data_of(value) for name, value in taken.arguments.items()},
-            taken.state.to_data(),
-            # a message that the network drops or doubles is at no node
-            node=None if failure in ("loss", "duplication") else self._node(taken, received) or self._party(taken),
-            received=None if received is None else data_of(received),
-            sent=tuple(data_of(message) for message in taken.sent),
+            step.action,
+            {name: value_to_data(value) for name, value in step.arguments.items()},
+            step.state.to_data(),
+            # Losing or duplicating a message happens in the network, not at a node.
+            node=None
+            if failure in ("loss", "duplication")
+            else self._acting_node(step, received) or self._sole_party(step),
+            received=None if received is None else value_to_data(received),
+            sent=tuple(value_to_data(message) for message in step.sent),
             failure="duplication" if failure == "repeat" else failure,
-            is_tick=taken.action in self._ticks,
+            is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=taken.title,
+            title=step.title,
         )
 
     def trace(
         self,
         kind: str,
         name: str | None,
-        run: Run,
+        run: Execution,
         fault: Fault | None = None,
         reason: Reason | None = None,
         loop: int | None = None,
     ) -> Trace:
-        """A run as a trace, with the `reason` why it is a failure; `name` is that of a property."""
+        """Convert an execution to a trace. `name` is the property concerned, and `reason` explains its violation."""
         replay_processes(self._model, run)
-        taken = (self.step(step, is_guess=number in run.guesses) for number, step in enumerate(run.steps, 1))
-        steps = StepData(None, {}, run.start.to_data()), *taken
+        converted = (self.step_data(step, is_guess=number in run.inferred) for number, step in enumerate(run.steps, 1))
+        steps = StepData(None, {}, run.start.to_data()), *converted
         model, parameters = type(self._model).__name__, self._model.parameter_values
         hidden = hidden_variables(self._model)
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)
-        return with_claim(because(trace, reason), self._model)
+        return with_property_info(with_explanation(trace, reason), self._model)
 
-    def _name(self, value: NodeValue) -> str:
-        """The name of a node; where another type has the same one, with that of its type before it."""
-        return f"{value._type.describe()} {value!r}" if repr(value) in self._shared else repr(value)
+    def _node_name(self, value: NodeValue) -> str:
+        """Return a node's name, prefixed with its type if a node of another type has the same name."""
+        return f"{value._type.describe()} {value!r}" if repr(value) in self._ambiguous_names else repr(value)
 
-    def _party(self, taken: Transition) -> str | None:
-        """The one party of the model, for a step that is at no node."""
+    def _sole_party(self, step: Transition) -> str | None:
+        """Return the model's sole party as the owner of a step without a node, unless it is a fault or a tick."""
         parties = [kind for kind in self._types if kind.is_party]
-        is_own = len(parties) == 1 and self._failure(taken.action) is None and taken.action not in self._ticks
-        return self._name(parties[0].unrank(0)) if is_own else None
+        owns = len(parties) == 1 and self._fault_kind(step.action) is None and step.action not in self._ticks
+        return self._node_name(parties[0].unrank(0)) if owns else None
 
-    def _node(self, taken: Transition, received: Any) -> str | None:
-        """Whom a step happens on: whom its message is for, or who sends one, or the first node among its arguments."""
-        addressed = [] if received is None else [getattr(received, name, None) for name in ADDRESSEES]
-        senders = {getattr(message, "src", None) for message in taken.sent}
-        if received is None and len(senders) == 1 and taken.action not in self._of_processes:
-            addressed += senders
-        for value in [*addressed, *taken.arguments.values()]:
+    def _acting_node(self, step: Transition, received: Any) -> str | None:
+        """Return the node that takes a step: the recipient, else the sole sender, else the first node argument."""
+        candidates = [] if received is None else [getattr(received, name, None) for name in RECIPIENT_FIELDS]
+        senders = {getattr(message, "src", None) for message in step.sent}
+        if received is None and len(senders) == 1 and step.action not in self._process_steps:
+            candidates += senders
+        for value in [*candidates, *step.arguments.values()]:
             if isinstance(value, NodeValue) and value._type in self._types:
-                return self._name(value)
+                return self._node_name(value)
         return None
 
-    def _receives(self, name: str) -> bool:
-        """True if a step by this name takes a message: a `@receive`, or the network that loses one."""
+    def _consumes_message(self, name: str) -> bool:
+        """Return True if the named action consumes a message: a `@receive` handler, or a message loss."""
         action = next((action for action in self._model.actions if action.name == name), None)
         return action is None or action.message is not None
 
-    def _failure(self, name: str) -> str | None:
-        """Which fault of the environment a step by this name is."""
-        return "loss" if name in losses(self._model.variables) else type(self._model).fault_actions.get(name)
+    def _fault_kind(self, name: str) -> str | None:
+        """Return the kind of environment fault that the named action injects, or None for an ordinary action."""
+        return "loss" if name in loss_actions(self._model.variables) else type(self._model).fault_actions.get(name)
 
 
-def _node_types(model: Model) -> list[NodeType]:
-    """The node types whose values take part, in the order of their declaration."""
+def _participant_types(model: Model) -> list[NodeType]:
+    """Return the node types that take part in executions, in declaration order."""
     declared = node_types(model.types.values())
-    kept = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
-    kept += [model._resolver.type(kind) for kind in getattr(type(model), "_client_types", ())]
-    ends, acting = list(_ends(model)), list(_acting(model))
-    found = [kind for kind in declared if kind in ends or (kind in kept and kind in acting)]
-    if all(kind.is_party for kind in found):
-        found = [kind for kind in declared if kind in acting]
-    return [kind for kind in declared if kind.is_party or kind in found]
+    stateful = [kind.key_type for kind in model.variables.values() if isinstance(kind, MapType)]
+    stateful += [model._resolver.type(kind) for kind in getattr(type(model), "_client_types", ())]
+    endpoints, acting = list(_endpoint_types(model)), list(_argument_types(model))
+    selected = [kind for kind in declared if kind in endpoints or (kind in stateful and kind in acting)]
+    if all(kind.is_party for kind in selected):
+        selected = [kind for kind in declared if kind in acting]
+    return [kind for kind in declared if kind.is_party or kind in selected]
 
 
-def _ends(model: Model) -> Iterator[Type]:
-    """The types that messages go from or to."""
+def _endpoint_types(model: Model) -> Iterator[Type]:
+    """Yield the types of the `src` and `dst` fields of all messages."""
     for network in model.variables.values():
         if isinstance(network, NetworkType):
             for message in network.messages:
@@ -135,7 +136,6 @@ def _ends(model: Model) -> Iterator[Type]:
                         yield kind.of if isinstance(kind, OptionType) else kind
 
 
-def _acting(model: Model) -> Iterator[Type]:
-    """The types of the nodes among the arguments of steps."""
+def _argument_types(model: Model) -> Iterator[Type]:
     for action in model.actions:
         yield from action.arguments.values()

@@ -1,5 +1,4 @@
-"""A recorded behaviour taken again, step by step, by native Python: the actions are those recorded, the states are what
-they lead to now."""
+"""Step-by-step native replay of a recorded trace: the actions are as recorded, and the states are recomputed."""
 
 from __future__ import annotations
 
@@ -11,36 +10,36 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
-from quorate.execution.explain_step import Attempt, attempt
-from quorate.execution.native_run import Run
-from quorate.execution.state_estimation import StepPattern, steps_like
+from quorate.execution.explain_step import Attempt, attempt_step
+from quorate.execution.native_run import Execution
+from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
-from quorate.language.parsing.values import as_meant
-from quorate.language.state import State, data_of
-from quorate.language.types import losses
+from quorate.language.parsing.values import coerce_or_keep
+from quorate.language.state import State, value_to_data
+from quorate.language.types import loss_actions
 
-MOST_RUNS = 1_000
-"""The most runs that are followed side by side, where a step may lead to several states."""
-
-
-def agrees(recorded: Mapping[str, Data], found: Mapping[str, Data]) -> bool:
-    """True if two states in data form are the same in the variables that both have."""
-    return all(same(value, found[name]) for name, value in recorded.items() if name in found)
+MAX_RUNS = 1_000
+"""The maximum number of executions tracked in parallel when a recorded step has several successors."""
 
 
-def same(one: Data, other: Data) -> bool:
-    """True if two values in data form are equal; sets, bags and maps are so in any order.
+def states_agree(recorded: Mapping[str, Data], actual: Mapping[str, Data]) -> bool:
+    """Return True if two states, or argument mappings, in data form are equal on the names that both have."""
+    return all(data_equal(value, actual[name]) for name, value in recorded.items() if name in actual)
 
-    >>> same({"#set": [1, 2]}, {"#set": [2, 1]})
+
+def data_equal(left: Data, right: Data) -> bool:
+    """Return True if two values in data form are equal, ignoring the order within sets, bags and maps.
+
+    >>> data_equal({"#set": [1, 2]}, {"#set": [2, 1]})
     True
     """
-    return one == other or _canonical(one) == _canonical(other)
+    return left == right or _canonical(left) == _canonical(right)
 
 
 def _canonical(value: Data) -> Hashable:
     match value:
         case {"tag": str(tag), "value": dict(fields), **rest} if not fields and not rest:
-            # other tools do not tell a message without fields from an enum member
+            # Other tools do not distinguish a message without fields from an enum member.
             return _canonical(tag)
         case {"#set": list(items)} | {"#bag": list(items)} | {"#map": list(items)}:
             return next(iter(value)), frozenset(Counter(map(_canonical, items)).items())
@@ -54,94 +53,93 @@ def _canonical(value: Data) -> Hashable:
             return str(type(value)), value
 
 
-def in_words_of(model: Model, recorded: Trace) -> Trace:
-    """A trace that another tool wrote, with its values as the model has them, such as a node for `s1_OF_SERVER`.
-
-    Steps that the model does not know by their names are without one: those are looked for that lead from state to
-    state.
-    """
-    names = {action.name for action in model.actions} | losses(model.variables).keys()
+def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
+    """Convert the values in another tool's trace to the model's, such as `s1_OF_SERVER` to a node. Action names that
+    the model lacks become None, so that replay accepts any step that reaches the recorded state."""
+    names = {action.name for action in model.actions} | loss_actions(model.variables).keys()
     steps = []
     for step in recorded.steps:
         state = {
-            name: as_meant(model.variables[name], value) if name in model.variables else value
+            name: coerce_or_keep(model.variables[name], value) if name in model.variables else value
             for name, value in step.state.items()
         }
-        known = step.action in names
-        steps.append(replace(step, state=state, action=step.action if known else None))
+        is_known = step.action in names
+        steps.append(replace(step, state=state, action=step.action if is_known else None))
     return replace(recorded, steps=tuple(steps))
 
 
-def beginnings(model: Model, first: StepData) -> list[Run]:
-    """The runs of one state: from the initial states that agree with a recorded one, or from all if none does."""
+def initial_executions(model: Model, first: StepData) -> list[Execution]:
+    """Return an empty execution for each initial state that agrees with the recorded one, or for all if none does."""
     try:
         recorded = model.state_from_data(first.state)
     except UsageError:
-        # it has other variables
+        # The recorded state has different variables.
         recorded = None
-    made = []
+    initial = []
     for step in model.initial_transitions():
-        if step.state is not None and dropped_by(model, step.state) is None:
+        if step.state is not None and violated_constraint(model, step.state) is None:
             if step.state == recorded:
-                return [Run(recorded)]
-            made.append(step.state)
-    agreeing = [] if recorded is not None else [s for s in made if agrees(first.state, s.to_data())]
-    return list(map(Run, list(dict.fromkeys(agreeing or made))[:MOST_RUNS]))
+                return [Execution(recorded)]
+            initial.append(step.state)
+    agreeing = [] if recorded is not None else [s for s in initial if states_agree(first.state, s.to_data())]
+    return list(map(Execution, list(dict.fromkeys(agreeing or initial))[:MAX_RUNS]))
 
 
-def advance(model: Model, runs: Sequence[Run], recorded: StepData) -> list[Run]:
-    """The runs after one step more, as recorded; only those that agree with the recorded state, if any does.
+def advance_executions(model: Model, runs: Sequence[Execution], recorded: StepData) -> list[Execution]:
+    """Extend executions by a recorded step, keeping only those that agree with the recorded state if any does.
 
-    Where no action is recorded, a step is one to the recorded state.
+    If no action was recorded, any step that reaches the recorded state matches.
     """
 
-    def lasts(state: State) -> bool:
-        fits = recorded.action is not None or agrees(recorded.state, state.to_data())
-        return fits and dropped_by(model, state) is None
+    def accepts(state: State) -> bool:
+        matches = recorded.action is not None or states_agree(recorded.state, state.to_data())
+        return matches and violated_constraint(model, state) is None
 
-    known = StepPattern(recorded.action, partial(_agree, {} if recorded.action is None else recorded.arguments), lasts)
-    found: dict[tuple[int, State], Run] = {}
-    for number, run in enumerate(runs):
-        for step in steps_like(model, run.last, known):
+    pattern = StepPattern(
+        recorded.action, partial(_same_args, {} if recorded.action is None else recorded.arguments), accepts
+    )
+    unique: dict[tuple[int, State], Execution] = {}
+    for index, run in enumerate(runs):
+        for step in matching_steps(model, run.last_state, pattern):
             assert step.state is not None
-            # of steps that lead to the same state one is enough
-            found.setdefault((number, step.state), run.then(step))
-    made = list(found.values())
-    return ([run for run in made if agrees(recorded.state, run.last.to_data())] or made)[:MOST_RUNS]
+            # Keep one step per successor state.
+            unique.setdefault((index, step.state), run.extended(step))
+    longer = list(unique.values())
+    return ([run for run in longer if states_agree(recorded.state, run.last_state.to_data())] or longer)[:MAX_RUNS]
 
 
-def _agree(recorded: Mapping[str, Data], arguments: Mapping[str, Any]) -> bool:
-    return agrees(recorded, {name: data_of(value) for name, value in arguments.items()})
+def _same_args(recorded: Mapping[str, Data], arguments: Mapping[str, Any]) -> bool:
+    return states_agree(recorded, {name: value_to_data(value) for name, value in arguments.items()})
 
 
-def dropped_by(model: Model, state: State) -> str | None:
-    """The first constraint that a state violates: the search drops such a state."""
-    return next((one.name for one in model.constraints() if not one(model.at(state))), None)
+def violated_constraint(model: Model, state: State) -> str | None:
+    """Return the name of the first state constraint that a state violates, or None. The search drops such states."""
+    return next((constraint.name for constraint in model.constraints() if not constraint(model.at(state))), None)
 
 
-def attempts(
-    model: Model, runs: Sequence[Run], name: str, arguments: Mapping[str, Data]
-) -> Iterator[tuple[Run, Attempt]]:
-    """What comes of an action with these arguments at the end of each run."""
+def attempt_recorded_step(
+    model: Model, runs: Sequence[Execution], name: str, arguments: Mapping[str, Data]
+) -> Iterator[tuple[Execution, Attempt]]:
+    """Attempt the named action with these arguments at the end of each execution, and yield the results."""
     for run in runs:
         for action in model.actions:
             if action.name == name and action.kind != "init":
-                for chosen, before in model.choices(action, run.last):
-                    if _agree(arguments, chosen):
-                        yield run, attempt(model, action, chosen, before)
+                for chosen, before in model.choices(action, run.last_state):
+                    if _same_args(arguments, chosen):
+                        yield run, attempt_step(model, action, chosen, before)
 
 
-def reaches(model: Model, start: State, goal: Callable[[State], bool], most: int) -> bool | None:
-    """Whether a state that satisfies the goal can be reached; None where a bound, or `most` states, leave that open."""
+def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_states: int) -> bool | None:
+    """Search breadth-first for a goal state. Return None if a bound, a constraint or `max_states` stops the search."""
     seen, queue = {start}, [start]
     for state in queue:
         if goal(state):
             return True
         for step in model.transitions(state):
-            if step.cut or (step.state is not None and dropped_by(model, step.state)):
+            if step.cut or (step.state is not None and violated_constraint(model, step.state)):
                 return None
             if step.state is not None and step.state not in seen:
-                if len(seen) >= most:
+                if len(seen) >= max_states:
                     return None
                 seen.add(step.state)
                 queue.append(step.state)

@@ -1,4 +1,4 @@
-"""Does a saved counterexample still happen? Its actions are taken again by native Python, in the model as it is now."""
+"""Replay of a saved counterexample against the current model, to decide whether it still reproduces."""
 
 from __future__ import annotations
 
@@ -6,283 +6,286 @@ import dataclasses
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from quorate.data.errors import UsageError, nearest
+from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.conformance import NoSuchArguments, NoSuchMessage, StepBlocked
-from quorate.data.reasons.trace_notes import WouldBeExcluded, in_words
-from quorate.data.trace import TEMPORAL, Fault, StepData, Trace
-from quorate.execution.explain_property import Reason, because, explain_property
-from quorate.execution.explain_step import values_at
-from quorate.execution.lasso_evaluation import LassoTruth, may_change, unfair_to
-from quorate.execution.native_run import Run
+from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
+from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
+from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.explain_step import error_values
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, may_change_state
+from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.refinement_check import not_refined
+from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
-    advance,
-    agrees,
-    attempts,
-    beginnings,
-    dropped_by,
-    in_words_of,
-    reaches,
-    same,
+    adapt_foreign_trace,
+    advance_executions,
+    attempt_recorded_step,
+    can_reach,
+    data_equal,
+    initial_executions,
+    states_agree,
+    violated_constraint,
 )
-from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Outcome, Rerun, Still, Undecided
+from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
-from quorate.language.runtime_errors import fault_of
-from quorate.language.state import data_of
-from quorate.language.types import losses
+from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.state import value_to_data
+from quorate.language.types import loss_actions
 
-MOST_STATES = 5_000
-"""The most states that are looked at to see whether a state is out of reach."""
+MAX_STATES = 5_000
+"""The maximum number of states searched to decide whether the goal of a `recoverable` property is reachable."""
 
 
 def rerun(model: Model, recorded: Trace) -> Rerun:
-    """Take the steps of a trace again. The actions and arguments are those recorded, the states what they lead to now.
+    """Replay the actions and arguments of the trace `recorded` in `model`, and report whether it still reproduces.
 
-    Where the model has gained or lost variables, states are compared in those that both have.
+    States are recomputed. If the model has gained or lost variables, only the shared variables are compared.
     """
     if recorded.source is None and recorded.kind == "run":
-        recorded = in_words_of(model, recorded)
+        recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state
     hidden = hidden_variables(model)
     gained = tuple(name for name in model.variables if name not in first and name not in hidden)
     lost = tuple(name for name in first if name not in model.variables)
-    again = _Rerunner(model, recorded)
+    rerunner = _Rerunner(model, recorded)
     if len(lost) == len(first):
-        outcome: Outcome = Undecided(reasons.OtherModel())
+        outcome: RerunOutcome = Undecided(reasons.UnrelatedModel())
     else:
         try:
-            outcome = again.outcome()
-        except _FailedError as failed:
-            outcome = Still(again.trace(failed.run, "fault", None, fault=failed.fault))
+            outcome = rerunner.replay()
+        except _ReplayFaultError as failed:
+            outcome = Still(rerunner.trace(failed.run, "fault", None, fault=failed.fault))
         except _UndecidedError as undecided:
-            outcome = Undecided(undecided.why)
-    divergence = None if isinstance(outcome, Undecided) else _divergence(recorded.steps, outcome.trace.steps)
+            outcome = Undecided(undecided.reason)
+    divergence = None if isinstance(outcome, Undecided) else _first_divergence(recorded.steps, outcome.trace.steps)
     return Rerun(recorded, outcome, gained, lost, divergence)
 
 
-def _divergence(recorded: Sequence[StepData], found: Sequence[StepData]) -> Divergence | None:
-    for number, (old, new) in enumerate(zip(recorded, found, strict=False)):
-        both = [name for name in old.state if name in new.state]
-        differing = tuple(name for name in both if not same(old.state[name], new.state[name]))
+def _first_divergence(recorded: Sequence[StepData], replayed: Sequence[StepData]) -> Divergence | None:
+    for number, (old, new) in enumerate(zip(recorded, replayed, strict=False)):
+        shared = [name for name in old.state if name in new.state]
+        differing = tuple(name for name in shared if not data_equal(old.state[name], new.state[name]))
         if differing:
             return Divergence(number, differing)
     return None
 
 
 class _UndecidedError(Exception):
-    """It cannot be said what comes of the trace."""
+    """The outcome of the replay cannot be determined."""
 
-    def __init__(self, why: reasons.WhyUndecided) -> None:
-        super().__init__(why)
-        self.why = why
+    def __init__(self, reason: reasons.UndecidedReason) -> None:
+        super().__init__(reason)
+        self.reason = reason
 
 
-class _FailedError(Exception):
-    """The model's own text fails at the end of a run."""
+class _ReplayFaultError(Exception):
+    """The model's code raised an error at the end of an execution."""
 
-    def __init__(self, run: Run, fault: Fault) -> None:
+    def __init__(self, run: Execution, fault: Fault) -> None:
         super().__init__(fault.message)
         self.run, self.fault = run, fault
 
 
 class _Rerunner:
-    """Takes the steps of one trace in one model."""
+    """The replay of one recorded trace in one model."""
 
     def __init__(self, model: Model, recorded: Trace) -> None:
         self.model, self.recorded = model, recorded
         declared = (*model.model_properties(), *model.model_lemmas())
-        self.known = {prop.name: prop for prop in declared}
+        self.properties = {prop.name: prop for prop in declared}
 
-    def outcome(self) -> Outcome:
-        watched = self._watched()
-        runs = self._beginnings()
-        if (found := self._seen(watched, runs)) is not None:
-            return found
+    def replay(self) -> RerunOutcome:
+        watched = self._watched_invariants()
+        runs = self._initial_executions()
+        if (violation := self._find_violation(watched, runs)) is not None:
+            return violation
         for number, step in enumerate(self.recorded.steps[1:], start=1):
-            self._refuse_unknown(step.action)
-            further = self._advance(runs, step)
-            if not further:
-                return self._stopped(runs, step, number)
-            runs = further
-            if (found := self._seen(watched, runs)) is not None:
-                return found
-        return self._at_end(runs)
+            self._require_action(step.action)
+            extended = self._advance(runs, step)
+            if not extended:
+                return self._diagnose_step(runs, step, number)
+            runs = extended
+            if (violation := self._find_violation(watched, runs)) is not None:
+                return violation
+        return self._final_outcome(runs)
 
-    # -- what the trace is about
+    # -- the recorded property and initial state
 
-    def _watched(self) -> list[Property]:
-        """The properties that may be violated at any state on the way."""
+    def _watched_invariants(self) -> list[Property]:
+        """Return the state and step invariants to check after every step."""
         kind, name = self.recorded.kind, self.recorded.property
         if kind == "run" and name is None:
-            return [prop for prop in self.known.values() if prop.kind in ("invariant", "step_invariant")]
-        return [self._property()] if kind in ("invariant", "step_invariant") else []
+            return [prop for prop in self.properties.values() if prop.kind in ("invariant", "step_invariant")]
+        return [self._recorded_property()] if kind in ("invariant", "step_invariant") else []
 
-    def _property(self) -> Property:
+    def _recorded_property(self) -> Property:
         name = self.recorded.property or ""
-        if name not in self.known:
-            raise _UndecidedError(reasons.LacksName(self._name, "property", name, nearest(name, self.known)))
-        prop, kind = self.known[name], self.recorded.kind
+        if name not in self.properties:
+            raise _UndecidedError(
+                reasons.MissingFromModel(self._name, "property", name, did_you_mean(name, self.properties))
+            )
+        prop, kind = self.properties[name], self.recorded.kind
         if prop.kind != kind and (kind != "induction" or prop.kind not in ("invariant", "step_invariant")):
-            raise _UndecidedError(reasons.OtherKind(name, prop.kind, kind))
+            raise _UndecidedError(reasons.PropertyKindChanged(name, prop.kind, kind))
         return prop
 
     @property
     def _name(self) -> str:
         return type(self.model).__name__
 
-    def _beginnings(self) -> list[Run]:
+    def _initial_executions(self) -> list[Execution]:
         first = self.recorded.steps[0]
         if self.recorded.kind != "induction":
-            found = beginnings(self.model, first)
-            if not found:
-                raise _UndecidedError(reasons.LacksStart(self._name))
-            return found
-        # it starts anywhere
+            runs = initial_executions(self.model, first)
+            if not runs:
+                raise _UndecidedError(reasons.ModelCannotStart(self._name))
+            return runs
+        # A counterexample to induction may start in any state.
         try:
-            return [Run(self.model.state_from_data(first.state))]
+            return [Execution(self.model.state_from_data(first.state))]
         except UsageError as error:
-            raise _UndecidedError(reasons.NoSuchState(error.message)) from None
+            raise _UndecidedError(reasons.InvalidStartState(error.message)) from None
 
-    def _refuse_unknown(self, action: str | None) -> None:
-        known = [one.name for one in self.model.actions if one.kind != "init"]
-        known += losses(self.model.variables)
-        if action is not None and action not in known:
-            raise _UndecidedError(reasons.LacksName(self._name, "action", action, nearest(action, known)))
+    def _require_action(self, action: str | None) -> None:
+        names = [step.name for step in self.model.actions if step.kind != "init"]
+        names += loss_actions(self.model.variables)
+        if action is not None and action not in names:
+            raise _UndecidedError(reasons.MissingFromModel(self._name, "action", action, did_you_mean(action, names)))
 
-    # -- the steps
+    # -- replaying steps
 
-    def _advance(self, runs: Sequence[Run], step: StepData) -> list[Run]:
+    def _advance(self, runs: Sequence[Execution], step: StepData) -> list[Execution]:
         try:
-            return advance(self.model, runs, step)
-        except Exception as error:  # noqa: BLE001 - whatever a constraint of the model raises is what is reported
-            raise _FailedError(runs[0], self._fault(error, step.action or "?")) from None
+            return advance_executions(self.model, runs, step)
+        except Exception as error:  # noqa: BLE001 - any error in a state constraint is reported as a fault
+            raise _ReplayFaultError(runs[0], self._to_fault(error, step.action or "?")) from None
 
-    def _stopped(self, runs: Sequence[Run], step: StepData, number: int) -> Outcome:
-        """What stands in the way of a step that no run can take."""
+    def _diagnose_step(self, runs: Sequence[Execution], step: StepData, number: int) -> RerunOutcome:
+        """Return the outcome for a step that no execution can take: a runtime error, or the reason why it is
+        blocked."""
         if step.action is None:
-            return Blocked(self.trace(runs[0], "run", None), number, "?", {}, reasons.NoStepThere())
-        made = list(attempts(self.model, runs, step.action, step.arguments))
-        for run, tried in made:
-            if tried.fault is not None:
-                return Still(self.trace(run, "fault", None, fault=tried.fault))
-        # a bound may be all that is in the way
-        for run, tried in sorted(made, key=lambda found: not (found[1].cut or found[1].state is not None)):
-            false = "a condition is false" if tried.blocked is None else tried.blocked.line()
-            why: reasons.WhyBlocked = StepBlocked(false)
-            cut, span = tried.cut, tried.span
-            constraint = None if tried.state is None else dropped_by(self.model, tried.state)
+            return Blocked(self.trace(runs[0], "run", None), number, "?", {}, reasons.NoMatchingStep())
+        attempts = list(attempt_recorded_step(self.model, runs, step.action, step.arguments))
+        for run, result in attempts:
+            if result.fault is not None:
+                return Still(self.trace(run, "fault", None, fault=result.fault))
+        # Prefer an attempt that only a bound or a constraint blocks.
+        for run, result in sorted(attempts, key=lambda pair: not (pair[1].cut or pair[1].state is not None)):
+            condition = "a condition is false" if result.blocked is None else result.blocked.line()
+            reason: reasons.BlockedReason = StepBlocked(condition)
+            cut, span = result.cut, result.span
+            constraint = None if result.state is None else violated_constraint(self.model, result.state)
             if constraint is not None:
-                why, cut = reasons.DroppedByConstraint(constraint), True
-            return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, why, span, cut)
-        receives = any(one.name == step.action and one.message is not None for one in self.model.actions)
-        lost = step.action in losses(self.model.variables)
-        why = NoSuchMessage() if receives or lost else NoSuchArguments()
-        return Blocked(self.trace(runs[0], "run", None), number, step.action, step.arguments, why)
+                reason, cut = reasons.DroppedByConstraint(constraint), True
+            return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut)
+        receives = any(decl.name == step.action and decl.message is not None for decl in self.model.actions)
+        is_loss = step.action in loss_actions(self.model.variables)
+        reason = NoSuchMessage() if receives or is_loss else NoSuchArguments()
+        return Blocked(self.trace(runs[0], "run", None), number, step.action, step.arguments, reason)
 
-    def _seen(self, watched: Sequence[Property], runs: Sequence[Run]) -> Still | None:
-        """A run whose last state, or last step, violates a property."""
+    def _find_violation(self, watched: Sequence[Property], runs: Sequence[Execution]) -> Still | None:
+        """Return the outcome for the first execution whose last state or step violates a watched invariant."""
         for run in runs:
             for prop in watched:
                 count = 2 if prop.kind == "step_invariant" else 1
-                views = [self.model.at(state) for state in run.latest(count)]
-                if len(views) == count and not self._value(run, prop, *views):
-                    return Still(self.trace(run, prop.kind, prop.name, why=self._why(prop, *views)))
+                views = [self.model.at(state) for state in run.last_states(count)]
+                if len(views) == count and not self._holds(run, prop, *views):
+                    return Still(self.trace(run, prop.kind, prop.name, reason=self._explain(prop, *views)))
         return None
 
-    def _value(self, run: Run, condition: Callable[..., bool], *views: Any) -> bool:
+    def _holds(self, run: Execution, condition: Callable[..., bool], *views: Any) -> bool:
         try:
             return bool(condition(*views))
-        except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
+        except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
             name = condition.name if isinstance(condition, Property) else condition.__name__
-            raise _FailedError(run, self._fault(error, name)) from None
+            raise _ReplayFaultError(run, self._to_fault(error, name)) from None
 
     @staticmethod
-    def _fault(error: Exception, where: str) -> Fault:
-        return dataclasses.replace(fault_of(error, where, {}), values=values_at(error))
+    def _to_fault(error: Exception, name: str) -> Fault:
+        return dataclasses.replace(fault_from_exception(error, name, {}), values=error_values(error))
 
     @staticmethod
-    def _why(prop: Property, *views: Any) -> Reason | None:
+    def _explain(prop: Property, *views: Any) -> Reason | None:
         return explain_property(prop, *views)
 
-    # -- the end
+    # -- checking the completed execution
 
-    def _at_end(self, runs: Sequence[Run]) -> Outcome:
-        """What every run comes to: one that still shows it is what counts."""
-        outcomes = [self._ended(run) for run in runs]
-        return next((one for one in outcomes if isinstance(one, Still)), outcomes[0])
+    def _final_outcome(self, runs: Sequence[Execution]) -> RerunOutcome:
+        """Check every completed execution, and prefer an outcome in which the trace still reproduces."""
+        outcomes = [self._check_execution(run) for run in runs]
+        return next((outcome for outcome in outcomes if isinstance(outcome, Still)), outcomes[0])
 
-    def _ended(self, run: Run) -> Outcome:
+    def _check_execution(self, run: Execution) -> RerunOutcome:
         kind = self.recorded.kind
-        if kind in TEMPORAL:
-            prop = self._property()
+        if kind in TEMPORAL_KINDS:
+            prop = self._recorded_property()
             if isinstance(prop, Refinement):
-                return self._refinement(prop, run)
-            return self._recoverable(prop, run) if kind == "recoverable" else self._lasso(prop, run)
+                return self._check_refinement(prop, run)
+            return self._check_recoverable(prop, run) if kind == "recoverable" else self._check_lasso(prop, run)
         match kind:
             case "deadlock":
-                return self._deadlock(run)
+                return self._check_deadlock(run)
             case "fault":
-                return self._failing(run)
+                return self._check_fault(run)
             case "reachable":
-                prop = self._property()
-                if self._value(run, prop, self.model.at(run.last)):
+                prop = self._recorded_property()
+                if self._holds(run, prop, self.model.at(run.last_state)):
                     return Still(self.trace(run, kind, prop.name))
-                return self._gone(run, reasons.NotAskedFor(prop.name))
+                return self._not_reproduced(run, reasons.NoLongerWitness(prop.name))
             case "induction":
-                return self._induction(self._property(), run)
+                return self._check_induction(self._recorded_property(), run)
             case "run":
-                return self._any(run)
+                return self._check_all_temporal(run)
             case "difference":
                 return Still(self.trace(run, kind, self.recorded.property))
             case "invariant" | "step_invariant":
-                return self._gone(run, reasons.TrueNow(self.recorded.property or "", "all along"))
-        raise _UndecidedError(reasons.UnknownTrace(kind))
+                return self._not_reproduced(run, reasons.PropertyHoldsNow(self.recorded.property or "", "all along"))
+        raise _UndecidedError(reasons.UnknownTraceKind(kind))
 
-    def _gone(self, run: Run, why: reasons.WhyGone) -> Gone:
-        return Gone(self.trace(run, "run", None), why)
+    def _not_reproduced(self, run: Execution, reason: reasons.ResolvedReason) -> Gone:
+        return Gone(self.trace(run, "run", None), reason)
 
-    def _deadlock(self, run: Run) -> Outcome:
-        action = self._way_out(run)
+    def _check_deadlock(self, run: Execution) -> RerunOutcome:
+        action = self._enabled_action(run)
         if action is None:
             return Still(self.trace(run, "deadlock", None))
-        return self._gone(run, reasons.NoDeadlock(action))
+        return self._not_reproduced(run, reasons.NoDeadlock(action))
 
-    def _way_out(self, run: Run) -> str | None:
-        """The action of a step that leaves the last state; None if there is no step."""
-        steps = sorted(self.model.transitions(run.last), key=lambda step: step.cut)
+    def _enabled_action(self, run: Execution) -> str | None:
+        """Return an action that is enabled in the last state, or None if that state is a deadlock."""
+        steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
         if steps and steps[0].cut:
-            raise _UndecidedError(reasons.OnlyCutStep(steps[0].action))
+            raise _UndecidedError(reasons.OnlyPrunedStep(steps[0].action))
         return steps[0].action if steps else None
 
-    def _failing(self, run: Run) -> Outcome:
+    def _check_fault(self, run: Execution) -> RerunOutcome:
         fault = self.recorded.fault
         if fault is None:
             raise _UndecidedError(reasons.NoFaultRecorded())
         if fault.kind == "overflow":
-            raise _UndecidedError(reasons.OnlyCheckOverflows())
-        if any(one.name == fault.action for one in self.model.actions):
-            made = list(attempts(self.model, [run], fault.action, fault.arguments))
-            if not made or any(tried.fault for _, tried in made) or all(tried.state is None for _, tried in made):
+            raise _UndecidedError(reasons.OverflowNotReplayable())
+        if any(action.name == fault.action for action in self.model.actions):
+            results = list(attempt_recorded_step(self.model, [run], fault.action, fault.arguments))
+            if not results or any(step.fault for _, step in results) or all(step.state is None for _, step in results):
                 step = StepData(fault.action, fault.arguments, {})
-                return self._stopped([run], step, len(run.states) + 1)
-            return self._gone(run, reasons.NoLongerFails(fault.action))
-        conditions = list(self._conditions(fault.action, run))
+                return self._diagnose_step([run], step, len(run.states) + 1)
+            return self._not_reproduced(run, reasons.NoLongerFails(fault.action))
+        conditions = list(self._named_conditions(fault.action, run))
         if not conditions:
-            raise _UndecidedError(reasons.LacksName(self._name, "action and no property", fault.action))
+            raise _UndecidedError(reasons.MissingFromModel(self._name, "action and no property", fault.action))
         for condition, views in conditions:
-            self._value(run, condition, *views)
-        return self._gone(run, reasons.NoLongerFails(fault.action, is_property=True))
+            self._holds(run, condition, *views)
+        return self._not_reproduced(run, reasons.NoLongerFails(fault.action, is_property=True))
 
-    def _conditions(self, name: str, run: Run) -> Iterator[tuple[Callable[..., bool], tuple[Any, ...]]]:
-        """The conditions of a name, each with the views of the model that it is evaluated on after a run."""
-        old = self.model.at(run.last)
-        steps = [self.model.at(step.state) for step in self.model.successors(run.last) if step.state is not None]
-        for prop in (*self.known.values(), *self.model.constraints()):
+    def _named_conditions(self, name: str, run: Execution) -> Iterator[tuple[Callable[..., bool], tuple[Any, ...]]]:
+        """Yield the conditions with this name, each with the state views to evaluate it on after the execution."""
+        old = self.model.at(run.last_state)
+        steps = [self.model.at(step.state) for step in self.model.successors(run.last_state) if step.state is not None]
+        for prop in (*self.properties.values(), *self.model.constraints()):
             for condition in prop.conditions:
                 if name not in (prop.name, condition.__name__):
                     continue
@@ -294,103 +297,107 @@ class _Rerunner:
                     case _:
                         yield condition, (old,)
 
-    def _induction(self, prop: Property, run: Run) -> Outcome:
+    def _check_induction(self, prop: Property, run: Execution) -> RerunOutcome:
         *before, last = (self.model.at(state) for state in run.states)
-        if prop.kind == "invariant" and not all(self._value(run, prop, view) for view in before):
-            return self._gone(run, reasons.FalseBefore(prop.name))
+        if prop.kind == "invariant" and not all(self._holds(run, prop, view) for view in before):
+            return self._not_reproduced(run, reasons.FalseBeforeStep(prop.name))
         views = (before[-1], last) if prop.kind == "step_invariant" else (last,)
-        if self._value(run, prop, *views):
-            return self._gone(run, reasons.TrueNow(prop.name, "after the step"))
-        # which of the others a proof may rest on, only a proof can say
+        if self._holds(run, prop, *views):
+            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "after the step"))
+        # Only a proof can determine which of the other invariants may be assumed.
         others = [
-            one.name
-            for one in self.known.values()
-            if one.kind == "invariant" and one != prop and not all(self._value(run, one, view) for view in before)
+            other.name
+            for other in self.properties.values()
+            if other.kind == "invariant" and other != prop and not all(self._holds(run, other, view) for view in before)
         ]
-        excluded = [in_words(WouldBeExcluded(tuple(others)))] if others else []
+        excluded = [describe_note(CtiExcludedBy(tuple(others)))] if others else []
         reason = explain_property(prop, *views) or Reason(prop.name)
-        return Still(because(self.trace(run, "induction", prop.name), reason, *excluded))
+        return Still(with_explanation(self.trace(run, "induction", prop.name), reason, *excluded))
 
-    def _recoverable(self, prop: Property, run: Run) -> Outcome:
-        found = reaches(self.model, run.last, lambda state: self._value(run, prop, self.model.at(state)), MOST_STATES)
-        if found is None:
-            raise _UndecidedError(reasons.ReachLeftOpen(prop.name, MOST_STATES))
-        if found:
-            return self._gone(run, reasons.ReachableNow(prop.name))
-        return Still(self.trace(run, prop.kind, prop.name, why=self._why(prop, self.model.at(run.last))))
+    def _check_recoverable(self, prop: Property, run: Execution) -> RerunOutcome:
+        hit = can_reach(
+            self.model, run.last_state, lambda state: self._holds(run, prop, self.model.at(state)), MAX_STATES
+        )
+        if hit is None:
+            raise _UndecidedError(reasons.ReachabilityUndecided(prop.name, MAX_STATES))
+        if hit:
+            return self._not_reproduced(run, reasons.ReachableNow(prop.name))
+        return Still(self.trace(run, prop.kind, prop.name, reason=self._explain(prop, self.model.at(run.last_state))))
 
-    def _any(self, run: Run) -> Outcome:
-        """Whether a run of which nothing is said violates a property of runs; the others have been watched."""
+    def _check_all_temporal(self, run: Execution) -> RerunOutcome:
+        """Check a trace without a recorded property against the LTL properties. Invariants were checked on the way."""
         temporal = [
             prop
-            for prop in self.known.values()
-            if prop.kind in TEMPORAL and prop.kind not in ("recoverable", "refines")
+            for prop in self.properties.values()
+            if prop.kind in TEMPORAL_KINDS and prop.kind not in ("recoverable", "refines")
         ]
         if self.recorded.loop is not None:
             for prop in temporal:
-                found = self._lasso(prop, run)
-                if isinstance(found, Still):
-                    return found
-        return self._gone(run, reasons.ViolatesNothing())
+                outcome = self._check_lasso(prop, run)
+                if isinstance(outcome, Still):
+                    return outcome
+        return self._not_reproduced(run, reasons.ViolatesNothing())
 
-    def _refinement(self, prop: Refinement, run: Run) -> Outcome:
-        why = not_refined(prop, self.model, run.states, self.recorded.loop)
-        if why is None:
-            return self._gone(run, reasons.TrueNow(prop.name, "of it"))
+    def _check_refinement(self, prop: Refinement, run: Execution) -> RerunOutcome:
+        violation = find_refinement_violation(prop, self.model, run.states, self.recorded.loop)
+        if violation is None:
+            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "of it"))
         loop = self.recorded.loop
-        if loop is not None and (action := self._unfair(run, loop)) is not None:
-            return self._gone(run, reasons.LoopIsUnfair(action))
-        return Still(because(self.trace(run, prop.kind, prop.name, loop=loop), None, in_words(why)))
+        if loop is not None and (action := self._starved_action(run, loop)) is not None:
+            return self._not_reproduced(run, reasons.LoopIsUnfair(action))
+        return Still(with_explanation(self.trace(run, prop.kind, prop.name, loop=loop), None, describe_note(violation)))
 
     # -- lassos
 
-    def _lasso(self, prop: Property, run: Run) -> Outcome:
-        begin = self.recorded.loop
-        if begin is None:
-            truth = LassoTruth(prop, self.model, run.states[:-1], run.states[-1:])
-            if not truth.is_refuted:
-                raise _UndecidedError(reasons.NoLoop())
-            return Still(self.trace(run, prop.kind, prop.name, why=truth.why()))
-        if run.last != run.states[begin]:
-            names = [name for name in run.last if run.last[name] != run.states[begin][name]]
-            return self._gone(run, reasons.LoopIsOpen(begin + 1, tuple(names)))
+    def _check_lasso(self, prop: Property, run: Execution) -> RerunOutcome:
+        loop = self.recorded.loop
+        if loop is None:
+            lasso = LassoVerdict(prop, self.model, run.states[:-1], run.states[-1:])
+            if not lasso.is_bad_prefix:
+                raise _UndecidedError(reasons.NotALasso())
+            return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain()))
+        if run.last_state != run.states[loop]:
+            names = [name for name in run.last_state if run.last_state[name] != run.states[loop][name]]
+            return self._not_reproduced(run, reasons.LoopIsOpen(loop + 1, tuple(names)))
         for condition in prop.conditions:
             for state in run.states:
-                self._value(run, condition, self.model.at(state))
-        # a run that stops has no steps in its loop
-        truth = LassoTruth(prop, self.model, run.states[:begin], run.states[begin:-1] or run.states[begin:])
-        if not truth.is_false:
-            return self._gone(run, reasons.TrueNow(prop.name, "of it"))
-        if (action := self._unfair(run, begin)) is not None:
-            return self._gone(run, reasons.LoopIsUnfair(action))
-        return Still(self.trace(run, prop.kind, prop.name, why=truth.why(), loop=begin))
+                self._holds(run, condition, self.model.at(state))
+        # An execution that terminates has no steps in its loop: it stutters in its last state.
+        lasso = LassoVerdict(prop, self.model, run.states[:loop], run.states[loop:-1] or run.states[loop:])
+        if not lasso.is_violated:
+            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "of it"))
+        if (action := self._starved_action(run, loop)) is not None:
+            return self._not_reproduced(run, reasons.LoopIsUnfair(action))
+        return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain(), loop=loop))
 
-    def _unfair(self, run: Run, begin: int) -> str | None:
-        states, calls = run.states[begin:-1], self.recorded.steps[begin + 1 :]
+    def _starved_action(self, run: Execution, loop: int) -> str | None:
+        states, calls = run.states[loop:-1], self.recorded.steps[loop + 1 :]
         steps = [
             [
                 (step.action, step.arguments)
                 for step in self.model.transitions(old, only=recorded.action)
                 if step.state == new
-                and may_change(step, old)
-                and agrees(recorded.arguments, {name: data_of(value) for name, value in step.arguments.items()})
+                and may_change_state(step, old)
+                and states_agree(
+                    recorded.arguments, {name: value_to_data(value) for name, value in step.arguments.items()}
+                )
             ]
-            for old, new, recorded in zip(states, run.states[begin + 1 :], calls, strict=True)
+            for old, new, recorded in zip(states, run.states[loop + 1 :], calls, strict=True)
         ]
-        return unfair_to(self.model, states or run.states[begin:], steps)
+        return find_starved_action(self.model, states or run.states[loop:], steps)
 
     def trace(
         self,
-        run: Run,
+        run: Execution,
         kind: str,
         name: str | None,
         *,
-        why: Reason | None = None,
+        reason: Reason | None = None,
         fault: Fault | None = None,
         loop: int | None = None,
     ) -> Trace:
-        """A run as a trace of the model as it is now."""
-        trace, recorded = Participants(self.model).trace(kind, name, run, fault, why, loop), self.recorded.steps[0]
-        # an @init may have been recorded
+        """Convert an execution to a trace of the current model."""
+        trace, recorded = Participants(self.model).trace(kind, name, run, fault, reason, loop), self.recorded.steps[0]
+        # Keep the recorded `@init` action, if there is one.
         first = dataclasses.replace(trace.steps[0], action=recorded.action, arguments=recorded.arguments)
         return dataclasses.replace(trace, steps=(first, *trace.steps[1:]))

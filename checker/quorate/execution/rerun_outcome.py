@@ -1,4 +1,4 @@
-"""What comes of a saved counterexample that is taken again: a small closed set of dataclasses."""
+"""The possible outcomes of replaying a saved counterexample."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import TypeAlias, assert_never
 
 from quorate.data.errors import Exit, Span
 from quorate.data.reasons.rerun import (
-    WhyBlocked,
-    WhyGone,
-    WhyUndecided,
-    blocked_in_words,
-    gone_in_words,
-    undecided_in_words,
+    BlockedReason,
+    ResolvedReason,
+    UndecidedReason,
+    describe_blocked,
+    describe_resolved,
+    describe_undecided,
 )
 from quorate.data.trace import Data, Trace
 from quorate.data.verdict import Violated, exit_code
@@ -21,7 +21,7 @@ from quorate.data.verdict import Violated, exit_code
 
 @dataclass(frozen=True)
 class Still:
-    """The trace still shows what it showed, or fails on the way: `trace` is how it runs now."""
+    """The trace still reproduces, or it hits a runtime error on the way. `trace` is the replayed trace."""
 
     trace: Trace
     name = "still"
@@ -29,61 +29,61 @@ class Still:
 
 @dataclass(frozen=True)
 class Blocked:
-    """Step `number` cannot be taken: `trace` is how it runs until there.
+    """Step `number` can no longer be taken. `trace` is the replayed trace up to that step.
 
-    `reason` says what is in the way, at `span`; `cut` says that it is a bound's.
+    `reason` describes the obstacle at `span`. `cut` is True if the obstacle is a bound or a state constraint.
     """
 
     trace: Trace
     number: int
     action: str
     arguments: Mapping[str, Data]
-    why: WhyBlocked
+    why: BlockedReason
     span: Span | None = None
     cut: bool = False
     name = "blocked"
 
     @property
     def reason(self) -> str:
-        """What is in the way, for a reader."""
-        return blocked_in_words(self.why)
+        """A human-readable description of what blocks the step."""
+        return describe_blocked(self.why)
 
 
 @dataclass(frozen=True)
 class Gone:
-    """The trace runs to its end, `trace`, and no longer shows what it showed: `reason` says what is so now."""
+    """The trace replays to its end, as `trace`, but no longer reproduces. `reason` describes what changed."""
 
     trace: Trace
-    why: WhyGone
+    why: ResolvedReason
     name = "gone"
     __match_args__ = ("trace", "reason")
 
     @property
     def reason(self) -> str:
-        """What is so now, for a reader."""
-        return gone_in_words(self.why)
+        """A human-readable description of why the trace no longer reproduces."""
+        return describe_resolved(self.why)
 
 
 @dataclass(frozen=True)
 class Undecided:
-    """Whether it still happens cannot be said: the model has no such action or property any more, or a bound is met."""
+    """The replay is inconclusive, for example because an action or property was removed or a bound was reached."""
 
-    why: WhyUndecided
+    why: UndecidedReason
     name = "undecided"
     __match_args__ = ("reason",)
 
     @property
     def reason(self) -> str:
-        """Why nobody can say, for a reader."""
-        return undecided_in_words(self.why)
+        """A human-readable description of why the replay is inconclusive."""
+        return describe_undecided(self.why)
 
 
-Outcome: TypeAlias = Still | Blocked | Gone | Undecided
+RerunOutcome: TypeAlias = Still | Blocked | Gone | Undecided
 
 
 @dataclass(frozen=True)
 class Divergence:
-    """The first step (`number`; 0 is the start) after which the state is not as recorded, and what differs."""
+    """The first step (`number`, 0 for the initial state) after which `variables` differ from their recorded values."""
 
     number: int
     variables: tuple[str, ...]
@@ -91,22 +91,21 @@ class Divergence:
 
 @dataclass(frozen=True)
 class Rerun:
-    """What came of a recorded trace in a model as it is now. `gained` and `lost` are the variables that the model has
-    and the trace has not, and the other way round; of the others `divergence` tells."""
+    """The result of replaying a recorded trace in the current model. `gained` lists the variables that only the model
+    has, and `lost` those that only the trace has. `divergence` is the first difference in the shared ones."""
 
     recorded: Trace
-    outcome: Outcome
+    outcome: RerunOutcome
     gained: tuple[str, ...] = ()
     lost: tuple[str, ...] = ()
     divergence: Divergence | None = None
 
     @property
     def exit_code(self) -> Exit:
-        """The class of what the trace still shows; 0 if it no longer happens; 20 if that is not known.
+        """The exit code of the violation if it reproduces, 0 if it does not, and 20 if that is undecided.
 
-        A witness of a reachable state is the other way round: 0 if it is one still. A counterexample to induction that
-        is one still says that nothing is proved: 20. So does a trace that a bound blocks. A run that tells two versions
-        apart, and is still possible, has the code of `diff`: 10.
+        A reachability witness gives 0 if it is still valid, and 20 otherwise. A counterexample to induction that
+        reproduces gives 20, as does a trace blocked by a bound. A `diff` trace that is still possible gives 10.
         """
         witness = self.recorded.kind == "reachable"
         match self.outcome:

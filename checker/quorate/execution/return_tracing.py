@@ -1,4 +1,4 @@
-"""Which `return` a function comes to, and what led there: an early one is decided by the `if` that it stands under."""
+"""A small interpreter that finds the `return` a function reaches and the expression that decided its value."""
 
 from __future__ import annotations
 
@@ -7,100 +7,100 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-Evaluate: TypeAlias = Callable[[ast.expr, dict[str, Any]], Any]
-"""The value of an expression, with the names that it may use. Raises whatever the expression raises."""
-MOST_STEPS = 10_000
+Evaluator: TypeAlias = Callable[[ast.expr, dict[str, Any]], Any]
+"""A function that evaluates an expression in a namespace and propagates its exceptions."""
+MAX_STATEMENTS = 10_000
 
 
 @dataclass(frozen=True)
-class Returned:
-    """The expression that decided the value of a function, whether it `is_negated`, and the names that it can use.
-    `chosen` are the loop variables that have a value there, and `written` is what stands for other names of its own."""
+class TracedReturn:
+    """The expression that decided a function's return value, with the environment to evaluate it in. `loop_variables`
+    are bound at the `return`, and `definitions` pairs other locals with their defining expressions."""
 
     node: ast.expr
-    space: dict[str, Any]
-    chosen: tuple[str, ...] = ()
-    written: tuple[tuple[str, ast.expr], ...] = ()
+    env: dict[str, Any]
+    loop_variables: tuple[str, ...] = ()
+    definitions: tuple[tuple[str, ast.expr], ...] = ()
     is_negated: bool = False
 
 
-def returned(body: Sequence[ast.stmt], space: dict[str, Any], evaluate: Evaluate) -> Returned | None:
-    """What decides the value of a function with such a body. None for a body that does more than to choose a value.
+def trace_return(body: Sequence[ast.stmt], env: dict[str, Any], evaluate: Evaluator) -> TracedReturn | None:
+    """Interpret a function body and return the expression that decides its value.
 
-    Raises what its expressions raise.
+    Return None if the body does more than select a value. Exceptions from its expressions propagate.
     """
-    return _Statements(space, evaluate).of(body)
+    return _ReturnTracer(env, evaluate).trace(body)
 
 
-class _Unclear(Exception):  # noqa: N818 - not an error, but a way out
-    """The body has statements whose part in the value nobody could read."""
+class _Untraceable(Exception):  # noqa: N818 - control flow, not an error
+    """The body has an unsupported statement, or it executes too many statements."""
 
 
-class _Statements:
-    """Follows the statements of a function as Python does."""
+class _ReturnTracer:
+    """An interpreter for assignments, `if`, `for` and `return` that remembers the last branch condition."""
 
-    def __init__(self, space: dict[str, Any], evaluate: Evaluate) -> None:
-        self.space, self.evaluate, self.left = dict(space), evaluate, MOST_STEPS
-        self.chosen: dict[str, None] = {}
-        self.written: dict[str, ast.expr] = {}
-        self.test: tuple[ast.expr, dict[str, Any], bool] | None = None
+    def __init__(self, env: dict[str, Any], evaluate: Evaluator) -> None:
+        self.env, self.evaluate, self.budget = dict(env), evaluate, MAX_STATEMENTS
+        self.loop_variables: dict[str, None] = {}
+        self.definitions: dict[str, ast.expr] = {}
+        self.last_branch: tuple[ast.expr, dict[str, Any], bool] | None = None
 
-    def of(self, body: Sequence[ast.stmt]) -> Returned | None:
+    def trace(self, body: Sequence[ast.stmt]) -> TracedReturn | None:
         try:
-            return self.run(body)
-        except _Unclear:
+            return self.run_block(body)
+        except _Untraceable:
             return None
 
-    def run(self, body: Sequence[ast.stmt]) -> Returned | None:
-        """What a list of statements returns; None if it goes on behind them."""
+    def run_block(self, body: Sequence[ast.stmt]) -> TracedReturn | None:
+        """Execute statements and return the result of the `return` reached, or None if control falls through."""
         for statement in body:
-            self.left -= 1
-            if self.left < 0:
-                raise _Unclear
+            self.budget -= 1
+            if self.budget < 0:
+                raise _Untraceable
             match statement:
-                case ast.Return(value=ast.Constant(value=bool(value))) if self.test is not None:
-                    # the constant says nothing: why it came to it does
-                    test, space, was_true = self.test
-                    return self.found(test, space, is_negated=value != was_true)
+                case ast.Return(value=ast.Constant(value=bool(value))) if self.last_branch is not None:
+                    # `return True` or `return False` is explained by the branch that led to it.
+                    test, env, was_true = self.last_branch
+                    return self.result(test, env, is_negated=value != was_true)
                 case ast.Return(value=ast.expr() as value):
-                    return self.found(value, self.space, is_negated=False)
+                    return self.result(value, self.env, is_negated=False)
                 case ast.Assign(targets=[ast.Name(id=name)], value=value):
                     self.assign(name, value)
                 case ast.AnnAssign(target=ast.Name(id=name), value=ast.expr() as value):
                     self.assign(name, value)
                 case ast.AugAssign(target=ast.Name(id=name)):
                     old = ast.copy_location(ast.Name(name, ast.Load()), statement.target)
-                    grown = ast.copy_location(ast.BinOp(old, statement.op, statement.value), statement)
-                    self.space[name] = self.evaluate(grown, self.space)
-                    self.written.pop(name, None)
+                    updated = ast.copy_location(ast.BinOp(old, statement.op, statement.value), statement)
+                    self.env[name] = self.evaluate(updated, self.env)
+                    self.definitions.pop(name, None)
                 case ast.If(test=test):
-                    was_true = bool(self.evaluate(test, self.space))
-                    self.test = test, dict(self.space), was_true
-                    found = self.run(statement.body if was_true else statement.orelse)
-                    if found is not None:
-                        return found
+                    was_true = bool(self.evaluate(test, self.env))
+                    self.last_branch = test, dict(self.env), was_true
+                    result = self.run_block(statement.body if was_true else statement.orelse)
+                    if result is not None:
+                        return result
                 case ast.For(target=ast.Name(id=name), orelse=[]):
-                    for value in self.evaluate(statement.iter, self.space):
-                        self.space[name] = value
-                        self.chosen[name] = None
-                        found = self.run(statement.body)
-                        if found is not None:
-                            return found
-                    self.chosen.pop(name, None)
+                    for value in self.evaluate(statement.iter, self.env):
+                        self.env[name] = value
+                        self.loop_variables[name] = None
+                        result = self.run_block(statement.body)
+                        if result is not None:
+                            return result
+                    self.loop_variables.pop(name, None)
                 case ast.Expr(value=ast.Constant()) | ast.Pass():
                     continue
                 case _:
-                    raise _Unclear
+                    raise _Untraceable
         return None
 
     def assign(self, name: str, value: ast.expr) -> None:
-        """Give a name a value. What stands for it can be read in its place, if it is not built up in a loop."""
-        self.space[name] = self.evaluate(value, self.space)
-        own = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} & {*self.written, name}
-        if own or self.chosen:
-            self.written.pop(name, None)
+        """Bind a local, and record its definition unless it is in a loop or depends on itself or another definition."""
+        self.env[name] = self.evaluate(value, self.env)
+        dependencies = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} & {*self.definitions, name}
+        if dependencies or self.loop_variables:
+            self.definitions.pop(name, None)
         else:
-            self.written[name] = value
+            self.definitions[name] = value
 
-    def found(self, node: ast.expr, space: dict[str, Any], *, is_negated: bool) -> Returned:
-        return Returned(node, space, tuple(self.chosen), tuple(self.written.items()), is_negated)
+    def result(self, node: ast.expr, env: dict[str, Any], *, is_negated: bool) -> TracedReturn:
+        return TracedReturn(node, env, tuple(self.loop_variables), tuple(self.definitions.items()), is_negated)

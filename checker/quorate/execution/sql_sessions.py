@@ -1,4 +1,4 @@
-"""A run of a model as what its clients type into a real server, each in a session of its own."""
+"""Translation of an execution into SQL sessions, one per client, that reproduce it on a real database server."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from typing import Any
 from quorate.data.errors import UsageError
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.query_parser import ADVISORY
-from quorate.language.database.sql import literal, sql_text
+from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.sql import format_sql, sql_literal
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import BoolType, IntType, NodeType, OptionType, Type
@@ -18,21 +18,19 @@ from quorate.language.types import BoolType, IntType, NodeType, OptionType, Type
 
 @dataclass(frozen=True)
 class SessionLine:
-    """One line of a session: a statement, or "" where there is none, and what the client is told, or does there.
-
-    `waits` is true if its answer only comes once the client goes on.
-    """
+    """One line of a client's session: a statement ("" if there is none), and a note on its result or on the step.
+    `blocks` is True if the statement does not return until the client resumes in a later step."""
 
     client: str
     sql: str
     note: str = ""
-    waits: bool = False
+    blocks: bool = False
 
 
 @dataclass(frozen=True)
-class Sessions:
-    """`setup` makes the tables as they are at first, `lines` are typed one after the other, `tables` are what to look
-    at in the end. `shell` is the program into which all that is typed."""
+class SqlSessions:
+    """A script of interleaved sessions for the command-line client `shell`. `setup` creates the initial tables, `lines`
+    run in order, and `tables` names the tables to inspect afterwards."""
 
     setup: tuple[str, ...]
     lines: tuple[SessionLine, ...]
@@ -41,51 +39,49 @@ class Sessions:
 
     @property
     def clients(self) -> list[str]:
-        """Those who have a session."""
+        """The clients that issue at least one statement, in order of appearance."""
         return list(dict.fromkeys(line.client for line in self.lines if line.sql))
 
 
-def sessions_of(model: Model, first: State, steps: Sequence[Transition]) -> Sessions:
-    """The sessions that a run stands for. Raises UsageError for a model without a database."""
-    tables = _tables(type(model))
+def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) -> SqlSessions:
+    """Translate an execution into SQL sessions. Raises UsageError if the model has no database."""
+    tables = _ordered_tables(type(model))
     if not tables:
         raise UsageError(f"{type(model).__name__} has no database", hint="SQL is for a model with tables")
-    setup = [line for table in tables for line in _setup(model, table, first)]
+    setup = [line for table in tables for line in _setup_statements(model, table, initial)]
     db = DeclaredDatabase(type(model)).db
-    lines = _lines(steps, db.outside.replace("LEVEL", db.isolation).upper())
-    return Sessions(tuple(setup), tuple(lines), tuple(table.name for table in tables), db.shell)
+    lines = _session_lines(steps, db.outside.replace("LEVEL", db.isolation).upper())
+    return SqlSessions(tuple(setup), tuple(lines), tuple(table.name for table in tables), db.shell)
 
 
-def _tables(model: type) -> list[DatabaseTable]:
-    """The tables of a model, those first that others refer to."""
-    found = {name: one for base in reversed(model.__mro__) for name, one in vars(base).get("_database", {}).items()}
-    tables = [one for name, one in found.items() if name != ADVISORY]
-    return sorted(
-        tables, key=lambda one: any(column is other.id for column in one.columns.values() for other in tables)
-    )
+def _ordered_tables(model: type) -> list[DatabaseTable]:
+    """Return a model's tables, with those that have no foreign keys first."""
+    by_name = {name: t for base in reversed(model.__mro__) for name, t in vars(base).get("_database", {}).items()}
+    tables = [t for name, t in by_name.items() if name != ADVISORY_TABLE]
+    return sorted(tables, key=lambda t: any(column is other.id for column in t.columns.values() for other in tables))
 
 
-# -- tables
+# -- table setup
 
 
-def _setup(model: Model, table: DatabaseTable, first: State) -> Iterator[str]:
+def _setup_statements(model: Model, table: DatabaseTable, initial: State) -> Iterator[str]:
     rows: Any = model.variables[table.name]
     references = []
     columns = [f"id {_column_type(rows.key_type)} PRIMARY KEY"]
     for name, kind in rows.value_type.of.fields.items():
         inner = kind.of if isinstance(kind, OptionType) else kind
         columns.append(f"{name} {_column_type(inner)}{'' if isinstance(kind, OptionType) else ' NOT NULL'}")
-        if isinstance(inner, NodeType) and _is_row(inner):
+        if isinstance(inner, NodeType) and _is_row_id(inner):
             references.append(f"FOREIGN KEY ({name}) REFERENCES {str(inner.name).removesuffix('_id')} (id)")
     columns += [*(f"UNIQUE ({', '.join(key)})" for key in table.unique), *references]
     yield f"CREATE TABLE {table.name} ({', '.join(columns)})"
     values = [
-        ", ".join(map(literal, (key, *(getattr(row, name) for name in table.columns))))
-        for key, row in first[table.name].items()
+        ", ".join(map(sql_literal, (key, *(getattr(row, name) for name in table.columns))))
+        for key, row in initial[table.name].items()
         if row is not None
     ]
     if values:
-        yield f"INSERT INTO {table.name} VALUES {', '.join(f'({one})' for one in values)}"
+        yield f"INSERT INTO {table.name} VALUES {', '.join(f'({row})' for row in values)}"
 
 
 def _column_type(kind: Type) -> str:
@@ -94,50 +90,50 @@ def _column_type(kind: Type) -> str:
             return "boolean"
         case IntType():
             return "int"
-        case NodeType() if _is_row(kind):
+        case NodeType() if _is_row_id(kind):
             return "int"
-    # MySQL has no text that is unique
+    # MySQL does not allow a UNIQUE constraint on a TEXT column.
     return "varchar(100)"
 
 
-def _is_row(kind: NodeType) -> bool:
-    """True if nodes of this type are the rows of a table, which have numbers."""
+def _is_row_id(kind: NodeType) -> bool:
+    """Return True if a node type represents the integer primary key of a table."""
     return (kind.name or "").endswith("_id")
 
 
-# -- what is typed
+# -- session statements
 
 
-def _lines(steps: Sequence[Transition], outside: str) -> Iterator[SessionLine]:
-    """The lines of all clients. A statement that had to wait is typed once. `outside` comes before the first statement
-    outside of a transaction."""
-    in_transaction, waiting, is_set = set[str](), set[str](), set[str]()
+def _session_lines(steps: Sequence[Transition], session_setup: str) -> Iterator[SessionLine]:
+    """Yield the interleaved lines of all clients. A statement that blocks appears only once. `session_setup` is issued
+    before a client's first statement outside a transaction."""
+    in_transaction, waiting, configured = set[str](), set[str](), set[str]()
     for step in steps:
         client = repr(next(iter(step.arguments.values()), ""))
-        statements = [(begins, sql_text(parts)) for begins, parts in step.sql]
+        statements = [(begin, format_sql(parts)) for begin, parts in step.sql]
         if client in waiting:
-            yield SessionLine(client, "", f"goes on: {_answer(step.title)}".removesuffix(": "))
-            statements = [one for one in statements if not one[1].startswith("INSERT")]
+            yield SessionLine(client, "", f"goes on: {_result_note(step.title)}".removesuffix(": "))
+            statements = [pair for pair in statements if not pair[1].startswith("INSERT")]
         elif not statements:
             yield SessionLine(client, "", step.title or step.action)
-        asked = None if client in waiting else next((sql for _, sql in statements if "SAVEPOINT" not in sql), None)
+        main_sql = None if client in waiting else next((sql for _, sql in statements if "SAVEPOINT" not in sql), None)
         waiting.discard(client)
         if "waits for" in step.title:
             waiting.add(client)
-        for begins, sql in statements:
-            if begins is not None and client not in in_transaction:
+        for begin, sql in statements:
+            if begin is not None and client not in in_transaction:
                 in_transaction.add(client)
-                yield SessionLine(client, begins.upper())
-            elif outside and client not in in_transaction | is_set:
-                is_set.add(client)
-                yield SessionLine(client, outside)
+                yield SessionLine(client, begin.upper())
+            elif session_setup and client not in in_transaction | configured:
+                configured.add(client)
+                yield SessionLine(client, session_setup)
             if sql in ("COMMIT", "ROLLBACK"):
                 in_transaction.discard(client)
-            is_asked = sql is asked
-            yield SessionLine(client, sql, _answer(step.title) if is_asked else "", is_asked and client in waiting)
+            is_main = sql is main_sql
+            yield SessionLine(client, sql, _result_note(step.title) if is_main else "", is_main and client in waiting)
 
 
-def _answer(title: str) -> str:
-    """What a client is told: the SQL says the rest."""
-    told = min((title.find(mark) for mark in ("→", "waits for") if mark in title), default=len(title))
-    return title[told:].removeprefix("→ ")
+def _result_note(title: str) -> str:
+    """Extract the statement's result, or the lock that it waits for, from a step's title."""
+    start = min((title.find(mark) for mark in ("→", "waits for") if mark in title), default=len(title))
+    return title[start:].removeprefix("→ ")

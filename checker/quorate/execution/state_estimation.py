@@ -1,6 +1,6 @@
-"""Which states of a model are still possible, when only part of what happened is known.
+"""State estimation: tracking the set of model states that are consistent with partially observed steps.
 
-A program's log and a saved counterexample are both followed by these functions.
+Both log checking and counterexample replay use this module.
 """
 
 from __future__ import annotations
@@ -13,72 +13,71 @@ from quorate.data.errors import UsageError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 
-MOST_STATES = 10_000
-"""The most states that a model may be in at once."""
+MAX_POSSIBLE_STATES = 10_000
+"""The maximum number of states that may be possible at once."""
 
 
-def anything(_: Any) -> bool:
-    """Nothing is known."""
+def match_any(_: Any) -> bool:
     return True
 
 
 @dataclass(frozen=True)
 class StepPattern:
-    """What is known of a step: its `action`, or None if it may be any; tests of its arguments and of its new state."""
+    """A partial description of a step: its `action` (None for any) and predicates on its arguments and successor."""
 
     action: str | None = None
-    arguments: Callable[[Mapping[str, Any]], bool] = anything
-    state: Callable[[State], bool] = anything
+    arguments: Callable[[Mapping[str, Any]], bool] = match_any
+    state: Callable[[State], bool] = match_any
 
 
-def steps_like(model: Model, state: State, known: StepPattern) -> Iterator[Transition]:
-    """The steps from a state that fit what is known, in order."""
-    for step in _tried(model, state, known):
-        if step.state is not None and known.state(step.state):
+def matching_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
+    """Yield the transitions from a state that match a pattern, in order."""
+    for step in _candidate_steps(model, state, pattern):
+        if step.state is not None and pattern.state(step.state):
             yield step
 
 
-def step_between(model: Model, old: State, new: State, action: str | None = None) -> Transition | None:
-    """The first step from one state to another, by an action if it is named; None if there is none."""
-    return next(steps_like(model, old, StepPattern(action, state=new.__eq__)), None)
+def find_step_between(model: Model, old: State, new: State, action: str | None = None) -> Transition | None:
+    """Return the first transition from `old` to `new`, restricted to `action` if given, or None if there is none."""
+    return next(matching_steps(model, old, StepPattern(action, state=new.__eq__)), None)
 
 
-def _tried(model: Model, state: State, known: StepPattern) -> Iterator[Transition]:
-    actions = [action for action in model.actions if action.name == known.action and action.kind != "init"]
+def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
+    actions = [action for action in model.actions if action.name == pattern.action and action.kind != "init"]
     if not actions:
-        # any action, or the loss of a message
-        yield from (step for step in model.transitions(state, only=known.action) if known.arguments(step.arguments))
+        # The pattern allows any action, or it names a message loss.
+        yield from (step for step in model.transitions(state, only=pattern.action) if pattern.arguments(step.arguments))
     for action in actions:
         for arguments, before in model.choices(action, state):
-            # others are not even tried: a model may have thousands of them
-            taken = model._run(action, arguments, before) if known.arguments(arguments) else None
-            if taken is not None:
-                yield taken
+            # Filter before executing, because an action may have thousands of argument choices.
+            transition = model._run_action(action, arguments, before) if pattern.arguments(arguments) else None
+            if transition is not None:
+                yield transition
 
 
-class Limit:
-    """How many states may be possible at once. `hint` says how to know more of them."""
+class EstimateLimit:
+    """A cap on the number of possible states. `hint` tells the user how to narrow them down."""
 
     def __init__(self, hint: str, interrupted: Callable[[], bool] = lambda: False) -> None:
         self.hint, self.interrupted = hint, interrupted
 
     def check(self, count: int) -> None:
-        """Raises UsageError for more than `MOST_STATES` states, KeyboardInterrupt once `interrupted`."""
+        """Raise KeyboardInterrupt if interrupted, or UsageError if `count` exceeds `MOST_STATES`."""
         if self.interrupted():
             raise KeyboardInterrupt
-        if count > MOST_STATES:
-            raise UsageError(f"the model may be in more than {MOST_STATES:,} states", hint=self.hint)
+        if count > MAX_POSSIBLE_STATES:
+            raise UsageError(f"the model may be in more than {MAX_POSSIBLE_STATES:,} states", hint=self.hint)
 
 
-class Follower:
-    """Follows what is known, and keeps all states that it leaves possible. Raises what its `Limit` does."""
+class StateEstimator:
+    """A tracker of the states that are consistent with observed steps, bounded by an `EstimateLimit`."""
 
-    def __init__(self, model: Model, limit: Limit) -> None:
+    def __init__(self, model: Model, limit: EstimateLimit) -> None:
         self.model, self.limit = model, limit
 
-    def after(self, states: Iterable[State], known: StepPattern) -> dict[State, None]:
-        """The states that one step leads to."""
-        found = (step.state for state in states for step in steps_like(self.model, state, known))
-        possible = {state: None for state in found if state is not None}
+    def successors(self, states: Iterable[State], pattern: StepPattern) -> dict[State, None]:
+        """Return the ordered set of states that one matching step reaches from any of `states`."""
+        targets = (step.state for state in states for step in matching_steps(self.model, state, pattern))
+        possible = {state: None for state in targets if state is not None}
         self.limit.check(len(possible))
         return possible

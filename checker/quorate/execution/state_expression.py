@@ -1,6 +1,6 @@
-"""Expressions of the modelling language that a reader asks for, evaluated in states by native Python.
+"""User-supplied expressions in the modeling language, evaluated natively in a given state.
 
-The compiler looks at an expression first, so that nothing outside the language is ever evaluated.
+The compiler validates each expression first, so code outside the language is never evaluated.
 """
 
 from __future__ import annotations
@@ -14,107 +14,107 @@ import warnings
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering.bodies import BodyLowerer
 from quorate.compiler.lowering.scope import Self, SharedScope
-from quorate.compiler.source import Sources
+from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
 from quorate.host.digest import digest
 from quorate.language.model import Model
-from quorate.language.runtime_errors import fault_of
-from quorate.language.state import State, data_of
+from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.state import State, value_to_data
 from quorate.language.types import (
     EnumType,
     IntType,
-    Mixed,
     ModelFault,
     NodeType,
     NodeValue,
     SetValue,
-    canonical,
-    order,
+    UntypedSetType,
+    to_hashable,
+    untyped_sort_key,
 )
 
 MODEL_NAMES = ("m", "self")
-"""What an expression may call the model."""
+"""The names by which an expression may refer to the model."""
 
-SHOWN = 100
-"""How many characters of an expression an error shows."""
+MAX_QUOTED_LENGTH = 100
+"""The maximum number of characters of an expression that an error message quotes."""
 
-LARGEST = 2**61
-FARTHEST = 1000
-"""The most places by which a number is shifted: native integers have no end, and memory has."""
+MAX_MAGNITUDE = 2**61
+MAX_SHIFT = 1000
+"""The largest left shift in bits. Python integers are unbounded, so a huge shift could exhaust memory."""
 
 
 class StateExpression:
     """An expression such as `m.term[s1] > 1` or `{i for i in m.Server if m.role[i] == m.Role.LEADER}`.
 
-    The model is `m` (or `self`), and nodes are called as they are printed. Raises UsageError for a text that is no
-    expression of the modelling language, or that asks for what the model does not have.
+    The model is `m` or `self`, and nodes have their printed names. Raises UsageError if the text is not a valid
+    expression of the modeling language, or if it refers to something that the model does not define.
     """
 
     def __init__(self, model: Model, text: str) -> None:
         self.model, self.text = model, " ".join(text.split())
-        self._named = _named(model)
-        tree = self._parsed()
-        parameters = [*MODEL_NAMES, *self._named]
-        source = f"def expression({', '.join(parameters)}):\n    return {self._written(tree)}\n"
-        place = f"<expression {digest(source)[:8]}>"
-        linecache.cache[place] = (len(source), None, source.splitlines(keepends=True), place)
-        self.function = self._function(source, place)
-        self._refuse_what_is_outside()
+        self._constants = _named_constants(model)
+        tree = self._parse()
+        parameters = [*MODEL_NAMES, *self._constants]
+        source = f"def expression({', '.join(parameters)}):\n    return {self._unparse(tree)}\n"
+        filename = f"<expression {digest(source)[:8]}>"
+        linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)
+        self.function = self._compile(source, filename)
+        self._validate()
 
-    def value(self, state: State) -> Data | Fault:
-        """The value in a state, in data form; a fault where it has none. It may take for ever."""
+    def evaluate(self, state: State) -> Data | Fault:
+        """Return the value in a state in data form, or a `Fault` if evaluation fails. There is no time limit."""
         try:
-            return _as_data(self.function(**self.names(state)))
-        except Exception as error:  # noqa: BLE001 - whatever the expression raises is what is reported
-            return fault_of(error, self.text, {})
+            return _to_data(self.function(**self.bindings(state)))
+        except Exception as error:  # noqa: BLE001 - any error in the expression is reported as a fault
+            return fault_from_exception(error, self.text, {})
 
-    def names(self, state: State) -> dict[str, Any]:
-        """The values of its names in a state, beside those of the model's module."""
-        return dict.fromkeys(MODEL_NAMES, self.model.at(state)) | self._named
+    def bindings(self, state: State) -> dict[str, Any]:
+        """Return the names that the expression sees in a state, in addition to the globals of the model's module."""
+        return dict.fromkeys(MODEL_NAMES, self.model.at(state)) | self._constants
 
-    def _function(self, source: str, place: str) -> types.FunctionType:
-        """The function that returns the expression. Nothing is executed to make it."""
+    def _compile(self, source: str, filename: str) -> types.FunctionType:
+        """Build the function that `source` defines, without executing any code."""
         try:
             with warnings.catch_warnings(action="ignore"):
-                compiled = compile(source, place, "exec")
+                compiled = compile(source, filename, "exec")
         except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
             reason = error.msg if isinstance(error, SyntaxError) else "it is too deep"
-            raise self._refused(f"Python cannot compile it: {reason}", None) from None
+            raise self._usage_error(f"Python cannot compile it: {reason}", None) from None
         [code] = [constant for constant in compiled.co_consts if isinstance(constant, types.CodeType)]
         module = sys.modules.get(type(self.model).__module__)
         return types.FunctionType(code, {} if module is None else dict(vars(module)))
 
-    def _parsed(self) -> ast.expr:
-        """The syntax tree. What begins and ends with two underscores belongs to Python, and to no model."""
+    def _parse(self) -> ast.expr:
+        """Parse the text, rejecting names that start with an underscore so that Python internals are out of reach."""
         try:
-            # Python's own remarks are for files; the compiler has better ones
+            # Suppress Python's syntax warnings; the compiler gives better diagnostics.
             with warnings.catch_warnings(action="ignore"):
                 tree = ast.parse(self.text, mode="eval").body
         except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
             reason = error.msg if isinstance(error, SyntaxError) else "it is too deep, or holds what is no text"
-            raise self._refused(
+            raise self._usage_error(
                 f"Python cannot read it: {reason}", "write it as in a property: m.term[s1] > 1"
             ) from None
         for node in ast.walk(tree):
             name = node.attr if isinstance(node, ast.Attribute) else node.id if isinstance(node, ast.Name) else ""
             if name.startswith("_"):
-                raise self._refused(f"{name} is no part of a model", None)
+                raise self._usage_error(f"{name} is no part of a model", None)
         return tree
 
-    def _written(self, tree: ast.expr) -> str:
-        """The expression on one line, without its comments."""
+    def _unparse(self, tree: ast.expr) -> str:
+        """Return the expression on one line, without comments."""
         try:
             return ast.unparse(tree)
         except RecursionError:
-            raise self._refused("it is too deep", None) from None
+            raise self._usage_error("it is too deep", None) from None
 
-    def _refuse_what_is_outside(self) -> None:
-        """Have the compiler look at the expression. Raises UsageError with the first mistake."""
-        shared = SharedScope(self.model, Sources())
+    def _validate(self) -> None:
+        """Lower the expression with the compiler, and raise UsageError for the first diagnostic."""
+        shared = SharedScope(self.model, SourceCache())
         lowerer = BodyLowerer(shared, pure=True)
 
         def build() -> Any:
@@ -123,61 +123,63 @@ class StateExpression:
             assert isinstance(body, ast.Return)
             assert body.value is not None
             scope.names |= dict.fromkeys(MODEL_NAMES, Self(0))
-            for name, value in self._named.items():
+            for name, value in self._constants.items():
                 kind = value._type if isinstance(value, NodeValue) else EnumType(type(value))
-                scope.names[name] = ir.Local(kind, lowerer.slot(kind))
-            expression = lowerer.value(body.value)
-            if any(_shifts_far(part) for part in nodes(expression)):
-                raise lowerer.mistake("Q305", f"it shifts a number by more than {FARTHEST} places", body.value)
+                scope.names[name] = ir.Local(kind, lowerer.new_slot(kind))
+            expression = lowerer.lower_value(body.value)
+            if any(_is_oversized_shift(part) for part in walk_ir(expression)):
+                raise lowerer.error("Q305", f"it shifts a number by more than {MAX_SHIFT} places", body.value)
             return expression
 
         try:
-            lowerer.settle(self.function, build)
+            lowerer.lower_to_fixpoint(self.function, build)
         except (LoadError, RecursionError) as error:
             reason = error.message if isinstance(error, LoadError) else "it is too deep"
-            raise self._refused(reason, None) from None
+            raise self._usage_error(reason, None) from None
         for diagnostic in shared.diagnostics:
             hint = diagnostic.hint
             if diagnostic.code == "Q203" and not (hint or "").startswith("did you mean"):
-                # who types an expression does not want to declare anything
+                # The usual hint suggests declaring the variable, which does not help in an ad hoc expression.
                 hint = f"the variables of the model are {', '.join(self.model.variables)}"
-            raise self._refused(diagnostic.message, hint)
+            raise self._usage_error(diagnostic.message, hint)
 
-    def _refused(self, reason: str, hint: str | None) -> UsageError:
-        text = self.text if len(self.text) <= SHOWN else f"{self.text[: SHOWN - 1]}…"
+    def _usage_error(self, reason: str, hint: str | None) -> UsageError:
+        text = self.text if len(self.text) <= MAX_QUOTED_LENGTH else f"{self.text[: MAX_QUOTED_LENGTH - 1]}…"
         return UsageError(f"{text} cannot be evaluated: {reason}", hint=hint)
 
 
-def _shifts_far(part: Any) -> bool:
-    if not isinstance(part, ir.Operate) or part.operator != "lshift":
+def _is_oversized_shift(node: Any) -> bool:
+    if not isinstance(node, ir.Operate) or node.operator != "lshift":
         return False
-    places = part.arguments[1].type
-    return isinstance(places, IntType) and places.hi > FARTHEST
+    amount = node.arguments[1].type
+    return isinstance(amount, IntType) and amount.hi > MAX_SHIFT
 
 
-def _named(model: Model) -> dict[str, Any]:
-    """The nodes of a model, and the members of its enumerations, by the names that they are printed with. Of two with
-    one name the first is meant, and instead of a member what the model's file calls so."""
-    file = vars(sys.modules.get(type(model).__module__, types.ModuleType("")))
+def _named_constants(model: Model) -> dict[str, Any]:
+    """Map the printed names of a model's nodes and enum members to their values. The first of two values with the same
+    name wins, and a global of the model's module hides an enum member."""
+    scope = vars(sys.modules.get(type(model).__module__, types.ModuleType("")))
     nodes = [value for kind in model.types.values() if isinstance(kind, NodeType) for value in kind.values()]
-    written = [*file.values(), *(value for owner in type(model).__mro__ for value in vars(owner).values())]
-    members = [member for one in written if isinstance(one, type) and issubclass(one, enum.Enum) for member in one]
-    names = [*((repr(node), node) for node in nodes), *((one.name, one) for one in members if one.name not in file)]
+    declared = [*scope.values(), *(value for owner in type(model).__mro__ for value in vars(owner).values())]
+    members = [member for cls in declared if isinstance(cls, type) and issubclass(cls, enum.Enum) for member in cls]
+    names = [*((repr(node), node) for node in nodes), *((m.name, m) for m in members if m.name not in scope)]
     return dict(reversed([(name, value) for name, value in names if name.isidentifier() and name not in MODEL_NAMES]))
 
 
-def _as_data(value: Any) -> Data:
-    """A value in data form, also of the collections that a state cannot hold as they are."""
+def _to_data(value: Any) -> Data:
+    """Convert a value to data form, including Python collections that a state cannot hold."""
     match value:
-        case int() if abs(value) > LARGEST:
+        case int() if abs(value) > MAX_MAGNITUDE:
             raise ModelFault("overflow", "it is beyond 2**61")
-        case SetValue(_type=Mixed()) | set() | frozenset():
-            # in the order that a set of the language has
-            return {"#set": [_as_data(item) for item in sorted(value, key=lambda item: order(canonical(item)))]}
+        case SetValue(_type=UntypedSetType()) | set() | frozenset():
+            # Use the element order of the modeling language's sets.
+            return {
+                "#set": [_to_data(item) for item in sorted(value, key=lambda item: untyped_sort_key(to_hashable(item)))]
+            }
         case list() | tuple():
-            return [_as_data(item) for item in value]
+            return [_to_data(item) for item in value]
         case dict():
-            return {"#map": [[_as_data(key), _as_data(item)] for key, item in value.items()]}
+            return {"#map": [[_to_data(key), _to_data(item)] for key, item in value.items()]}
         case enum.Enum():
             return value.name
-    return data_of(value)
+    return value_to_data(value)

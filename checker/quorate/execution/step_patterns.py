@@ -1,26 +1,26 @@
-"""Steps that somebody asks for, as they are printed: `time_out(s1), ..., vote`. What the model has for them."""
+"""Parsing of user-written step patterns such as `time_out(s1), ..., vote`, and their resolution against a model."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from quorate.data.errors import ParameterError, nearest
+from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.trace import Data
-from quorate.execution.explain_property import show
+from quorate.execution.explain_property import show_value
 from quorate.language.actions import Action
 from quorate.language.model import Model
-from quorate.language.parsing.steps import PrintedCall, steps_printed
-from quorate.language.parsing.values import MeansNothingError, meaning
+from quorate.language.parsing.steps import ParsedCall, parse_printed_steps
+from quorate.language.parsing.values import CoercionError, coerce_value
 from quorate.language.types import Type
 
-FEW = 9
-"""So many values are listed where another one was written."""
+MAX_LISTED_VALUES = 9
+"""The hint for an invalid value lists all values of a type that has at most this many."""
 
 
-def read_steps(text: str) -> list[Any]:
-    """The steps that a text lists, a `PrintedCall` or `...` for each. Raises ParameterError."""
+def parse_step_patterns(text: str) -> list[Any]:
+    """Parse a list of steps into a `ParsedCall` or `...` for each. Raises ParameterError if it is invalid or empty."""
     try:
-        steps = steps_printed(text)
+        steps = parse_printed_steps(text)
     except ValueError:
         steps = []
     if steps and any(step is not ... for step in steps):
@@ -28,37 +28,39 @@ def read_steps(text: str) -> list[Any]:
     raise ParameterError(f"{text!r} is no sequence of steps", hint="write time_out(s1), vote(s2, s1), ...")
 
 
-def step_meant(model: Model, step: PrintedCall) -> tuple[Action, dict[str, Data]]:
-    """The action that a step means, and what is known of its arguments; the fields of a message are taken for it.
+def resolve_step(model: Model, step: ParsedCall) -> tuple[Action, dict[str, Data]]:
+    """Return the action that a step pattern names, and the arguments that it specifies, in data form.
 
-    Raises ParameterError for what the model does not have.
+    Message fields may be written as arguments. Raises ParameterError for an unknown action, argument or value.
     """
     actions = {action.name: action for action in model.actions if action.kind != "init"}
     if step.name not in actions:
-        hint = nearest(step.name, actions) or f"its actions are {', '.join(sorted(actions))}"
+        hint = did_you_mean(step.name, actions) or f"its actions are {', '.join(sorted(actions))}"
         raise ParameterError(f"{type(model).__name__} has no action {step.name}", hint=hint)
     action = actions[step.name]
-    kinds, fields = action.kinds, {} if action.message is None else action.message.fields
-    known = f"it takes {', '.join([*kinds, *fields]) or 'no arguments'}"
+    kinds, fields = action.arg_types, {} if action.message is None else action.message.fields
+    usage = f"it takes {', '.join([*kinds, *fields]) or 'no arguments'}"
     if len(step.positional) > len(kinds):
-        raise ParameterError(f"{step} has too many arguments", hint=known)
-    given = dict(zip(kinds, step.positional, strict=False)) | dict(step.named)
-    inner = {name: given.pop(name) for name in list(given) if name not in kinds and name in fields}
-    if inner:
-        # the message comes first
-        given[next(iter(kinds))] = inner
-    for name in given:
+        raise ParameterError(f"{step} has too many arguments", hint=usage)
+    arguments = dict(zip(kinds, step.positional, strict=False)) | dict(step.named)
+    message = {name: arguments.pop(name) for name in list(arguments) if name not in kinds and name in fields}
+    if message:
+        # The message is the first argument.
+        arguments[next(iter(kinds))] = message
+    for name in arguments:
         if name not in kinds:
-            raise ParameterError(f"{step.name} has no argument {name}", hint=nearest(name, [*kinds, *fields]) or known)
-    return action, {name: value_meant(kinds[name], value) for name, value in given.items()}
+            raise ParameterError(
+                f"{step.name} has no argument {name}", hint=did_you_mean(name, [*kinds, *fields]) or usage
+            )
+    return action, {name: resolve_value(kinds[name], value) for name, value in arguments.items()}
 
 
-def value_meant(kind: Type, given: Any) -> Data:
-    """What is meant by a value that somebody has written. Raises ParameterError if the type has none like it."""
+def resolve_value(kind: Type, raw: Any) -> Data:
+    """Convert a user-written value to data form. Raises ParameterError if it is not a value of the type."""
     try:
-        return meaning(kind, given)
-    except MeansNothingError as error:
+        return coerce_value(kind, raw)
+    except CoercionError as error:
         hint = "write a value as it is printed, or leave it out"
-        if kind.cardinality <= FEW:
-            hint = f"it is one of {', '.join(map(show, kind.values()))}, or left out"
+        if kind.cardinality <= MAX_LISTED_VALUES:
+            hint = f"it is one of {', '.join(map(show_value, kind.values()))}, or left out"
         raise ParameterError(str(error), hint=hint) from None

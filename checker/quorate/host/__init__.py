@@ -1,1 +1,4 @@
-"""The operating system: processes, memory, files, the console and the shell. Platform differences live only here."""
+"""The operating system layer: processes, memory, files, the console and the shell.
+
+All platform differences live in this package. Start with `processes`.
+"""

@@ -1,7 +1,7 @@
-"""What a container may use of its machine: limits of control groups, in both versions that Linux has.
+"""CPU and memory limits of a container, read from Linux control groups (cgroup v1 and v2).
 
-A process belongs to a group, whose limits and those of all groups above it hold. `/proc/self/cgroup` says which group
-that is, `/proc/self/mountinfo` where its files lie (man 7 cgroups). In a container the groups above may not be visible.
+The limits of a process's cgroup and of all its ancestors apply. `/proc/self/cgroup` names the cgroup, and
+`/proc/self/mountinfo` locates its files (man 7 cgroups). In a container the ancestors may be invisible.
 """
 
 from __future__ import annotations
@@ -14,73 +14,72 @@ ROOT = Path("/")
 
 
 @dataclass(frozen=True)
-class Names:
-    """The files of a version that tell the limit on memory, how much is taken, and what of it is a cache of files that
-    the system gives up when it needs the room."""
+class CgroupMemoryFiles:
+    """The files for the memory limit and usage, and the `memory.stat` key for the reclaimable page cache."""
 
     limit: str
-    taken: str
-    cache: str
+    usage: str
+    cache_key: str
 
 
-FIRST = Names("memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file")
-SECOND = Names("memory.max", "memory.current", "inactive_file")
+CGROUP_V1 = CgroupMemoryFiles("memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file")
+CGROUP_V2 = CgroupMemoryFiles("memory.max", "memory.current", "inactive_file")
 
 
-def processors() -> float | None:
-    """The processors that this process may keep busy, or parts of one; None if there is no limit."""
-    found = []
-    for folder in _groups("cpu"):
-        second = _numbers(folder / "cpu.max")
-        match second or [*_numbers(folder / "cpu.cfs_quota_us"), *_numbers(folder / "cpu.cfs_period_us")]:
+def cpu_quota() -> float | None:
+    """Return the number of CPUs, possibly fractional, that this process may use, or None if unlimited."""
+    quotas = []
+    for folder in _cgroup_dirs("cpu"):
+        v2_limit = _read_numbers(folder / "cpu.max")
+        match v2_limit or [*_read_numbers(folder / "cpu.cfs_quota_us"), *_read_numbers(folder / "cpu.cfs_period_us")]:
             case [quota, period] if quota > 0 and period > 0:
-                found.append(quota / period)
-    return min(found, default=None)
+                quotas.append(quota / period)
+    return min(quotas, default=None)
 
 
 def free_memory() -> int | None:
-    """The bytes that this process may still take; None if there is no limit."""
-    found = []
-    for folder in _groups("memory"):
-        for names in (FIRST, SECOND):
-            match [*_numbers(folder / names.limit), *_numbers(folder / names.taken)]:
-                case [limit, taken]:
-                    parts = (line.split() for line in _lines(folder / "memory.stat"))
-                    cache = sum(int(value) for name, value in parts if name == names.cache)
-                    found.append(max(0, limit - taken + cache))
-    return min(found, default=None)
+    """Return the bytes that this process may still allocate, or None if unlimited."""
+    headroom = []
+    for folder in _cgroup_dirs("memory"):
+        for files in (CGROUP_V1, CGROUP_V2):
+            match [*_read_numbers(folder / files.limit), *_read_numbers(folder / files.usage)]:
+                case [limit, usage]:
+                    stats = (line.split() for line in _read_lines(folder / "memory.stat"))
+                    cache = sum(int(value) for name, value in stats if name == files.cache_key)
+                    headroom.append(max(0, limit - usage + cache))
+    return min(headroom, default=None)
 
 
-def _groups(controller: str) -> Iterator[Path]:
-    """The folders of the group that this process belongs to, and of those above it, as far as they can be seen."""
-    own: dict[str, str] = {}
-    for line in _lines(ROOT / "proc/self/cgroup"):
+def _cgroup_dirs(controller: str) -> Iterator[Path]:
+    """Yield the directories of this process's cgroup and its visible ancestors."""
+    paths: dict[str, str] = {}
+    for line in _read_lines(ROOT / "proc/self/cgroup"):
         _, controllers, path = line.split(":", 2)
-        own |= dict.fromkeys(controllers.split(","), path)
-    for line in _lines(ROOT / "proc/self/mountinfo"):
+        paths |= dict.fromkeys(controllers.split(","), path)
+    for line in _read_lines(ROOT / "proc/self/mountinfo"):
         before, _, after = line.partition(" - ")
-        _, _, _, root, place, *_ = before.split()
-        kind, _, options = after.split()[:3]
-        # the second version has all controllers in one tree, and no name for it
-        name = controller if kind == "cgroup" and controller in options.split(",") else ""
-        if (kind == "cgroup2" or name) and name in own:
-            top = ROOT / place.lstrip("/")
-            below = Path(own[name]).relative_to(root) if Path(own[name]).is_relative_to(root) else Path()
-            folder = top / below
-            yield from (folder, *(parent for parent in folder.parents if parent.is_relative_to(top)))
+        _, _, _, root, mount_point, *_ = before.split()
+        fs_type, _, options = after.split()[:3]
+        # cgroup v2 has a single unnamed hierarchy for all controllers.
+        name = controller if fs_type == "cgroup" and controller in options.split(",") else ""
+        if (fs_type == "cgroup2" or name) and name in paths:
+            mount = ROOT / mount_point.lstrip("/")
+            relative = Path(paths[name]).relative_to(root) if Path(paths[name]).is_relative_to(root) else Path()
+            folder = mount / relative
+            yield from (folder, *(parent for parent in folder.parents if parent.is_relative_to(mount)))
 
 
-def _lines(file: Path) -> list[str]:
+def _read_lines(file: Path) -> list[str]:
     try:
         return file.read_text(encoding="utf-8").splitlines()
     except (OSError, ValueError):
         return []
 
 
-def _numbers(file: Path) -> list[int]:
-    """The numbers in a file. Where there is no limit it has the word `max`, or more than any machine has."""
+def _read_numbers(file: Path) -> list[int]:
+    """Return the integers in a file, or [] if it is missing or means "unlimited" (`max` or a huge value)."""
     try:
-        found = [int(word) for line in _lines(file) for word in line.split()]
+        numbers = [int(word) for line in _read_lines(file) for word in line.split()]
     except ValueError:
         return []
-    return found if all(number < 1 << 60 for number in found) else []
+    return numbers if all(number < 1 << 60 for number in numbers) else []

@@ -9,16 +9,16 @@ import sys
 from typing import TextIO
 
 
-def use_utf8_when_redirected(*, is_for_programs: bool) -> None:
-    """Write UTF-8 with LF line ends to files and pipes. PYTHONIOENCODING overrides the encoding of text for people."""
-    encoding = "utf-8" if is_for_programs or not os.environ.get("PYTHONIOENCODING") else None
+def use_utf8_when_redirected(*, machine_readable: bool) -> None:
+    """Write UTF-8 with LF newlines to files and pipes. PYTHONIOENCODING applies only to human-readable output."""
+    encoding = "utf-8" if machine_readable or not os.environ.get("PYTHONIOENCODING") else None
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper) and not stream.isatty():
             stream.reconfigure(encoding=encoding, errors=stream.errors, newline="\n")
 
 
-def enable_escapes(stream: TextIO | io.TextIOBase) -> bool:
-    """Return whether a stream is a terminal that interprets ANSI escapes. A Windows console is switched to do so."""
+def enable_ansi_escapes(stream: TextIO | io.TextIOBase) -> bool:
+    """Enable ANSI escapes on a Windows console, and return whether the stream is a terminal that supports them."""
     is_terminal = stream.isatty()
     if sys.platform == "win32":
         import ctypes
@@ -39,5 +39,5 @@ def enable_escapes(stream: TextIO | io.TextIOBase) -> bool:
 
 
 def is_closed_pipe(error: OSError) -> bool:
-    """Return whether a write failed because the reader has gone. Windows reports that as an invalid argument."""
+    """Return whether a write failed because the reader closed the pipe, which Windows reports as EINVAL."""
     return isinstance(error, BrokenPipeError) or (error.errno, sys.platform) == (errno.EINVAL, "win32")

@@ -1,7 +1,7 @@
-"""How long somebody waits for an answer, and what is asked meanwhile whether to go on.
+"""Deadlines and cooperative cancellation.
 
-Some work has no blocks between which to look at the clock: making a formula may take minutes, in hundreds of functions.
-Such work calls `go_on` here and there.
+Work without a central loop, such as building an SMT formula, can take minutes across hundreds of functions. It calls
+`check_deadline` periodically, which finds the active deadline in a context variable.
 """
 
 from __future__ import annotations
@@ -12,15 +12,14 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 
-class OutOfPatience(Exception):  # noqa: N818 - an outcome, not an error
-    """The time for an answer is up."""
+class DeadlineExceeded(Exception):  # noqa: N818 - an outcome, not an error
+    """The exception that cancels work when its `Deadline` expires."""
 
 
-class Patience:
-    """Waits for so many `seconds`, or without an end, as long as nobody has `interrupted` it.
+class Deadline:
+    """A time limit of `seconds` (None for unlimited), combined with an `interrupted` callback.
 
-    With `time.process_time` as the `clock`, they are those that this process has computed: then a busy machine gets as
-    far as a quiet one.
+    With `time.process_time` as the `clock`, the limit is on CPU time, so results do not depend on machine load.
     """
 
     def __init__(
@@ -30,41 +29,41 @@ class Patience:
         clock: Callable[[], float] = time.perf_counter,
     ) -> None:
         self.clock, self.interrupted = clock, interrupted
-        self.until = None if seconds is None else clock() + seconds
+        self.expires_at = None if seconds is None else clock() + seconds
 
     def check(self) -> None:
-        """Raises KeyboardInterrupt, or OutOfPatience, if it is at its end."""
+        """Raise KeyboardInterrupt if interrupted, or DeadlineExceeded if the time is up."""
         if self.interrupted():
             raise KeyboardInterrupt
-        if self.until is not None and self.clock() >= self.until:
-            raise OutOfPatience
+        if self.expires_at is not None and self.clock() >= self.expires_at:
+            raise DeadlineExceeded
 
     @property
-    def left(self) -> float | None:
-        """The seconds that are left, if there is an end. Raises what `check` does."""
+    def remaining(self) -> float | None:
+        """The remaining seconds, or None if unlimited. Reading it calls `check`, which may raise."""
         self.check()
-        return None if self.until is None else self.until - self.clock()
+        return None if self.expires_at is None else self.expires_at - self.clock()
 
     @contextmanager
-    def over(self) -> Iterator[None]:
-        """Ends what calls `go_on` meanwhile, when this is at its end."""
-        token = _PATIENCE.set(self)
+    def activate(self) -> Iterator[None]:
+        """Make `check_deadline` enforce this deadline inside the `with` block."""
+        token = _ACTIVE_DEADLINE.set(self)
         try:
             yield
         finally:
-            _PATIENCE.reset(token)
+            _ACTIVE_DEADLINE.reset(token)
 
 
-_PATIENCE: ContextVar[Patience | None] = ContextVar("patience", default=None)
+_ACTIVE_DEADLINE: ContextVar[Deadline | None] = ContextVar("patience", default=None)
 
 
-def without_patience() -> None:
-    """Have nothing in this process ended by who waited in the one that it is a copy of."""
-    _PATIENCE.set(None)
+def clear_deadline() -> None:
+    """Drop the active deadline that a forked child inherited from its parent."""
+    _ACTIVE_DEADLINE.set(None)
 
 
-def go_on() -> None:
-    """Raises what `Patience.check` does if somebody's patience with this work is at its end."""
-    patience = _PATIENCE.get()
-    if patience is not None:
-        patience.check()
+def check_deadline() -> None:
+    """Raise KeyboardInterrupt or DeadlineExceeded if the active deadline is interrupted or expired."""
+    deadline = _ACTIVE_DEADLINE.get()
+    if deadline is not None:
+        deadline.check()

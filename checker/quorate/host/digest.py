@@ -1,4 +1,4 @@
-"""SHA-256, for the names of cache entries and of generated code."""
+"""SHA-256 digests for naming cache entries and generated code."""
 
 from __future__ import annotations
 
@@ -6,5 +6,5 @@ import hashlib
 
 
 def digest(content: str | bytes) -> str:
-    """Return the SHA-256 of bytes, or of text in UTF-8, in hexadecimal."""
+    """Return the hexadecimal SHA-256 of bytes, or of a string encoded as UTF-8."""
     return hashlib.sha256(content.encode() if isinstance(content, str) else content).hexdigest()

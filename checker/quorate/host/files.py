@@ -9,36 +9,36 @@ import time
 from pathlib import Path
 
 WINDOWS = sys.platform == "win32"
-_DEVICE = re.compile(r"(con|prn|aux|nul|(com|lpt)[0-9¹²³])(?=\.|$)", re.IGNORECASE)
-_RETRY_PAUSES = (0.01, 0.05, 0.2, 0.5, 1.0)
+_DEVICE_NAME = re.compile(r"(con|prn|aux|nul|(com|lpt)[0-9¹²³])(?=\.|$)", re.IGNORECASE)
+_RETRY_DELAYS = (0.01, 0.05, 0.2, 0.5, 1.0)
 
 
-def portable(path: str | os.PathLike[str]) -> str:
-    """Return a path with forward slashes, which every system accepts: the form for stored files and reports."""
+def portable_path(path: str | os.PathLike[str]) -> str:
+    """Return a path with forward slashes, which every system accepts, for use in stored files and reports."""
     return os.fspath(path).replace(os.sep, "/")
 
 
-def relative(path: str | os.PathLike[str], start: str | os.PathLike[str] = os.curdir) -> str:
-    """Return the portable path from a folder to a file; the absolute one if they are on different drives."""
+def relative_path(path: str | os.PathLike[str], start: str | os.PathLike[str] = os.curdir) -> str:
+    """Return the portable path relative to `start`, or the absolute path if the two are on different drives."""
     try:
-        return portable(os.path.relpath(path, start))
+        return portable_path(os.path.relpath(path, start))
     except ValueError:
-        return portable(Path(path).absolute())
+        return portable_path(Path(path).absolute())
 
 
-def allowed_name(name: str) -> str:
-    """Return a file name that does not denote a device, as `aux` and `nul.svg` do on Windows."""
-    return f"_{name}" if WINDOWS and _DEVICE.match(name) else name
+def safe_file_name(name: str) -> str:
+    """Prefix an underscore if Windows would treat the name as a device, as it does `aux` and `nul.svg`."""
+    return f"_{name}" if WINDOWS and _DEVICE_NAME.match(name) else name
 
 
 def replace_file(source: Path, target: Path) -> None:
-    """Rename a file atomically, over an existing one. Raises OSError."""
+    """Rename a file atomically, overwriting the target. Raise OSError on failure."""
     # Windows refuses while either file is open, and virus scanners briefly open every new file.
-    for pause in _RETRY_PAUSES if WINDOWS else ():
+    for delay in _RETRY_DELAYS if WINDOWS else ():
         try:
             source.replace(target)
         except PermissionError:
-            time.sleep(pause)
+            time.sleep(delay)
         else:
             return
     source.replace(target)
@@ -53,8 +53,8 @@ def discard_file(path: Path) -> None:
             raise
 
 
-def sync(path: Path) -> None:
-    """Flush a file, or the entries of a folder, to the disk. Raises OSError."""
+def sync_to_disk(path: Path) -> None:
+    """Flush a file, or the entries of a folder, to disk. Raise OSError on failure."""
     # Windows cannot open a folder, and flushes only a file that is open for writing.
     if WINDOWS and path.is_dir():
         return

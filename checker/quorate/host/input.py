@@ -1,4 +1,4 @@
-"""The texts that people give: a file, standard input (`-`) or a pipe, packed or not, in the encoding that it is in.
+"""Reading user input from a file, a pipe or standard input (`-`), with decompression and encoding detection.
 
 Logs, traces, suites, baselines, adapters and models are all read here.
 """
@@ -19,51 +19,48 @@ from unicodedata import normalize
 
 from quorate.data.errors import QuorateError, UsageError
 
-PAUSE = 0.1
-"""The seconds between two looks at a log that grows."""
-STANDARD = Path("-")
-"""Standard input."""
-MOST = 10_000_000
-"""The most bytes of a text that is read as a whole, once it is unpacked; and of a line of a log."""
-PACKED = {b"\x1f\x8b": "gzip", b"BZh": "bz2", b"\xfd7zXZ\x00": "lzma"}
-"""How packed files begin, and the module that unpacks each."""
+POLL_SECONDS = 0.1
+"""The polling interval for a log that is still being written."""
+STDIN_PATH = Path("-")
+MAX_INPUT_BYTES = 10_000_000
+"""The size limit for a decompressed file that is read at once, and for one line of a log."""
+DECOMPRESSORS = {b"\x1f\x8b": "gzip", b"BZh": "bz2", b"\xfd7zXZ\x00": "lzma"}
+"""The module that opens each compression format, by magic bytes."""
 UTF_8 = ("utf-8", "utf-8-sig")
-OLDER = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)}
-"""Bytes that are no UTF-8, as Python's `surrogateescape` marks them, and the letters that they are in Windows-1252."""
+CP1252_FALLBACK = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)}
+"""Maps invalid UTF-8 bytes, as `surrogateescape` represents them, to their Windows-1252 characters."""
 
-_piped: dict[Hashable, bytes] = {}
+_pipe_contents: dict[Hashable, bytes] = {}
 
 
 def is_piped(path: Path) -> bool:
-    """True for standard input, and for what comes through another pipe."""
-    return _pipe(path) is not None
+    """Return whether a path denotes standard input or another pipe."""
+    return _pipe_identity(path) is not None
 
 
-def content_of(path: Path, most: int = MOST) -> bytes:
-    """The bytes of a file, unpacked. What comes through a pipe is kept, since it can be read once only.
-
-    Raises UsageError for what cannot be read, or is larger than `most`.
-    """
-    pipe = _pipe(path)
+def read_input_bytes(path: Path, limit: int = MAX_INPUT_BYTES) -> bytes:
+    """Return a file's decompressed content, or raise UsageError if it is unreadable or exceeds `limit` bytes. A pipe's
+    content is cached, because it can be read only once."""
+    pipe = _pipe_identity(path)
     if pipe is None:
-        return _read(path, most)
-    if pipe not in _piped:
-        _piped[pipe] = _read(path, most)
-    return _piped[pipe]
+        return _read_limited(path, limit)
+    if pipe not in _pipe_contents:
+        _pipe_contents[pipe] = _read_limited(path, limit)
+    return _pipe_contents[pipe]
 
 
-def called(path: Path) -> Path:
-    """The file that a path means. One with an accent may be called so in one piece, or in two, as a Mac has it."""
+def resolve_unicode_path(path: Path) -> Path:
+    """Find the existing file whose name equals the path's up to Unicode normalization (macOS decomposes accents)."""
     if str(path).isascii() or os.path.lexists(path) or not path.parent.is_dir():
         return path
-    wanted = normalize("NFC", path.name)
-    return next((one for one in path.parent.iterdir() if normalize("NFC", one.name) == wanted), path)
+    name = normalize("NFC", path.name)
+    return next((entry for entry in path.parent.iterdir() if normalize("NFC", entry.name) == name), path)
 
 
-def text_of(path: Path, most: int = MOST) -> str:
-    """The text of a file in UTF-8, or in UTF-16 or UTF-32. Raises UsageError, also for what is no text."""
-    content = content_of(path, most)
-    encoding = _encoding(content)
+def read_input_text(path: Path, limit: int = MAX_INPUT_BYTES) -> str:
+    """Decode a file as UTF-8, UTF-16 or UTF-32 and normalize its newlines. Raise UsageError on failure."""
+    content = read_input_bytes(path, limit)
+    encoding = _detect_encoding(content)
     try:
         text = content.decode(encoding)
     except UnicodeDecodeError as error:
@@ -73,92 +70,92 @@ def text_of(path: Path, most: int = MOST) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
-class Lines:
-    """The lines of a log, one after the other: it may be longer than memory. Each has its line end.
+class LogLines:
+    """A streaming iterator over the lines of a log, including their newlines.
 
-    `until` is asked where the log ends: unless it is true, more is waited for, in the same file.
+    At the end of the file it waits for more data, like `tail -f`, until `should_stop()` is true.
 
-    Bytes that are no UTF-8 are read as Windows-1252, since nobody can save a log anew; `guessed` is the first line that
-    has any. Raises UsageError while it is read.
+    Invalid UTF-8 is read as Windows-1252, because a log cannot be regenerated; `fallback_line` is the first line for
+    which that happened. Iteration raises UsageError for unreadable input.
     """
 
-    def __init__(self, path: Path, until: Callable[[], bool] = lambda: True) -> None:
-        self.path, self.until = path, until
-        self.guessed: int | None = None
+    def __init__(self, path: Path, should_stop: Callable[[], bool] = lambda: True) -> None:
+        self.path, self.should_stop = path, should_stop
+        self.fallback_line: int | None = None
 
     def __iter__(self) -> Iterator[str]:
-        with _opened(self.path) as file:
-            encoding = _encoding(file.peek(4)[:4])  # type: ignore[attr-defined]
+        with _open_decompressed(self.path) as file:
+            encoding = _detect_encoding(file.peek(4)[:4])  # type: ignore[attr-defined]
             errors = "surrogateescape" if encoding in UTF_8 else "replace"
             lines = io.TextIOWrapper(file, encoding, errors)
-            for number, line in enumerate(self._read(lines), start=1):
-                if len(line) == MOST:
-                    raise UsageError(f"{self.path}, line {number}, is longer than {MOST:,} letters")
-                yield line if line.isascii() and "\0" not in line else self._settled(line, number)
+            for number, line in enumerate(self._follow(lines), start=1):
+                if len(line) == MAX_INPUT_BYTES:
+                    raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} letters")
+                yield line if line.isascii() and "\0" not in line else self._clean_line(line, number)
 
-    def _read(self, lines: io.TextIOWrapper) -> Iterator[str]:
-        """All lines; while more may come, each once it is whole."""
-        begun = ""
+    def _follow(self, lines: io.TextIOWrapper) -> Iterator[str]:
+        """Yield lines, holding back an incomplete last line while the file may still grow."""
+        partial = ""
         while True:
-            line = lines.readline(MOST)
-            if line and (line.endswith("\n") or len(line) == MOST):
-                yield begun + line
-                begun = ""
+            line = lines.readline(MAX_INPUT_BYTES)
+            if line and (line.endswith("\n") or len(line) == MAX_INPUT_BYTES):
+                yield partial + line
+                partial = ""
                 continue
-            begun += line
-            if not line and self.until():
-                if begun:
-                    yield begun
+            partial += line
+            if not line and self.should_stop():
+                if partial:
+                    yield partial
                 return
             if not line:
-                time.sleep(PAUSE)
+                time.sleep(POLL_SECONDS)
 
-    def _settled(self, line: str, number: int) -> str:
-        """A line with letters in place of what its bytes are not."""
-        # a machine that lost its power leaves zeros; logs that were put together have more marks than the first
+    def _clean_line(self, line: str, number: int) -> str:
+        """Strip NUL padding and a byte order mark, and decode invalid bytes as Windows-1252."""
+        # A power failure leaves NUL bytes, and concatenated logs contain several byte order marks.
         line = line.strip("\0").removeprefix("\ufeff")
         if "\0" in line:
             raise UsageError(f"{self.path} is not text: line {number} has a zero byte")
-        letters = line.translate(OLDER)
-        if letters != line and self.guessed is None:
-            self.guessed = number
-        return letters
+        decoded = line.translate(CP1252_FALLBACK)
+        if decoded != line and self.fallback_line is None:
+            self.fallback_line = number
+        return decoded
 
 
-def _encoding(start: bytes) -> str:
-    """The encoding of a text that begins so, by its mark or its zeros, as JSON has it."""
+def _detect_encoding(prefix: bytes) -> str:
+    """Detect the encoding from the byte order mark or the pattern of NUL bytes, as `json` does."""
     from json import detect_encoding
 
-    return detect_encoding(start)
+    return detect_encoding(prefix)
 
 
-def _read(path: Path, most: int) -> bytes:
-    with _opened(path) as file:
-        # a file is looked at before it takes any memory
-        is_small = path == STANDARD or called(path).stat().st_size <= most
-        content = file.read(most + 1) if is_small else b""
-    if not is_small or len(content) > most:
-        raise UsageError(f"{path} is larger than {most // 1_000_000} MB, which is the most that is read")
+def _read_limited(path: Path, limit: int) -> bytes:
+    with _open_decompressed(path) as file:
+        # Check the size first, so that a huge file is never loaded.
+        fits = path == STDIN_PATH or resolve_unicode_path(path).stat().st_size <= limit
+        content = file.read(limit + 1) if fits else b""
+    if not fits or len(content) > limit:
+        raise UsageError(f"{path} is larger than {limit // 1_000_000} MB, which is the most that is read")
     return content
 
 
-def _pipe(path: Path) -> Hashable | None:
-    """What tells a pipe from all others; None for a file."""
-    if path == STANDARD:
+def _pipe_identity(path: Path) -> Hashable | None:
+    """Return a key that identifies a pipe, or None for a regular file."""
+    if path == STDIN_PATH:
         return sys.stdin
     try:
-        about = path.stat()
+        status = path.stat()
     except (OSError, ValueError):
         return None
-    return (about.st_dev, about.st_ino) if stat.S_ISFIFO(about.st_mode) else None
+    return (status.st_dev, status.st_ino) if stat.S_ISFIFO(status.st_mode) else None
 
 
 @contextmanager
-def _opened(path: Path) -> Iterator[BinaryIO]:
-    """A file, unpacked while it is read. Raises UsageError if it cannot be opened, or read on."""
+def _open_decompressed(path: Path) -> Iterator[BinaryIO]:
+    """Open a file with transparent decompression, and convert errors in opening or reading it to UsageError."""
     try:
-        with _bytes(path) as file:
-            module = next((module for start, module in PACKED.items() if file.peek(6).startswith(start)), None)
+        with _open_binary(path) as file:
+            module = next((module for magic, module in DECOMPRESSORS.items() if file.peek(6).startswith(magic)), None)
             yield file if module is None else import_module(module).open(file)
     except (QuorateError, MemoryError):
         raise
@@ -166,13 +163,13 @@ def _opened(path: Path) -> Iterator[BinaryIO]:
         raise UsageError(f"there is no file {path}") from None
     except EOFError:
         raise UsageError(f"{path} ends too early: it was packed, and a part is missing") from None
-    except Exception as error:  # noqa: BLE001 - each module that unpacks has errors of its own
+    except Exception as error:  # noqa: BLE001 - each decompression module has its own exception types
         raise UsageError(f"{path} cannot be read: {getattr(error, 'strerror', None) or error}") from None
 
 
-def _bytes(path: Path) -> io.BufferedReader:
-    if path != STANDARD:
-        return called(path).open("rb")
+def _open_binary(path: Path) -> io.BufferedReader:
+    if path != STDIN_PATH:
+        return resolve_unicode_path(path).open("rb")
     if sys.stdin is None:
         raise UsageError("there is no standard input")
     return io.BufferedReader(sys.stdin.buffer)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""Ctrl-C during a search: noted at once, acted on between two blocks, so that it is never lost and loses nothing."""
+"""Deferred Ctrl-C handling, so that a search stops between blocks of states and keeps its partial results."""
 
 from __future__ import annotations
 
@@ -8,31 +8,31 @@ from types import FrameType
 from typing import Any, Self
 
 
-class Interrupt:
-    """While it is entered, the first Ctrl-C is only noted; another one raises KeyboardInterrupt wherever it hits.
+class DeferredInterrupt:
+    """A context in which the first Ctrl-C only sets a flag, and a second one raises KeyboardInterrupt.
 
-    An exception that a signal raises can hit code that swallows it (an import, a finaliser); a note cannot be lost.
-    Outside the main thread, where Python handles no signals, nothing is noted.
+    An exception from a signal handler can be swallowed by an import or a finalizer, but a flag cannot be lost. Outside
+    the main thread, where Python handles no signals, the context has no effect.
     """
 
     def __init__(self) -> None:
-        self.seen = False
+        self.pressed = False
         self._before: Any = None
 
     def __call__(self) -> bool:
-        """True if Ctrl-C was pressed."""
-        return self.seen
+        """Return whether Ctrl-C was pressed."""
+        return self.pressed
 
     def __enter__(self) -> Self:
         if threading.current_thread() is threading.main_thread():
-            self._before = signal.signal(signal.SIGINT, self._note)
+            self._before = signal.signal(signal.SIGINT, self._handle_sigint)
         return self
 
     def __exit__(self, *_: object) -> None:
         if self._before is not None:
             signal.signal(signal.SIGINT, self._before)
 
-    def _note(self, number: int, frame: FrameType | None) -> None:
-        if self.seen:
+    def _handle_sigint(self, signum: int, frame: FrameType | None) -> None:
+        if self.pressed:
             raise KeyboardInterrupt
-        self.seen = True
+        self.pressed = True

@@ -1,4 +1,4 @@
-"""Memory on each operating system: how much there is, and address space that takes memory only as it is used."""
+"""Portable memory statistics, and reserved address space that is backed by memory only as it is used."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from typing import Any
 from quorate.host import cgroups
 
 HUGE_PAGE = 1 << 21
-IN_BROWSER = 1 << 27
-"""The bytes that a search in a browser may reserve. There, reserved memory is allocated at once."""
-_ASSUMED = 1 << 36
-"""The physical memory of a machine that does not report it."""
+BROWSER_RESERVE_BYTES = 1 << 27
+"""The most that a search may reserve in a browser, where reserved memory is allocated immediately."""
+_FALLBACK_MEMORY_BYTES = 1 << 36
+"""The physical memory assumed for a machine that does not report it."""
 
 
 def _system_memory() -> Any:
-    """Return psutil's figures, or None in a browser and on a Linux without /proc."""
+    """Return psutil's memory statistics, or None in a browser and on Linux without /proc."""
     if sys.platform == "emscripten":
         return None
     import psutil
@@ -31,7 +31,7 @@ def _system_memory() -> Any:
 
 
 def available_memory() -> int | None:
-    """Return the bytes that this process can still take without swapping or exceeding its container's limit."""
+    """Return the bytes that this process can still allocate without swapping or exceeding its container's limit."""
     system = _system_memory()
     limits = (None if system is None else system.available, cgroups.free_memory())
     return min((limit for limit in limits if limit is not None), default=None)
@@ -40,19 +40,19 @@ def available_memory() -> int | None:
 def reservable_memory() -> int:
     """Return the bytes of address space worth reserving for an array that may grow to fill the machine."""
     if sys.platform == "emscripten":
-        return IN_BROWSER
+        return BROWSER_RESERVE_BYTES
     system = _system_memory()
-    return _ASSUMED if system is None else int(system.total)
+    return _FALLBACK_MEMORY_BYTES if system is None else int(system.total)
 
 
 def peak_memory() -> int:
-    """Return the largest resident size that this process has had, in bytes."""
+    """Return the peak resident set size of this process in bytes."""
     if sys.platform == "win32":
         import psutil
 
         return int(psutil.Process().memory_info().peak_wset)
     else:  # noqa: RET505 - mypy skips only a branch
-        # psutil has the peak on Windows only
+        # psutil reports the peak only on Windows.
         import resource
 
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)
@@ -65,25 +65,25 @@ if sys.platform == "win32":
     _kernel32.VirtualAlloc.argtypes = [ctypes.c_void_p, ctypes.c_size_t, ctypes.c_uint32, ctypes.c_uint32]
     _kernel32.VirtualFree.argtypes = [ctypes.c_void_p, ctypes.c_size_t, ctypes.c_uint32]
 
-    def _allocate(address: int | None, size: int, kind: int) -> int:
-        allocated: int | None = _kernel32.VirtualAlloc(address, size, kind, _PAGE_READWRITE)
+    def _virtual_alloc(address: int | None, size: int, flags: int) -> int:
+        allocated: int | None = _kernel32.VirtualAlloc(address, size, flags, _PAGE_READWRITE)
         if allocated is None:
             raise ctypes.WinError(ctypes.get_last_error())
         return allocated
 
     class _ReservedPages:
-        """Reserved pages. Windows charges committed pages against a system-wide limit, written or not."""
+        """VirtualAlloc pages. Windows charges committed pages to a system-wide limit, even if they are untouched."""
 
         def __init__(self, size: int) -> None:
-            # ctypes would silently truncate a size of more than 64 bits
-            self.address = _allocate(None, min(size, sys.maxsize), _MEM_RESERVE)
+            # ctypes would silently truncate a size of more than 64 bits.
+            self.address = _virtual_alloc(None, min(size, sys.maxsize), _MEM_RESERVE)
             self.buffer = (ctypes.c_char * size).from_address(self.address)
             self.close = weakref.finalize(self.buffer, _kernel32.VirtualFree, self.address, 0, _MEM_RELEASE)
-            # daemon threads may still use the pages while Python exits
+            # Daemon threads may still use the pages while Python exits.
             self.close.atexit = False
 
         def commit(self, start: int, end: int) -> None:
-            _allocate(self.address + start, end - start, _MEM_COMMIT)
+            _virtual_alloc(self.address + start, end - start, _MEM_COMMIT)
 
         def advise(self, advice: str, start: int = 0) -> None:
             pass
@@ -91,7 +91,7 @@ if sys.platform == "win32":
     _Pages = _ReservedPages
 
 else:
-    # Python names this flag from 3.13 on. Without it Linux counts the whole mapping against its overcommit limit.
+    # Python defines this flag from 3.13 on. Without it, Linux counts the whole mapping against its overcommit limit.
     _NO_RESERVE = getattr(mmap, "MAP_NORESERVE", 0x4000) if sys.platform == "linux" else 0
 
     class _MappedPages:
@@ -106,7 +106,7 @@ else:
             pass
 
         def advise(self, advice: str, start: int = 0) -> None:
-            # only Linux has this advice, and a kernel may be built without it
+            # Only Linux has these madvise flags, and a kernel may be built without them.
             if hasattr(mmap, advice):
                 with suppress(OSError):
                     self.buffer.madvise(getattr(mmap, advice), start)
@@ -114,11 +114,11 @@ else:
     _Pages = _MappedPages
 
 
-class Memory:
-    """`size` bytes of zeroed address space that never moves. Only the committed part may be read or written."""
+class ReservedMemory:
+    """A zeroed range of `size` bytes at a fixed address. Only the committed part may be read or written."""
 
-    def __init__(self, size: int, small: int = 0) -> None:
-        """Reserve the space; its first `small` bytes get no huge pages. Raises MemoryError if the system refuses."""
+    def __init__(self, size: int, huge_offset: int = 0) -> None:
+        """Reserve the range, with huge pages from `huge_offset` on. Raise MemoryError if the system refuses."""
         self.size, self.committed = size, 0
         try:
             self._pages = _Pages(size)
@@ -126,12 +126,12 @@ class Memory:
             raise MemoryError(f"the system gives no {size:,} bytes of address space: {error}") from error
         self.address = self._pages.address
         if size >= HUGE_PAGE:
-            self._pages.advise("MADV_HUGEPAGE", small)
-        # a forked child does not need it, and would force a copy of each page that changes
+            self._pages.advise("MADV_HUGEPAGE", huge_offset)
+        # A forked child rarely needs the memory, and sharing it would force a copy of each modified page.
         self._pages.advise("MADV_DONTFORK")
 
     def commit(self, size: int) -> None:
-        """Make at least the first `size` bytes usable. Raises MemoryError if the system refuses."""
+        """Make at least the first `size` bytes usable. Raise MemoryError if the system refuses."""
         end = min(self.size, -(-size // HUGE_PAGE) * HUGE_PAGE)
         if end > self.committed:
             try:
@@ -140,11 +140,11 @@ class Memory:
                 raise MemoryError(f"the system gives no {end:,} bytes: {error}") from error
             self.committed = end
 
-    def words(self, code: str) -> memoryview:
-        """Return the memory as an array of `code` ("Q" for u64, "I" for u32). Release it before `close`."""
-        return memoryview(self._pages.buffer).cast("B").cast(code)  # type: ignore[call-overload,no-any-return]
+    def view(self, typecode: str) -> memoryview:
+        """Return a typed view ("Q" for u64, "I" for u32), which must be released before `close`."""
+        return memoryview(self._pages.buffer).cast("B").cast(typecode)  # type: ignore[call-overload,no-any-return]
 
-    def go_along(self) -> None:
+    def inherit_on_fork(self) -> None:
         """Let forked children inherit the memory."""
         self._pages.advise("MADV_DOFORK")
 
@@ -153,13 +153,13 @@ class Memory:
         self._pages.close()
 
 
-def zeros(kind: Any, count: int) -> Any:
-    """Return a committed ctypes array whose pages are touched only when written. Raises MemoryError."""
-    array = kind * count
-    size = ctypes.sizeof(array)
+def zeroed_array(ctype: Any, count: int) -> Any:
+    """Return a committed ctypes array whose pages are touched only when written. Raise MemoryError on failure."""
+    array_type = ctype * count
+    size = ctypes.sizeof(array_type)
     try:
         pages = _Pages(size)
         pages.commit(0, size)
     except OSError as error:
         raise MemoryError(f"the system gives no {size:,} bytes: {error}") from error
-    return array.from_buffer(pages.buffer)
+    return array_type.from_buffer(pages.buffer)

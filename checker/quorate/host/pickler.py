@@ -33,7 +33,7 @@ from typing import Any, TypeAlias
 from quorate.host import unpickler
 
 Reduction: TypeAlias = tuple[Any, ...]
-OWN_PACKAGES = ("quorate", "quorate_reports")
+QUORATE_PACKAGES = ("quorate", "quorate_reports")
 _PROTOCOL = pickle.HIGHEST_PROTOCOL
 _MODULE_MACHINERY = ("__builtins__", "__loader__", "__spec__", "__warningregistry__")
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__", "__defaults__", "__kwdefaults__")
@@ -41,21 +41,21 @@ _LRU_CACHE = type(functools.cache(len))
 
 
 def dumps(value: Any) -> bytes:
-    """Serialize a value for `restore.loads`."""
+    """Serialize a value for `unpickler.loads`."""
     file = io.BytesIO()
     pickler = _ByValuePickler(file)
     pickler.dump(value)
-    # whole modules follow the value, which keeps the recursion shallow
-    while pickler.unsent:
-        namespace = pickler.unsent.pop()
+    # Module contents are pickled after the value, which keeps the recursion shallow.
+    while pickler.pending:
+        namespace = pickler.pending.pop()
         pickler.dump((namespace, {k: v for k, v in namespace.names.items() if k not in _MODULE_MACHINERY}))
     pickler.dump(None)
     pickler.dump(pickler.sources)
     return file.getvalue()
 
 
-class _Namespace:
-    """The globals of functions, and the module that has them, if any. Unpickles as a dict."""
+class _FunctionGlobals:
+    """A globals dict and the module that owns it, if any. It unpickles as a dict."""
 
     def __init__(self, names: dict[str, Any], module: types.ModuleType | None) -> None:
         self.names, self.module = names, module
@@ -64,11 +64,11 @@ class _Namespace:
 class _ByValuePickler(pickle.Pickler):
     def __init__(self, file: io.BytesIO) -> None:
         super().__init__(file, _PROTOCOL)
-        self.unsent: list[_Namespace] = []
+        self.pending: list[_FunctionGlobals] = []
         self.sources: dict[str, list[str]] = {}
-        self._namespaces: dict[int, _Namespace] = {}
+        self._namespaces: dict[int, _FunctionGlobals] = {}
         self._is_importable = functools.cache(_is_importable)
-        self._singletons = _singletons()
+        self._singletons = _index_singletons()
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -76,70 +76,70 @@ class _ByValuePickler(pickle.Pickler):
             if self._has_importable_name(value):
                 return NotImplemented
             if kind is types.FunctionType:
-                return self._function(value)
+                return self._reduce_function(value)
             if kind is _LRU_CACHE:
-                return unpickler.cached_function, (value.__wrapped__, value.cache_parameters())
-            if not value.__flags__ & unpickler.IMMUTABLE_TYPE:
-                return _class(value)
+                return unpickler.make_cached_function, (value.__wrapped__, value.cache_parameters())
+            if not value.__flags__ & unpickler.IMMUTABLE_TYPE_FLAG:
+                return _reduce_class(value)
         if id(value) in self._singletons:
             return getattr, self._singletons[id(value)]
-        if kind is _Namespace:
+        if kind is _FunctionGlobals:
             return (dict, ()) if value.module is None else (vars, (value.module,))
         if issubclass(kind, types.ModuleType):
-            return self._module(value)
+            return self._reduce_module(value)
         if issubclass(kind, enum.Enum) and not self._has_importable_name(kind):
-            return _enum_member(value)
+            return _reduce_enum_member(value)
         if hasattr(kind, "__init_arguments__"):
             return object.__new__, (kind,), value.__init_arguments__(), None, None, unpickler.initialize_later
-        return _builtin(value) or self._instance(value)
+        return _reduce_builtin(value) or self._reduce_instance(value)
 
     def _has_importable_name(self, value: Any) -> bool:
-        found: Any = sys.modules.get(value.__module__)
-        if found is None or not self._is_importable(found):
+        target: Any = sys.modules.get(value.__module__)
+        if target is None or not self._is_importable(target):
             return False
         for name in value.__qualname__.split("."):
-            found = getattr(found, name, None)
-        return found is value
+            target = getattr(target, name, None)
+        return target is value
 
-    def _namespace(self, names: dict[str, Any], module: types.ModuleType | None = None) -> _Namespace:
+    def _intern_globals(self, names: dict[str, Any], module: types.ModuleType | None = None) -> _FunctionGlobals:
         if id(names) not in self._namespaces:
-            named = sys.modules.get(names.get("__name__", ""))
-            if module is None and getattr(named, "__dict__", None) is names:
-                module = named
-            self._namespaces[id(names)] = _Namespace(names, module)
+            owner = sys.modules.get(names.get("__name__", ""))
+            if module is None and getattr(owner, "__dict__", None) is names:
+                module = owner
+            self._namespaces[id(names)] = _FunctionGlobals(names, module)
         return self._namespaces[id(names)]
 
-    def _module(self, module: types.ModuleType) -> Reduction:
+    def _reduce_module(self, module: types.ModuleType) -> Reduction:
         name, spec = module.__name__, getattr(module, "__spec__", None)
         if self._is_importable(module):
             return importlib.import_module, (name,)
-        namespace = self._namespace(vars(module), module)
+        namespace = self._intern_globals(vars(module), module)
         has_source = spec is not None and isinstance(spec.loader, SourceFileLoader)
         is_registered = sys.modules.get(name) is module
-        # of a script, a notebook or a test module, only the globals that the transferred functions mention are sent
+        # For a script, notebook or test module, send only the globals that the pickled functions reference.
         if name != "__main__" and (has_source or spec is None):
-            self.unsent.append(namespace)
+            self.pending.append(namespace)
         if spec is not None:
             loader = SourceFileLoader(spec.name, spec.origin) if has_source else None
             spec = ModuleSpec(spec.name, loader, origin=spec.origin)
         arguments = name, spec, getattr(module, "__file__", None), is_registered
         if namespace.module is None:
-            # a function of this module, which is not in sys.modules, was sent first and has a dict of its own
-            return unpickler.module_view, (name, namespace)
-        return unpickler.module, arguments
+            # The module is not in sys.modules, and one of its functions was already pickled with a separate dict.
+            return unpickler.make_module_view, (name, namespace)
+        return unpickler.make_module, arguments
 
-    def _function(self, function: types.FunctionType) -> Reduction:
+    def _reduce_function(self, function: types.FunctionType) -> Reduction:
         code, names = function.__code__, function.__globals__
-        namespace = self._namespace(names)
+        namespace = self._intern_globals(names)
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
-        # since Python 3.14 annotations are evaluated on demand
+        # Since Python 3.14, annotations are evaluated lazily.
         annotations = "__annotate__" if getattr(function, "__annotate__", None) else "__annotations__"
         attributes |= {annotations: getattr(function, annotations), "__dict__": dict(vars(function))}
         used = {}
         if code.co_filename not in self.sources:
             self.sources[code.co_filename] = linecache.getlines(code.co_filename, names)
         if namespace.module is None or not self._is_importable(namespace.module):
-            mentioned = _mentioned(code, self.sources[code.co_filename]) | {"__name__", "__package__", "__file__"}
+            mentioned = _names_used(code, self.sources[code.co_filename]) | {"__name__", "__package__", "__file__"}
             mentioned.update(re.findall(r"\w+", str(attributes.get("__annotations__"))))
             used = {name: names[name] for name in sorted(mentioned) if name in names and name not in _MODULE_MACHINERY}
         cells = {}
@@ -149,33 +149,33 @@ class _ByValuePickler(pickle.Pickler):
             except ValueError:
                 continue
         arguments = code, namespace, function.__closure__
-        return unpickler.function, arguments, (attributes, cells, used), None, None, unpickler.fill_function
+        return unpickler.make_function, arguments, (attributes, cells, used), None, None, unpickler.fill_function
 
-    def _instance(self, value: Any) -> Any:
+    def _reduce_instance(self, value: Any) -> Any:
         """Reduce an ordinary object. One that cannot be pickled, such as a lock, fails only if the receiver uses it."""
         kind = type(value)
         try:
             custom = copyreg.dispatch_table.get(kind)
             reduced: Any = custom(value) if custom else value.__reduce_ex__(_PROTOCOL)
         except Exception:  # noqa: BLE001 - __reduce__ may raise anything
-            return unpickler.Missing, (kind.__qualname__,)
+            return unpickler.UnpicklableStub, (kind.__qualname__,)
         if isinstance(reduced, str):
-            home = sys.modules.get(getattr(value, "__module__", None) or "builtins")
-            is_named = home is not None and self._is_importable(home)
-            return reduced if is_named else (unpickler.Missing, (kind.__qualname__,))
+            module = sys.modules.get(getattr(value, "__module__", None) or "builtins")
+            is_importable = module is not None and self._is_importable(module)
+            return reduced if is_importable else (unpickler.UnpicklableStub, (kind.__qualname__,))
         if len(reduced) in (3, 4, 5) and isinstance(reduced[2], tuple) and not hasattr(kind, "__setstate__"):
-            # pickle assigns slots with setattr, which immutable values refuse
+            # pickle assigns slots with setattr, which immutable values reject.
             return (*reduced, None, None)[:5] + (unpickler.fill_slots,)  # noqa: RUF005
         return reduced
 
 
 def _is_importable(module: types.ModuleType) -> bool:
-    """Return whether the receiver imports a module itself: one that cannot be part of a model."""
+    """Return whether the receiver should import a module by name, because it cannot be part of a model."""
     name, file = module.__name__, getattr(module, "__file__", None)
     package = name.partition(".")[0]
     if name == "__main__" or sys.modules.get(name) is not module:
         return False
-    if package in OWN_PACKAGES:
+    if package in QUORATE_PACKAGES:
         return True
     if file is None:
         return package in sys.stdlib_module_names or getattr(module, "__spec__", None) is not None
@@ -190,15 +190,15 @@ def _is_importable(module: types.ModuleType) -> bool:
 def _is_from_quorate(value: Any) -> bool:
     kind = type(value)
     if kind is types.ModuleType:
-        homes = [value.__name__]
+        modules = [value.__name__]
     elif kind is types.FunctionType:
-        homes = [value.__module__]
+        modules = [value.__module__]
     else:
-        homes = [base.__module__ for base in (value if issubclass(kind, type) else kind).__mro__]
-    return any(str(home).startswith(("quorate", "_quorate_")) for home in homes)
+        modules = [base.__module__ for base in (value if issubclass(kind, type) else kind).__mro__]
+    return any(str(module).startswith(("quorate", "_quorate_")) for module in modules)
 
 
-def _singletons() -> dict[int, tuple[types.ModuleType, str]]:
+def _index_singletons() -> dict[int, tuple[types.ModuleType, str]]:
     """Index the module-level objects that are compared by identity, such as sentinels, and the builtin types."""
     index = {}
     for module_name, module in list(sys.modules.items()):
@@ -209,14 +209,14 @@ def _singletons() -> dict[int, tuple[types.ModuleType, str]]:
     return index
 
 
-def _mentioned(code: types.CodeType, lines: list[str]) -> set[str]:
-    """Return the names in a function's bytecode and source. The compiler also reads names that bytecode omits."""
+def _names_used(code: types.CodeType, lines: list[str]) -> set[str]:
+    """Return the names in a function's bytecode and source. The model compiler reads names that bytecode omits."""
     last = max((line for _, _, line in code.co_lines() if line), default=0)
     names = {*code.co_names, *re.findall(r"\w+", "".join(lines[code.co_firstlineno - 1 : last]))}
-    return names.union(*(_mentioned(inner, []) for inner in code.co_consts if inspect.iscode(inner)))
+    return names.union(*(_names_used(inner, []) for inner in code.co_consts if inspect.iscode(inner)))
 
 
-def _class(cls: type) -> Reduction:
+def _reduce_class(cls: type) -> Reduction:
     def is_automatic(name: str, value: Any) -> bool:
         is_slot = type(value) in (types.MemberDescriptorType, types.GetSetDescriptorType)
         return name == "_abc_impl" or (is_slot and value.__objclass__ is cls)
@@ -224,15 +224,15 @@ def _class(cls: type) -> Reduction:
     attributes = {name: value for name, value in vars(cls).items() if not is_automatic(name, value)}
     body = {name: attributes[name] for name in ("__module__", "__slots__") if name in attributes}
     arguments = type(cls), cls.__name__, cls.__bases__, body | {"__qualname__": cls.__qualname__}
-    return unpickler.empty_class, arguments, attributes, None, None, unpickler.fill_class
+    return unpickler.make_empty_class, arguments, attributes, None, None, unpickler.fill_class
 
 
-def _enum_member(member: enum.Enum) -> Reduction:
-    base = next(base for base in type(member).__mro__ if base.__flags__ & unpickler.IMMUTABLE_TYPE)
+def _reduce_enum_member(member: enum.Enum) -> Reduction:
+    base = next(base for base in type(member).__mro__ if base.__flags__ & unpickler.IMMUTABLE_TYPE_FLAG)
     arguments = base.__getnewargs__(member) if hasattr(base, "__getnewargs__") else ()
     state: Reduction = dict(vars(member)), {}
     return (
-        unpickler.enum_member,
+        unpickler.make_enum_member,
         (type(member), base, arguments, member._name_),
         state,
         None,
@@ -241,13 +241,13 @@ def _enum_member(member: enum.Enum) -> Reduction:
     )
 
 
-def _builtin(value: Any) -> Reduction | None:
+def _reduce_builtin(value: Any) -> Reduction | None:
     """Reduce the parts of functions and classes that pickle does not support. Return None for any other object."""
     kind = type(value)
     if kind is types.CodeType:
         return marshal.loads, (marshal.dumps(value),)
     if kind is types.CellType:
-        # filled by the functions that share it
+        # The functions that share the cell fill it later.
         return types.CellType, ()
     if kind is types.MethodType:
         return kind, (value.__func__, value.__self__)

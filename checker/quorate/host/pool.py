@@ -10,7 +10,7 @@ from multiprocessing.connection import Connection, wait
 from typing import Any, TypeVar
 
 from quorate.data.errors import QuorateError
-from quorate.host.processes import is_readable, start, stop
+from quorate.host.processes import is_readable, start_child, stop_child
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")
@@ -18,7 +18,7 @@ POLL_SECONDS = 0.2
 
 
 class WorkerDied(Exception):  # noqa: N818 - an event, which the caller turns into an error
-    """The process that ran `job` exited without a result."""
+    """The exception for a worker process that exited without returning a result for `job`."""
 
     def __init__(self, job: Any) -> None:
         super().__init__()
@@ -32,18 +32,18 @@ def run_jobs(
     interrupted: Callable[[], bool],
     on_progress: Callable[[Job, Any], None],
 ) -> Generator[tuple[Job, Result | None], None, None]:
-    """Run `work(job, interrupted, report_progress)` for each job, and yield the jobs with their results as they finish.
+    """Run `work(job, interrupted, report_progress)` for each job, and yield (job, result) in completion order.
 
-    After an interruption, running jobs are asked to stop, and the others are yielded with None. Raises WorkerDied, and
-    the errors of `work` as `start` describes.
+    After an interruption, running jobs are signaled to stop, and unstarted jobs are yielded with None. Raise WorkerDied
+    if a worker exits, and re-raise errors from `work` as `start_child` describes.
     """
     waiting, running, is_stopping = deque(jobs), dict[Connection, Job](), False
     with ExitStack() as stack:
         idle = []
         for _ in range(min(workers, len(jobs))):
-            # a forked worker would inherit the redirected output and the locks of a live progress display
-            process, pipe = start(_serve, work, may_fork=False)
-            stack.callback(stop, process, pipe)
+            # A forked worker would inherit the redirected output and the locks of a live progress display.
+            process, pipe = start_child(_worker_loop, work, may_fork=False)
+            stack.callback(stop_child, process, pipe)
             idle.append(pipe)
         while waiting or running:
             if not is_stopping and interrupted():
@@ -67,7 +67,7 @@ def run_jobs(
 
 
 def _send(pipe: Connection, message: Any) -> None:
-    # a worker that has died is noticed when its pipe is read
+    # A dead worker is detected when its pipe is read.
     with suppress(OSError):
         pipe.send(message)
 
@@ -83,11 +83,11 @@ def _receive(pipe: Connection, job: Any) -> tuple[bool, Any]:
     return is_result, value
 
 
-def _serve(work: Callable[..., Any], pipe: Connection) -> None:
-    """Run jobs until None arrives. That request to stop is the only message that can arrive during a job."""
+def _worker_loop(work: Callable[..., Any], pipe: Connection) -> None:
+    """Run jobs until None arrives. That stop request is the only message that can arrive during a job."""
     while (job := pipe.recv()) is not None:
         result = work(job, lambda: is_readable(pipe), lambda progress: _send(pipe, (False, progress)))
-        # the worker is killed when the pool closes
+        # Flush now, because the worker is killed when the pool closes.
         if sys.stdout is not None:
             sys.stdout.flush()
         pipe.send((True, result))

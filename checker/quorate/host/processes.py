@@ -1,4 +1,4 @@
-"""Child processes: how many to use, how they start, what they consume, and that none outlives its parent."""
+"""Child processes: starting them by fork or spawn, limiting their resources, and ending them with the parent."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Protocol
 
-from quorate.data.errors import REPORT, InternalError, QuorateError, UsageError
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError, UsageError
 from quorate.host import cgroups
-from quorate.host.deadline import without_patience
+from quorate.host.deadline import clear_deadline
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
 WALL_TIME_FACTOR = 5
-"""Where a process's CPU time is unavailable, this many seconds of wall time count as one of CPU time."""
+"""The seconds of wall time that count as one CPU second if a process's CPU time is unavailable."""
 
 
-class Child(Protocol):
-    """A process that `start` returned."""
+class ChildProcess(Protocol):
+    """The interface of a process that `start_child` returns."""
 
     pid: int
 
@@ -40,7 +40,7 @@ class Child(Protocol):
 
 
 def default_workers() -> int:
-    """Return the number of CPUs that this process may use, by its affinity and its container's quota."""
+    """Return the number of CPUs that this process may use, given its affinity and its container's quota."""
     if sys.platform == "emscripten":
         return 1
     import psutil
@@ -48,50 +48,50 @@ def default_workers() -> int:
     try:
         count = len(psutil.Process().cpu_affinity())
     except (AttributeError, OSError, psutil.Error):
-        # macOS has no affinity
+        # macOS has no CPU affinity.
         count = psutil.cpu_count() or 1
-    quota = cgroups.processors()
+    quota = cgroups.cpu_quota()
     return count if quota is None else max(1, min(count, math.ceil(quota)))
 
 
 def uses_fork() -> bool:
-    """Return whether `start` forks: only on Linux, and only if multiprocessing is not configured to spawn."""
+    """Return whether `start_child` forks: only on Linux, and only if multiprocessing is not configured to spawn."""
     import multiprocessing
 
-    # asking for the start method in the ordinary way would fix it, and make a later set_start_method() fail
+    # A plain get_start_method() would lock in the default and make a later set_start_method() fail.
     default = multiprocessing.context._default_context._default_context  # type: ignore[attr-defined]
     method = multiprocessing.get_start_method(allow_none=True) or default.get_start_method()
     return sys.platform == "linux" and method != "spawn"
 
 
-def start(task: Callable[..., None], *arguments: Any, may_fork: bool = True) -> tuple[Child, Connection]:
+def start_child(task: Callable[..., None], *arguments: Any, may_fork: bool = True) -> tuple[ChildProcess, Connection]:
     """Run `task(*arguments, pipe)` in a child process. Return the process and the parent's end of the pipe.
 
-    A forked child inherits the task; a spawned one receives it as `transfer` describes. An exception that the task
-    does not catch is sent through the pipe: a QuorateError as it is, any other as an InternalError.
+    A forked child inherits the task; a spawned one receives it through `pickler`. An uncaught exception is sent through
+    the pipe: a QuorateError unchanged, any other as an InternalError.
 
-    Raises UsageError if the task cannot be transferred or the process cannot be started.
+    Raise UsageError if the task cannot be pickled or the process cannot be started.
     """
     if not (may_fork and uses_fork()):
         return _spawn(task, arguments)
     import multiprocessing
 
     context: Any = multiprocessing.get_context("fork")
-    ours, theirs = context.Pipe()
-    process = context.Process(target=_run_forked, args=(task, arguments, theirs), daemon=True)
-    with _with_children(multiprocessing.current_process()):
+    parent_end, child_end = context.Pipe()
+    process = context.Process(target=_run_forked, args=(task, arguments, child_end), daemon=True)
+    with _allow_children(multiprocessing.current_process()):
         process.start()
-    theirs.close()
-    return process, ours
+    child_end.close()
+    return process, parent_end
 
 
-def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child, Any]:
+def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[ChildProcess, Any]:
     from quorate.host import pickler, spawn
 
     try:
         serialized = pickler.dumps((task, arguments))
     except Exception as error:
-        raise _not_transferable(f"{type(error).__name__}: {error}") from error
+        raise _transfer_error(f"{type(error).__name__}: {error}") from error
     try:
         process = spawn.SpawnedProcess(serialized)
     except OSError as error:
@@ -100,14 +100,14 @@ def _spawn(task: Callable[..., None], arguments: tuple[Any, ...]) -> tuple[Child
     return process, process.pipe
 
 
-def _not_transferable(reason: str) -> UsageError:
+def _transfer_error(reason: str) -> UsageError:
     hint = "keep objects that cannot be pickled out of the model and its module; `check --no-z3` needs no child process"
     return UsageError(f"cannot send the model to a child process: {reason}", hint=hint)
 
 
 @contextmanager
-def _with_children(process: Any) -> Iterator[None]:
-    """Let a worker of a pool have children, which Python refuses since they might outlive it. Ours do not."""
+def _allow_children(process: Any) -> Iterator[None]:
+    """Let a daemonic pool worker start children. Python forbids that to avoid orphans, but ours exit with it."""
     is_daemon = process._config.pop("daemon", None)
     try:
         yield
@@ -116,7 +116,7 @@ def _with_children(process: Any) -> Iterator[None]:
             process._config["daemon"] = is_daemon
 
 
-def stop(process: Child, pipe: Connection) -> None:
+def stop_child(process: ChildProcess, pipe: Connection) -> None:
     """Kill a child, wait for it, and close its pipe."""
     process.kill()
     process.join()
@@ -124,7 +124,7 @@ def stop(process: Child, pipe: Connection) -> None:
 
 
 def is_readable(pipe: Connection, seconds: float = 0.0) -> bool:
-    """Wait until `recv` would return a message or report the end of the pipe. On Windows `poll` raises at the end."""
+    """Return whether `recv` would not block, waiting up to `seconds`. Unlike `poll` on Windows, never raise at EOF."""
     from multiprocessing.connection import wait
 
     return bool(wait([pipe], seconds))
@@ -142,12 +142,12 @@ def cpu_time(pid: int) -> float | None:
 
 
 def cpu_stopwatch(pid: int) -> Callable[[], float]:
-    """Return a function that gives the CPU seconds that a process has used since this call."""
-    first, began = cpu_time(pid), time.monotonic()
+    """Return a function that reports the CPU seconds that a process has used since this call."""
+    base, started = cpu_time(pid), time.monotonic()
 
     def elapsed() -> float:
         now = cpu_time(pid)
-        return (time.monotonic() - began) / WALL_TIME_FACTOR if first is None or now is None else now - first
+        return (time.monotonic() - started) / WALL_TIME_FACTOR if base is None or now is None else now - base
 
     return elapsed
 
@@ -169,7 +169,7 @@ class ProcessTree:
         import psutil
 
         self._pid, self._errors = pid, (OSError, psutil.Error)
-        # psutil remembers when a process was created, so a reused id is never mistaken for it
+        # psutil records the creation time, so a reused pid is never confused with this process.
         self._root: Any = None
         with suppress(*self._errors):
             self._root = psutil.Process(pid)
@@ -181,16 +181,14 @@ class ProcessTree:
         return []
 
     def memory(self) -> int:
-        """Return the resident bytes of all the processes."""
         return sum(resident_memory(member.pid) for member in self._members())
 
     def kill(self) -> None:
-        """Kill all the processes."""
         for member in self._members():
             with suppress(*self._errors):
                 member.kill()
         if sys.platform != "win32":
-            # the group also has the descendants whose parent has exited
+            # The process group also includes descendants whose parent has exited.
             with suppress(OSError):
                 os.killpg(self._pid, signal.SIGKILL)
 
@@ -201,31 +199,31 @@ class ProcessTree:
 def _run_forked(task: Callable[..., None], arguments: tuple[Any, ...], pipe: Connection) -> None:
     import multiprocessing
 
-    # a garbage collection of the inherited objects would copy their pages
+    # Garbage collection of the inherited objects would trigger copy-on-write of their pages.
     gc.freeze()
     parent = multiprocessing.parent_process()
     assert parent is not None
-    _follow_parent(parent.sentinel)
-    without_patience()
-    with _errors_sent_to(pipe):
+    _exit_with_parent(parent.sentinel)
+    clear_deadline()
+    with _forward_errors(pipe):
         task(*arguments, pipe)
 
 
 def run_spawned(serialized: bytes, pipe: Connection, lifeline: Connection) -> None:
-    """Restore and run the task of a spawned child."""
+    """Unpickle and run the task of a spawned child."""
     from quorate.host import unpickler
 
-    _follow_parent(lifeline)
-    with _errors_sent_to(pipe):
+    _exit_with_parent(lifeline)
+    with _forward_errors(pipe):
         try:
             task, arguments = unpickler.loads(serialized)
             task(*arguments, pipe)
-        except unpickler.NotTransferred as error:
-            raise _not_transferable(str(error)) from None
+        except unpickler.TransferError as error:
+            raise _transfer_error(str(error)) from None
 
 
-def _follow_parent(lifeline: Any) -> None:
-    """Leave Ctrl-C to the parent, and exit when the system closes the parent's end of the lifeline."""
+def _exit_with_parent(lifeline: Any) -> None:
+    """Ignore Ctrl-C, which the parent handles, and exit when the parent's end of the lifeline closes."""
     from multiprocessing.connection import wait
 
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -238,23 +236,22 @@ def _follow_parent(lifeline: Any) -> None:
 
 
 @contextmanager
-def _errors_sent_to(pipe: Connection) -> Iterator[None]:
+def _forward_errors(pipe: Connection) -> Iterator[None]:
     try:
         yield
     except Exception as error:  # noqa: BLE001 - the parent reports it
         if not isinstance(error, QuorateError):
             import traceback
 
-            place = traceback.extract_tb(error.__traceback__)[-1]
-            message = f"{type(error).__name__}: {error} ({place.name}, line {place.lineno})"
-            error = InternalError(message, hint=REPORT)
-        # the parent may have closed the pipe, which may be the error itself
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            message = f"{type(error).__name__}: {error} ({frame.name}, line {frame.lineno})"
+            error = InternalError(message, hint=BUG_REPORT_HINT)
+        # The parent may have closed the pipe, which may even be the cause of the error.
         with suppress(OSError):
             pipe.send(error)
 
 
 def lower_priority() -> None:
-    """Let other processes take precedence over this one."""
     if sys.platform == "win32":
         import psutil
 
@@ -265,9 +262,9 @@ def lower_priority() -> None:
 
 
 def set_cpu_alarm(seconds: float) -> None:
-    """Have the kernel kill this process after more CPU seconds, even if its parent is gone; 0 cancels the alarm.
+    """Make the OS kill this process after `seconds` more CPU time, even if its parent is gone; 0 cancels the alarm.
 
-    Windows has no such timer, so the parent has to watch `cpu_stopwatch` as well.
+    Windows has no such timer, so the parent must also watch `cpu_stopwatch`.
     """
     if sys.platform != "win32":
         signal.signal(signal.SIGPROF, signal.SIG_DFL)
@@ -275,9 +272,9 @@ def set_cpu_alarm(seconds: float) -> None:
 
 
 def limit_memory_growth(size: int) -> None:
-    """Have allocations raise MemoryError once this process has grown by `size` bytes.
+    """Make allocations raise MemoryError once this process has grown by `size` bytes.
 
-    Only Linux enforces this, so the parent has to watch `resident_memory` as well.
+    Only Linux enforces this, so the parent must also watch `resident_memory`.
     """
     if sys.platform == "linux":
         import resource

@@ -35,16 +35,16 @@ class SpawnedProcess:
     """A child interpreter that runs a serialized task, with the part of `multiprocessing.Process` that Quorate uses."""
 
     def __init__(self, task: bytes) -> None:
-        """Raises OSError if the interpreter cannot be started."""
+        """Start the child and send it the task. Raise OSError if the interpreter cannot be started."""
         self.pipe, child_pipe = multiprocessing.Pipe()
-        # nothing is sent through the lifeline: the child exits when the system closes our end
+        # Nothing is sent through the lifeline: the child exits when the system closes the parent's end.
         self._lifeline, child_lifeline = multiprocessing.Pipe()
         with child_pipe, child_lifeline:
-            self._process = _interpreter([child_pipe.fileno(), child_lifeline.fileno()])
+            self._process = _start_interpreter([child_pipe.fileno(), child_lifeline.fileno()])
         self.pid = self._process.pid
-        # the caller notices a child that has died when it reads from the pipe
+        # The caller detects a dead child when it reads from the pipe.
         with suppress(OSError):
-            self.pipe.send((_import_path(), sys.argv, sys.getrecursionlimit(), task))
+            self.pipe.send((_child_sys_path(), sys.argv, sys.getrecursionlimit(), task))
 
     def kill(self) -> None:
         """Kill the process, unless it has exited."""
@@ -56,17 +56,17 @@ class SpawnedProcess:
         self._lifeline.close()
 
 
-def _interpreter(handles: Sequence[int]) -> subprocess.Popen[bytes]:
+def _start_interpreter(handles: Sequence[int]) -> subprocess.Popen[bytes]:
     """Start Python with these handles inherited, and with Ctrl-C disabled from its first instruction."""
     flags = subprocess._args_from_interpreter_flags()  # type: ignore[attr-defined]
-    # -P keeps the current folder, which may have a `types.py`, off the import path
+    # -P keeps the current folder, which may contain a `types.py`, off the import path.
     arguments = [*flags, "-P", "-c", _BOOTSTRAP, *map(str, handles)]
     options: dict[str, Any] = {"stdin": subprocess.DEVNULL}
     if sys.platform == "win32":
         for handle in handles:
             os.set_handle_inheritable(handle, True)
         options["startupinfo"] = subprocess.STARTUPINFO(lpAttributeList={"handle_list": list(handles)})
-        # the python.exe of a virtual environment is a launcher, whose process id is not the interpreter's
+        # A virtual environment's python.exe is a launcher whose pid differs from the interpreter's.
         executable = getattr(sys, "_base_executable", sys.executable)
         if executable != sys.executable:
             options["env"] = os.environ | {"__PYVENV_LAUNCHER__": sys.executable}
@@ -82,8 +82,8 @@ def _interpreter(handles: Sequence[int]) -> subprocess.Popen[bytes]:
     return process
 
 
-def _import_path() -> list[str]:
-    """Return `sys.path` with the standard library first, since the child has yet to import what we already have."""
+def _child_sys_path() -> list[str]:
+    """Return `sys.path` with the standard library first, so that user files cannot shadow the child's imports."""
     library = Path(os.__file__).parent
     standard = (library, library / "lib-dynload", Path(sys.base_exec_prefix) / "DLLs")
     return sorted(map(str, sys.path), key=lambda entry: Path(entry) not in standard)

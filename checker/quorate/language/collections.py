@@ -1,39 +1,47 @@
-"""The collections that a model declares: `Map`, `Set`, `Seq` and `Bag`."""
+"""Declarations of the collection types `Map`, `Set`, `Seq` and `Bag`."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from quorate.data.errors import ParameterError
-from quorate.language.declarations import Declaration, Resolver, declared
+from quorate.language.declarations import Declaration, Resolver, as_declaration
 from quorate.language.params import Expression
-from quorate.language.types import UNSET, BagType, MapType, SeqType, SetType, Type, versions_in
+from quorate.language.types import UNSET, BagType, MapType, SeqType, SetType, Type, version_types
 
-MOST = 4096
-"""The most keys of a map, elements of a collection, and possible elements of a set without a capacity."""
+MAX_SIZE = 4096
+"""The limit on a map's keys, a collection's capacity, and the possible elements of a set without a capacity."""
 
 
 class Map(Declaration):
-    """A value of one type for every value of another."""
+    """A total map with one `value` for every value of the type `key`: `term = Map(Server, Int(0, 3), init=0)`.
+
+    `init` is either one value for all keys or a dict.
+    """
 
     def __init__(self, key: Any, value: Any, *, init: Any = UNSET, durable: bool = False, hidden: bool = False) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
-        self.key_type, self.value_type = declared(key), declared(value)
+        self.key_type, self.value_type = as_declaration(key), as_declaration(value)
 
     def resolve(self, resolver: Resolver) -> Type:
         key, value = resolver.type(self.key_type), resolver.type(self.value_type)
-        must_be_ordered(key, f"the key of the map {self.name or ''}")
-        if versions_in(key):
+        require_ordered(key, f"the key of the map {self.name or ''}")
+        if version_types(key):
             hint = "keep a Set of records, with a field for the version"
             raise ParameterError(f"the map {self.name or ''} would have a value for each {key.describe()}", hint=hint)
-        if key.cardinality > MOST:
-            raise ParameterError(f"the map {self.name or ''} has {key.cardinality} keys: at most {MOST} are allowed")
+        if key.cardinality > MAX_SIZE:
+            raise ParameterError(
+                f"the map {self.name or ''} has {key.cardinality} keys: at most {MAX_SIZE} are allowed"
+            )
         return MapType(key, value)
 
 
 class Set(Declaration):
-    """A set of values of a finite type. Where a bit for each possible element would be too many bits, `capacity` is the
-    most elements that it ever holds."""
+    """A set of values of the finite type `element`: `votes = Set(Server, init=set())`.
+
+    By default it is stored as one bit per possible element. If the element type is too large for that, set `capacity`
+    to the maximum number of elements that the set holds at once.
+    """
 
     def __init__(
         self,
@@ -45,19 +53,19 @@ class Set(Declaration):
         hidden: bool = False,
     ) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
-        self.element, self.capacity = declared(element), capacity
+        self.element, self.capacity = as_declaration(element), capacity
 
     def resolve(self, resolver: Resolver) -> Type:
-        capacity = None if self.capacity is None else resolver.room(self.capacity, "the capacity of a Set")
-        return resolved_set(resolver.type(self.element), capacity, self.name)
+        capacity = None if self.capacity is None else resolver.capacity(self.capacity, "the capacity of a Set")
+        return set_type(resolver.type(self.element), capacity, self.name)
 
 
-def resolved_set(element: Type, capacity: int | None, name: str | None) -> SetType:
-    """The type of sets with these elements. Raises ParameterError if they have no order or are too many."""
-    must_be_ordered(element, f"an element of the set {name or ''}")
-    if capacity is not None and not 0 <= capacity <= MOST:
-        raise ParameterError(f"the set {name or ''} has capacity={capacity}: it must be 0..{MOST}")
-    if capacity is None and element.cardinality > MOST:
+def set_type(element: Type, capacity: int | None, name: str | None) -> SetType:
+    """Build a set type. Raise ParameterError if the element type is unordered or the set is too large."""
+    require_ordered(element, f"an element of the set {name or ''}")
+    if capacity is not None and not 0 <= capacity <= MAX_SIZE:
+        raise ParameterError(f"the set {name or ''} has capacity={capacity}: it must be 0..{MAX_SIZE}")
+    if capacity is None and element.cardinality > MAX_SIZE:
         raise ParameterError(
             f"the set {name or ''} has {element.cardinality} possible elements, too many for a bit each",
             hint="give it capacity=…, the largest number of elements it ever holds",
@@ -66,23 +74,23 @@ def resolved_set(element: Type, capacity: int | None, name: str | None) -> SetTy
 
 
 class Seq(Declaration):
-    """A sequence of at most `max_len` elements."""
+    """A sequence of at most `max_len` values of the type `element`: `log = Seq(Entry, 3, init=())`."""
 
     def __init__(
         self, element: Any, max_len: int | Expression, *, init: Any = UNSET, durable: bool = False, hidden: bool = False
     ) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
-        self.element, self.max_len = declared(element), max_len
+        self.element, self.max_len = as_declaration(element), max_len
 
     def resolve(self, resolver: Resolver) -> Type:
-        length = resolver.number(self.max_len, "the length of a Seq")
-        if not 0 <= length <= MOST:
-            raise ParameterError(f"the sequence {self.name or ''} has max_len={length}: it must be 0..{MOST}")
+        length = resolver.resolve_int(self.max_len, "the length of a Seq")
+        if not 0 <= length <= MAX_SIZE:
+            raise ParameterError(f"the sequence {self.name or ''} has max_len={length}: it must be 0..{MAX_SIZE}")
         return SeqType(resolver.type(self.element), length)
 
 
 class Bag(Declaration):
-    """A multiset of at most `capacity` elements."""
+    """A multiset of at most `capacity` values of the type `element`: `jobs = Bag(Job, 4, init=())`."""
 
     def __init__(
         self,
@@ -94,24 +102,24 @@ class Bag(Declaration):
         hidden: bool = False,
     ) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
-        self.element, self.capacity = declared(element), capacity
+        self.element, self.capacity = as_declaration(element), capacity
 
     def resolve(self, resolver: Resolver) -> Type:
-        capacity = resolver.room(self.capacity, "the capacity of a Bag")
-        return resolved_bag(resolver.type(self.element), capacity, self.name)
+        capacity = resolver.capacity(self.capacity, "the capacity of a Bag")
+        return bag_type(resolver.type(self.element), capacity, self.name)
 
 
-def resolved_bag(element: Type, capacity: int, name: str | None) -> BagType:
-    """The type of bags of these elements. Raises ParameterError if they have no order or are too many."""
-    must_be_ordered(element, f"an element of the bag {name or ''}")
-    if not 0 <= capacity <= MOST:
-        raise ParameterError(f"the bag {name or ''} has capacity={capacity}: it must be 0..{MOST}")
+def bag_type(element: Type, capacity: int, name: str | None) -> BagType:
+    """Build a bag type. Raise ParameterError if the element type is unordered or the capacity is out of range."""
+    require_ordered(element, f"an element of the bag {name or ''}")
+    if not 0 <= capacity <= MAX_SIZE:
+        raise ParameterError(f"the bag {name or ''} has capacity={capacity}: it must be 0..{MAX_SIZE}")
     return BagType(element, capacity)
 
 
-def must_be_ordered(kind: Type, what: str) -> None:
-    """Refuse a type whose values have no place in an order. Raises ParameterError."""
+def require_ordered(kind: Type, role: str) -> None:
+    """Raise ParameterError unless the values of `kind` and of all its parts can be ranked."""
     if not kind.has_order:
-        raise ParameterError(f"{what} cannot be {kind.describe()}", hint="a Set without capacity can")
+        raise ParameterError(f"{role} cannot be {kind.describe()}", hint="a Set without capacity can")
     for part in kind.parts:
-        must_be_ordered(part, what)
+        require_ordered(part, role)

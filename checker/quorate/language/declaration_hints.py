@@ -1,4 +1,4 @@
-"""Declarations as a Python programmer writes them first, and what to write instead."""
+"""Translation of common errors in a model's class body into diagnostics with fix-it hints."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ import types
 import typing
 from typing import Any, TypeVar
 
-from quorate.data.errors import DeclarationError, nearest
+from quorate.data.errors import DeclarationError, did_you_mean
 
-FORMS = {
+USAGE = {
     "Bool": "Bool(init=...)",
     "Node": "Node(n)",
     "Party": "Party()",
@@ -31,7 +31,7 @@ FORMS = {
     "Version": "Version(slots)",
 }
 
-PLAIN = (
+DECORATORS = (
     "invariant",
     "step_invariant",
     "reachable",
@@ -41,10 +41,10 @@ PLAIN = (
     "eventually_always",
     "recoverable",
 )
-"""The decorators without arguments."""
+"""The property decorators that are written without parentheses."""
 T = TypeVar("T")
 
-FORMULAS = {
+LTL_USAGE = {
     "always": "always(is_safe)",
     "until": "until(is_waiting, is_served)",
     "implies": "implies(is_paid, is_served)",
@@ -53,17 +53,17 @@ FORMULAS = {
     "or_": "or_(is_paid, is_served)",
     "leads_to": "leads_to(is_paid, is_served)",
 }
-"""The functions that make formulas about runs, each with an example."""
+"""An example call of each LTL operator."""
 
-NAMES = (*FORMS, *PLAIN, "Model", "action", "check", "init", "leads_to", "receive", "require", "violates", "within")
-"""The names that a model's file imports from Quorate, and may use in a method."""
-IMPORTED = tuple(dict.fromkeys((*NAMES, *FORMULAS)))
-"""All names that it imports."""
+DSL = (*USAGE, *DECORATORS, "Model", "action", "check", "init", "leads_to", "receive", "require", "violates", "within")
+"""The names that a model file imports from Quorate and may use in a method."""
+IMPORTABLE_NAMES = tuple(dict.fromkeys((*DSL, *LTL_USAGE)))
+"""`DSL` and the LTL operators, without duplicates."""
 
 
-COMPLAINTS = {
-    rf"({'|'.join(PLAIN)})\(\) missing": ("Q011", "@{} is written without brackets", "write @{}"),
-    rf"({'|'.join(FORMULAS)})\(\) (?:missing|takes)": (
+ERROR_PATTERNS = {
+    rf"({'|'.join(DECORATORS)})\(\) missing": ("Q011", "@{} is written without brackets", "write @{}"),
+    rf"({'|'.join(LTL_USAGE)})\(\) (?:missing|takes)": (
         "Q021",
         "{} has too few conditions, or too many",
         "write {form}",
@@ -91,24 +91,24 @@ COMPLAINTS = {
         "write init=... and assign the value in an @init method; set(self.T) there has all values of a type T",
     ),
 }
-"""What Python says of declarations, with the name that it says it of, and what is meant."""
+"""The code, message and hint for each known Python error message. Group 1 captures the offending name."""
 
 
-def declaration_error(error: BaseException) -> DeclarationError | None:
-    """The mistake that an exception of a class body means, or None if it is none in a declaration."""
+def to_declaration_error(error: BaseException) -> DeclarationError | None:
+    """Translate an exception from a class body into a DeclarationError, or return None if it is unrelated."""
     text = str(error)
-    for pattern, (code, message, cure) in COMPLAINTS.items():
-        found = re.match(pattern, text)
-        if found and found[1] in (*FORMS, *PLAIN, *FORMULAS, "receive", "transaction", "autocommit"):
+    for pattern, (code, message, hint) in ERROR_PATTERNS.items():
+        match = re.match(pattern, text)
+        if match and match[1] in (*USAGE, *DECORATORS, *LTL_USAGE, "receive", "transaction", "autocommit"):
             if text.endswith("is not iterable") and "Map(" in _failing_line(error):
-                cure = f"give one value for every key, Map(K, V, init=False), or {cure}"
-            words = {"form": FORMS.get(found[1]) or FORMULAS.get(found[1])}
-            return DeclarationError(code, message.format(found[1], **words), cure.format(found[1], **words))
+                hint = f"give one value for every key, Map(K, V, init=False), or {hint}"
+            fields = {"form": USAGE.get(match[1]) or LTL_USAGE.get(match[1])}
+            return DeclarationError(code, message.format(match[1], **fields), hint.format(match[1], **fields))
     if text.startswith("EnumType.__call__() got an unexpected keyword argument 'init'"):
         return DeclarationError(
             "Q003", "an Enum class is a type, and not called", "write Var(E, init=E.A) for an Enum E"
         )
-    return _wrong_arguments(error)
+    return _constructor_error(error)
 
 
 def _failing_line(error: BaseException) -> str:
@@ -117,86 +117,86 @@ def _failing_line(error: BaseException) -> str:
     return (frames[-1].line or "") if frames else ""
 
 
-class Explained(type):
-    """The class of what declares something: wrong arguments are told with those to write, in a notebook too."""
+class UsageHintMeta(type):
+    """A metaclass that turns a constructor's TypeError into a DeclarationError with a hint, also in notebooks."""
 
-    def __call__(cls: type[T], *given: Any, **named: Any) -> T:
+    def __call__(cls: type[T], *args: Any, **kwargs: Any) -> T:
         try:
-            # mypy knows no class of classes here
-            return type.__call__(cls, *given, **named)  # type: ignore[no-any-return]
+            # mypy types `type.__call__` as returning Any.
+            return type.__call__(cls, *args, **kwargs)  # type: ignore[no-any-return]
         except DeclarationError:
             raise
         except TypeError as error:
-            found = declaration_error(error) or error
-            if cls.__name__ == "Var" and not named and [*map(type, given)] == [enum.EnumMeta]:
-                written = given[0].__name__
-                cure = f"write Var({written}, init={written}.{next(iter(given[0].__members__))})"
-                found = DeclarationError("Q015", "Var needs init", cure)
-            raise found from None
+            translated = to_declaration_error(error) or error
+            if cls.__name__ == "Var" and not kwargs and [*map(type, args)] == [enum.EnumMeta]:
+                enum_name = args[0].__name__
+                hint = f"write Var({enum_name}, init={enum_name}.{next(iter(args[0].__members__))})"
+                translated = DeclarationError("Q015", "Var needs init", hint)
+            raise translated from None
 
 
-def _wrong_arguments(error: BaseException) -> DeclarationError | None:
-    """What is wrong with the arguments of a declaration, if that is Python's complaint."""
-    found = re.match(r"(\w+)\.__init__\(\) (missing|got an unexpected keyword argument|takes)(.*)", str(error))
-    if not isinstance(error, TypeError) or found is None:
+def _constructor_error(error: BaseException) -> DeclarationError | None:
+    """Translate a TypeError about the arguments of a declaration's constructor, or return None."""
+    match = re.match(r"(\w+)\.__init__\(\) (missing|got an unexpected keyword argument|takes)(.*)", str(error))
+    if not isinstance(error, TypeError) or match is None:
         return None
-    name, what, rest = found.groups()
-    # Bool has no arguments of its own
+    name, problem, rest = match.groups()
+    # Bool inherits its constructor from Declaration.
     name = "Bool" if name == "Declaration" else name
-    if name not in FORMS:
+    if name not in USAGE:
         return None
-    cure = f"write {FORMS[name]}"
-    if what == "missing":
+    hint = f"write {USAGE[name]}"
+    if problem == "missing":
         missing = " and ".join(re.findall(r"'(\w+)'", rest))
-        return DeclarationError("Q015", f"{name} needs {missing}", cure)
-    if what == "takes":
-        return DeclarationError("Q015", f"{name} is given too many values", cure)
+        return DeclarationError("Q015", f"{name} needs {missing}", hint)
+    if problem == "takes":
+        return DeclarationError("Q015", f"{name} is given too many values", hint)
     keyword = rest.strip(" '")
     if name in ("Param", "Bound"):
-        cure = "write Param(default, minimum=..., maximum=..., doc=...)"
+        hint = "write Param(default, minimum=..., maximum=..., doc=...)"
     if name == "Node" and keyword == "init":
-        cure = "name the type, Worker = Node(n); a variable that holds a node is Var(Worker | None, init=None)"
-    return DeclarationError("Q015", f"{name} takes no {keyword}=", cure)
+        hint = "name the type, Worker = Node(n); a variable that holds a node is Var(Worker | None, init=None)"
+    return DeclarationError("Q015", f"{name} takes no {keyword}=", hint)
 
 
-def name_cure(error: NameError) -> str | None:
-    """A cure for a name that is not defined where a model is declared."""
+def hint_for_name_error(error: NameError) -> str | None:
+    """Suggest a fix for an undefined name in a model's class body."""
     if error.name == "self":
         return "there is no self in a class body: name the type alone, as in @action(w=Worker)"
-    if error.name in IMPORTED:
+    if error.name in IMPORTABLE_NAMES:
         return f"write from quorate import {error.name}"
     if error.name in vars(enum) and isinstance(vars(enum)[error.name], type):
         return f"write from enum import {error.name}"
-    return nearest(str(error.name), IMPORTED)
+    return did_you_mean(str(error.name), IMPORTABLE_NAMES)
 
 
-def no_type(kind: Any) -> DeclarationError:
-    """Why something is no type of state, and which type it stands for."""
+def type_error(kind: Any) -> DeclarationError:
+    """Build the error for an object that is not a valid state type, with a hint naming a replacement."""
     name = kind.__name__ if isinstance(kind, type) else repr(kind)
     origin = typing.get_origin(kind) or kind
     if kind is int:
         return DeclarationError("Q004", "int has infinitely many values", "give it a range: Int(lo, hi)")
     if origin in (str, float, complex, bytes):
-        cure = "make the values members of an Enum" if origin in (str, bytes) else "use Int(lo, hi), scaled if need be"
-        return DeclarationError("Q005", f"{name} cannot be part of the state", cure)
+        hint = "make the values members of an Enum" if origin in (str, bytes) else "use Int(lo, hi), scaled if need be"
+        return DeclarationError("Q005", f"{name} cannot be part of the state", hint)
     if isinstance(kind, str):
-        cure = f"write {kind} without quotes" if kind.isidentifier() else "make the values members of an Enum"
-        return DeclarationError("Q005", f"{kind!r} is a string, and no type", cure)
+        hint = f"write {kind} without quotes" if kind.isidentifier() else "make the values members of an Enum"
+        return DeclarationError("Q005", f"{kind!r} is a string, and no type", hint)
     if origin in (types.UnionType, typing.Union):
-        cure = "write T | None; or make a Record of each, and write Ask | Vote"
-        return DeclarationError("Q003", "a value is of one type, or None: only records are of several", cure)
+        hint = "write T | None; or make a Record of each, and write Ask | Vote"
+        return DeclarationError("Q003", "a value is of one type, or None: only records are of several", hint)
     if isinstance(kind, enum.Enum):
-        own = type(kind).__name__
-        what = f"{own}.{kind.name} is a value, not a type"
-        return DeclarationError("Q003", what, f"write {own}, and init= for a value")
-    cure = (
-        _type_instead(kind, origin) or "types are Bool, Int, Node, an Enum class, T | None, Record, Map, Set, Seq, Bag"
+        enum_name = type(kind).__name__
+        msg = f"{enum_name}.{kind.name} is a value, not a type"
+        return DeclarationError("Q003", msg, f"write {enum_name}, and init= for a value")
+    hint = (
+        _suggest_type(kind, origin) or "types are Bool, Int, Node, an Enum class, T | None, Record, Map, Set, Seq, Bag"
     )
-    return DeclarationError("Q003", f"{name} is not a type of state", cure)
+    return DeclarationError("Q003", f"{name} is not a type of state", hint)
 
 
-def _type_instead(kind: Any, origin: Any) -> str | None:
-    """The type to write in place of something of Python's own."""
+def _suggest_type(kind: Any, origin: Any) -> str | None:
+    """Suggest the Quorate type that replaces a Python type or literal."""
     collections = {
         set: "Set(T)",
         frozenset: "Set(T)",
@@ -206,9 +206,9 @@ def _type_instead(kind: Any, origin: Any) -> str | None:
     }
     if origin in list(collections):
         return f"write {collections[origin]}"
-    if isinstance(kind, type) and kind.__name__ in FORMS and kind.__module__.startswith("quorate."):
-        return f"write {FORMS[kind.__name__].replace(', init=...', '').replace('init=...', '')}"
-    fields = fields_of(kind)
+    if isinstance(kind, type) and kind.__name__ in USAGE and kind.__module__.startswith("quorate."):
+        return f"write {USAGE[kind.__name__].replace(', init=...', '').replace('init=...', '')}"
+    fields = field_names(kind)
     if fields:
         return f"write {kind.__name__} = Record({', '.join(f'{field}=T' for field in fields)}) in the model"
     if isinstance(kind, range) and kind and kind.step == 1:
@@ -218,8 +218,8 @@ def _type_instead(kind: Any, origin: Any) -> str | None:
     return None
 
 
-def fields_of(kind: Any) -> list[str]:
-    """The names of the fields of a dataclass or named tuple; none of anything else."""
+def field_names(kind: Any) -> list[str]:
+    """Return the field names of a dataclass or named tuple, or an empty list for anything else."""
     return (
         [field.name for field in dataclasses.fields(kind)]
         if dataclasses.is_dataclass(kind)
@@ -227,8 +227,8 @@ def fields_of(kind: Any) -> list[str]:
     )
 
 
-def variable_for(value: Any) -> str:
-    """The declaration of a variable that begins with a value of Python's own."""
+def suggest_declaration(value: Any) -> str:
+    """Return the source of a variable declaration that suits the Python value `value`."""
     match value:
         case bool():
             return f"Bool(init={value})"

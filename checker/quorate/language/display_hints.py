@@ -1,7 +1,4 @@
-"""What traces and drawings show of a model: a step may say what it is called, and a variable may be hidden.
-
-title(self, "reads", stock=item.stock)
-"""
+"""Annotations that control how traces and diagrams display a model: step titles, SQL and hidden variables."""
 
 from __future__ import annotations
 
@@ -10,32 +7,33 @@ from typing import Any
 
 
 def title(model: Any, *words: Any, **values: Any) -> None:
-    """Say what a step is called wherever it is shown: words and values, and values with a name before them.
+    """Label the current step in traces and diagrams: `title(self, "reads", stock=item.stock)`.
 
-    Several calls in one step are read one after the other. It changes nothing in the model.
+    `words` are printed in order, followed by `values` as `name=value`. Several calls in one step are concatenated. The
+    state is not affected.
     """
-    said: list[str] = vars(model).setdefault("_title", [])
-    said += [*map(_text, words), *(f"{name}={_text(value)}" for name, value in values.items())]
+    parts: list[str] = vars(model).setdefault("_title", [])
+    parts += [*map(_format_value, words), *(f"{name}={_format_value(value)}" for name, value in values.items())]
 
 
 def title_of(model: Any) -> str:
-    """What the step that was taken in a copy of a model is called; "" if it says nothing."""
-    said = vars(model).get("_title", ())
-    # a statement that does the same to several rows says so once
-    words = (word for number, word in enumerate(said) if word not in said[max(0, number - 1) : number])
-    # between several statements of Python stands a semicolon
+    """Return the title recorded by the step that ran on this model copy, or "" if there is none."""
+    parts = vars(model).get("_title", ())
+    # Collapse the repeats from a statement that does the same to several rows.
+    words = (word for index, word in enumerate(parts) if word not in parts[max(0, index - 1) : index])
+    # Semicolons separate Python statements, so drop the last one.
     return " ".join(words).removesuffix(";")
 
 
-def in_sql(model: Any, begins: str | None, *parts: Any) -> None:
-    """Say a statement that a step is: texts and values, in turn. `begins` is how its transaction does, if any."""
-    vars(model).setdefault("_sql", []).append((begins, parts))
+def record_sql(model: Any, begin: str | None, *parts: Any) -> None:
+    """Record the step's SQL as alternating text and values. `begin` is the statement that opens its transaction."""
+    vars(model).setdefault("_sql", []).append((begin, parts))
 
 
 def hidden_variables(model: Any) -> tuple[str, ...]:
-    """The variables of a model that are only shown if somebody asks for them."""
+    """Return the names of the variables that are displayed only on request."""
     return tuple(name for name in model.variables if model._declared[name].hidden)
 
 
-def _text(value: Any) -> str:
+def _format_value(value: Any) -> str:
     return value.name if isinstance(value, enum.Enum) else str(value)

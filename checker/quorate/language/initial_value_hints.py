@@ -1,10 +1,10 @@
-"""A declaration with an initial value that fits, as one would write it: the cure where one is missing."""
+"""Hints that suggest an `init=` value for a declaration that lacks one."""
 
 from __future__ import annotations
 
 import ast
 
-from quorate.language.source.locations import declaration
+from quorate.language.source.locations import find_declaration
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -19,8 +19,8 @@ from quorate.language.types import (
 )
 
 
-def first_value(kind: Type) -> str | None:
-    """An initial value of a type, as text; None if it takes more than a value, as for a node."""
+def default_init_source(kind: Type) -> str | None:
+    """Return the source of a valid initial value, or None if the type has no literal for one (such as a node)."""
     match kind:
         case BoolType():
             return "False"
@@ -35,16 +35,16 @@ def first_value(kind: Type) -> str | None:
         case SeqType() | BagType():
             return "()"
         case MapType(value_type=value) if not isinstance(value, NodeType):
-            return first_value(value)
+            return default_init_source(value)
     return None
 
 
-def with_first_value(model: type, name: str, kind: Type) -> str | None:
-    """The declaration of a name with an initial value, such as `sold = Int(0, 2, init=0)`; None if nobody can tell."""
-    place, value = declaration(model, name), first_value(kind)
-    if place is None or value is None or not isinstance(place.value, ast.Call):
+def suggest_init(model: type, name: str, kind: Type) -> str | None:
+    """Return the declaration of `name` with an `init=` added, as in `sold = Int(0, 2, init=0)`, or None."""
+    assignment, value = find_declaration(model, name), default_init_source(kind)
+    if assignment is None or value is None or not isinstance(assignment.value, ast.Call):
         return None
-    call = place.value
-    others = [one for one in call.keywords if one.arg != "init"]
-    begun = ast.keyword("init", ast.parse(value, mode="eval").body)
-    return f"{name} = {ast.unparse(ast.Call(call.func, call.args, [*others, begun]))}"
+    call = assignment.value
+    others = [keyword for keyword in call.keywords if keyword.arg != "init"]
+    init = ast.keyword("init", ast.parse(value, mode="eval").body)
+    return f"{name} = {ast.unparse(ast.Call(call.func, call.args, [*others, init]))}"

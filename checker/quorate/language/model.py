@@ -1,6 +1,6 @@
-"""`Model`: a protocol as a class, and its native semantics - CPython running the model's own methods.
+"""The `Model` base class and the reference semantics, in which CPython executes the model's methods.
 
-This is the reference that every engine is compared with.
+Every engine is tested against this implementation.
 """
 
 from __future__ import annotations
@@ -15,84 +15,86 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, UsageError
 from quorate.data.trace import Fault
-from quorate.language.actions import Action, ActionDeclaration, CutOff, Disabled
-from quorate.language.argument_ranges import with_intended_ranges
-from quorate.language.collection_arguments import Constants, Contents
-from quorate.language.declaration_hints import variable_for
-from quorate.language.declarations import Declaration, Resolver, constant
+from quorate.language.actions import Action, ActionDeclaration, StepDisabled, StepPruned
+from quorate.language.argument_ranges import disambiguate_ranges
+from quorate.language.collection_arguments import StateDomain, TableDomain
+from quorate.language.declaration_hints import suggest_declaration
+from quorate.language.declarations import Declaration, Resolver, resolve_constant
 from quorate.language.display_hints import title_of
 from quorate.language.enabled import bound_guard
-from quorate.language.initial_value_hints import with_first_value
-from quorate.language.overrides import bound_fairness, bound_property
-from quorate.language.params import Constant, NodeCount, Param, constant_data, growth, unknown_parameter
-from quorate.language.properties.base import Property, Violates
-from quorate.language.properties.fairness import with_fairness
-from quorate.language.properties.probabilistic import Question
-from quorate.language.property_templates import refuse_reshaped_variables
-from quorate.language.random_arguments import ChanceError
-from quorate.language.reserved_names import is_special, refuse_reserved_names, refused
-from quorate.language.runtime_errors import fault_of, place_of
-from quorate.language.state import State, Transition, data_of
-from quorate.language.timers import provide_tick, stands_still
+from quorate.language.initial_value_hints import suggest_init
+from quorate.language.overrides import rebind_fairness, rebind_property
+from quorate.language.params import Constant, NodeCount, Param, capacity_growth, constant_to_data, unknown_parameter
+from quorate.language.properties.base import ExpectedViolation, Property
+from quorate.language.properties.fairness import apply_fairness
+from quorate.language.properties.probabilistic import MdpQuery
+from quorate.language.property_templates import check_template_variables
+from quorate.language.random_arguments import ProbabilityError
+from quorate.language.reserved_names import check_reserved_names, error_at, is_dunder
+from quorate.language.runtime_errors import exception_span, fault_from_exception
+from quorate.language.state import State, Transition, value_to_data
+from quorate.language.timers import add_tick_action, has_unticked_timer
 from quorate.language.types import (
     UNSET,
     Compound,
     ModelFault,
     NetworkType,
     NetworkValue,
-    Place,
+    StatePath,
     Type,
     VersionType,
-    is_set,
-    losses,
-    versions_in,
+    is_initialized,
+    loss_actions,
+    version_types,
 )
-from quorate.language.types.versions import choices, counted
-from quorate.language.versions import Given, Giver, Version, counters, misused, too_many, without_name
+from quorate.language.types.versions import init_version_counters, live_values
+from quorate.language.versions import Given, Version, VersionAllocator, check_slots, counters, find_misuse, find_unnamed
 
 if TYPE_CHECKING:
     from random import Random
 
-SPECIAL_METHODS = {
+FORBIDDEN_METHODS = {
     "__init__": "declare the variables in the class body, as in n = Int(0, 3, init=0)",
     "__getattribute__": "write a helper method",
     "__setattr__": "write a helper method",
 }
-"""The special methods that a model must not replace, and what to do instead."""
+"""The special methods that a model must not override, each with a hint."""
 
 
 class Model:
-    """A protocol: parameters, state variables, actions and properties, declared in the class body.
+    """The base class of all models. The class body declares parameters, state variables, actions and properties.
 
-    `MyModel(servers=3)` is the protocol at given parameter values (ParameterError if one is unknown or not allowed).
+    `MyModel(servers=3)` sets parameter values, and raises ParameterError if one is unknown or out of range.
     """
 
     properties: ClassVar[list[Property]] = []
-    # invariants that help to prove the properties, and that a search need not check
+    # Auxiliary invariants for proofs. A search need not check them.
     lemmas: ClassVar[list[Property]] = []
-    # the actions that are the environment's, and what each of them is: see `with_faults`
+    # The environment's actions, each with the kind of fault that it injects (see `with_faults`).
     fault_actions: ClassVar[Mapping[str, str]] = {}
     _failing: ClassVar[str | None] = None
-    # how generated subclasses adjust the actions of each instance: see `wrappers.py`
+    # Adjustments that generated subclasses apply to each instance's actions (see `wrappers.py`).
     _action_rewrites: ClassVar[tuple[Callable[[Model, tuple[Action, ...]], tuple[Action, ...]], ...]] = ()
-    # whether the class body, or that of a base, declares a table or a transaction
+    # True if the class or a base declares a table or a transaction.
     _has_database: ClassVar[bool] = False
-    # the same for a process
+    # True if the class or a base declares a process.
     _has_processes: ClassVar[bool] = False
-    # whether an action type-checks; the package sets it, since the compiler is built on this module
+    # Tests whether an action type-checks. Injected by `quorate/__init__.py`, since the compiler imports this module.
     _compiles: ClassVar[Callable[[Any, Action], bool]]
-    expected: ClassVar[Violates | None] = None
-    # under which the list of examples has it
+    expected: ClassVar[ExpectedViolation | None] = None
+    # The heading under which the list of examples shows this model.
     idea: ClassVar[str] = ""
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
-        refuse_reserved_names(cls, Model)
-        for name, cure in SPECIAL_METHODS.items():
+        check_reserved_names(cls, Model)
+        for name, hint in FORBIDDEN_METHODS.items():
             if name in vars(cls):
-                raise refused(cls, "Q007", f"{cls.__name__} declares {name}, which every model has already", name, cure)
+                raise error_at(
+                    cls, "Q007", f"{cls.__name__} declares {name}, which every model has already", name, hint
+                )
         if cls._has_database:
-            # most models have none, and load nothing of it
+            # Imported lazily because most models have no database.
             from quorate.language.database.build import build_database
 
             build_database(cls)
@@ -100,18 +102,18 @@ class Model:
             from quorate.language.processes.build import build_processes
 
             build_processes(cls)
-        provide_tick(cls)
-        refuse_reshaped_variables(cls)
+        add_tick_action(cls)
+        check_template_variables(cls)
         for name, counter in counters(cls._declarations(Version)):
             if getattr(vars(cls).get(name), "of", None) is not counter.of:
                 setattr(cls, name, counter)
 
     def __new__(cls, *_: Any, **values: Any) -> Self:
-        """Raises LoadError where a decorator has put another `__init__` in place of a model's."""
+        """Raise LoadError if a decorator such as `@dataclass` has replaced `__init__`."""
         if cls.__init__ is not Model.__init__:
-            cure = "take @dataclass away: a model has fields of its own"
-            raise refused(
-                cls, "Q007", f"{cls.__name__} is given an __init__, which every model has already", None, cure
+            hint = "take @dataclass away: a model has fields of its own"
+            raise error_at(
+                cls, "Q007", f"{cls.__name__} is given an __init__, which every model has already", None, hint
             )
         return super().__new__(cls)
 
@@ -124,30 +126,30 @@ class Model:
         in_use |= {name: counts[name].check(value) for name, value in values.items() if name not in declared}
         put = object.__setattr__
         put(self, "parameters_in_use", in_use)
-        self._resolve(Resolver(in_use, growth(counts, in_use)))
+        self._resolve(Resolver(in_use, capacity_growth(counts, in_use)))
         put(self, "_working", None)
         put(self, "_frozen", False)
         put(self, "_sent", [])
         if not self.variables:
-            raise refused(
-                type(self), "Q013", f"{type(self).__name__} has no state variable", None, self._first_variable()
+            raise error_at(
+                type(self), "Q013", f"{type(self).__name__} has no state variable", None, self._hint_for_no_variables()
             )
 
     @classmethod
-    def chance_questions(cls) -> tuple[Question, ...]:
-        """What is asked under `@chance` and `@expected`."""
-        return cls._chance_questions()
+    def chance_questions(cls) -> tuple[MdpQuery, ...]:
+        """Return the probabilistic queries declared with `@chance` and `@expected`."""
+        return cls._probabilistic_queries()
 
     def declared_value(self, name: str) -> Any:
-        """The value that a variable's `init=` means. Raises ModelFault if it is none of its type."""
-        return self._declared_value(name)
+        """Return the `init=` value of the variable `name`. Raise ModelFault if it is outside the variable's type."""
+        return self._initial_value(name)
 
     def __repr__(self) -> str:
         values = ", ".join(f"{name}={value}" for name, value in self.parameter_values.items())
         return f"{type(self).__name__}({values})"
 
     def __reduce__(self) -> tuple[Any, ...]:
-        """On its way to another process a model is its class and its parameters."""
+        """Pickle a model as its class and parameter values."""
         return functools.partial(type(self), **self.parameters_in_use), ()
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
@@ -155,26 +157,26 @@ class Model:
         return (), dict(self.parameters_in_use)
 
     def _resolve(self, resolver: Resolver) -> None:
-        """Make the declared types concrete."""
+        """Resolve the declared types, variables and actions for this instance's parameter values."""
         put = object.__setattr__
         put(self, "_resolver", resolver)
         put(self, "_declared", self._declarations(Declaration))
-        # its name in earlier releases, unless it is that of a variable
+        # Legacy alias of `_declared`, unless the model uses that name itself.
         if not hasattr(type(self), "declarations"):
             put(self, "declarations", self._declared)
         put(self, "types", self._resolve_types(resolver))
-        variables = {name: self.types[name] for name, one in self._declared.items() if one.is_variable}
-        # those that count versions come last
+        variables = {name: self.types[name] for name, entry in self._declared.items() if entry.is_variable}
+        # Version counters must come last (see `has_versions`).
         ordered = sorted(variables, key=lambda name: isinstance(self._declared[name], Given))
         put(self, "variables", {name: variables[name] for name in ordered})
-        if (wrong := without_name(self.variables)) is not None:
-            raise refused(type(self), "Q015", f"{wrong[0]} has versions without a name", *wrong)
+        if (problem := find_unnamed(self.variables)) is not None:
+            raise error_at(type(self), "Q015", f"{problem[0]} has versions without a name", *problem)
         put(self, "_guards", {})
         put(self, "actions", self._resolve_actions(resolver))
-        put(self, "actions", tuple(with_intended_ranges(self, one, Model._compiles) for one in self.actions))
+        put(self, "actions", tuple(disambiguate_ranges(self, entry, Model._compiles) for entry in self.actions))
         self._guards.clear()
         if any(prop.each for prop in type(self).model_properties()):
-            put(self, "model_properties", functools.partial(self._promised, resolver))
+            put(self, "model_properties", functools.partial(self._instantiate_properties, resolver))
 
     parameters_in_use: Mapping[str, Constant]
     _resolver: Resolver
@@ -189,14 +191,14 @@ class Model:
     _before: State
     _arguments: Mapping[str, Any]
 
-    # -- what the class declares
+    # -- class-level declarations
 
     @classmethod
     def _declarations(cls, kind: type | tuple[type, ...]) -> dict[str, Any]:
-        """Class attributes of a kind, base classes first; one that is declared anew keeps its place."""
+        """Return the class attributes of type `kind`, base classes first. An override keeps its position."""
         names = dict.fromkeys(name for base in reversed(cls._declaring_classes()) for name in vars(base))
-        found = ((name, _looked_up(cls, name)) for name in names)
-        return {name: value for name, value in found if isinstance(value, kind)}
+        attributes = ((name, _lookup_attribute(cls, name)) for name in names)
+        return {name: value for name, value in attributes if isinstance(value, kind)}
 
     @classmethod
     def _declaring_classes(cls) -> list[type]:
@@ -205,195 +207,195 @@ class Model:
 
     @classmethod
     def lookup(cls, name: str) -> Any:
-        """A class attribute as declared; a plain method that overrides an action or property is one of its kind."""
-        return _looked_up(cls, name)
+        """Return the class attribute `name`. A plain method that overrides an action or property is wrapped as one."""
+        return _lookup_attribute(cls, name)
 
     @classmethod
     def parameters(cls) -> dict[str, Param]:
-        """The declared parameters by name, in order."""
+        """Return the declared parameters by name, in declaration order."""
         return cls._declarations(Param)
 
     @classmethod
     def _node_counts(cls) -> dict[str, NodeCount]:
-        """For each type of nodes that is declared with a plain number, the parameter that this number is."""
-        found = {name: getattr(one, "n", None) for name, one in cls._declarations(Declaration).items()}
-        return {name: count for name, count in found.items() if isinstance(count, NodeCount)}
+        """Return the implicit size parameter of each node type that is declared with an integer literal."""
+        sizes = {name: getattr(declared, "n", None) for name, declared in cls._declarations(Declaration).items()}
+        return {name: count for name, count in sizes.items() if isinstance(count, NodeCount)}
 
     @classmethod
     def model_properties(cls) -> tuple[Property, ...]:
-        """The properties: those in the class body, then those listed in `properties`.
+        """Return the properties declared in the class body, followed by those listed in `properties`.
 
-        Raises LoadError for a list that holds anything else.
+        Raises LoadError if the list contains anything but properties.
         """
-        own = [p for p in cls._own_properties() if p.kind != "constraint"]
-        return tuple(p for p in dict.fromkeys([*own, *cls._listed("properties")]) if not isinstance(p, Question))
+        props = [p for p in cls._attribute_properties() if p.kind != "constraint"]
+        return tuple(
+            p for p in dict.fromkeys([*props, *cls._property_list("properties")]) if not isinstance(p, MdpQuery)
+        )
 
     @classmethod
-    def _chance_questions(cls) -> tuple[Question, ...]:
-        """What is asked under `@chance` and `@expected`, in the class body or in `properties`."""
-        asked = [*cls._own_properties(), *cls._listed("properties")]
-        return tuple(p for p in dict.fromkeys(asked) if isinstance(p, Question))
+    def _probabilistic_queries(cls) -> tuple[MdpQuery, ...]:
+        declared = [*cls._attribute_properties(), *cls._property_list("properties")]
+        return tuple(p for p in dict.fromkeys(declared) if isinstance(p, MdpQuery))
 
     @classmethod
     def model_lemmas(cls) -> tuple[Property, ...]:
-        """The invariants listed in `lemmas`, less those that are properties. Raises LoadError for anything else."""
+        """Return the invariants in `lemmas` that are not also properties. Raise LoadError for any other entry."""
         properties = cls.model_properties()
-        return tuple(dict.fromkeys(p for p in cls._listed("lemmas") if p not in properties))
+        return tuple(dict.fromkeys(p for p in cls._property_list("lemmas") if p not in properties))
 
     @classmethod
-    def _listed(cls, where: str) -> list[Property]:
-        """What the class lists under `properties` or `lemmas`."""
-        # what a model lists there may be anything
-        declared: Any = getattr(cls, where)
+    def _property_list(cls, attribute: str) -> list[Property]:
+        """Validate and return the entries of the class attribute `properties` or `lemmas`."""
+        # User input, so it may have any type.
+        declared: Any = getattr(cls, attribute)
         listed: list[Any] = list(declared) if isinstance(declared, list | tuple) else [declared]
-        decorators = "@invariant, @eventually and the like" if where == "properties" else "@invariant"
-        for listed_one in listed:
-            if not isinstance(listed_one, Property) or (where == "lemmas" and listed_one.kind != "invariant"):
-                shown = getattr(listed_one, "__name__", None) or getattr(listed_one, "name", repr(listed_one))
-                what = "property" if where == "properties" else "invariant"
-                message = f"{cls.__name__}.{where} lists {shown}, which is no {what}"
-                raise refused(cls, "Q008", message, where, f"list functions under {decorators}")
-        return [bound_property(cls, prop) for prop in listed]
+        decorators = "@invariant, @eventually and the like" if attribute == "properties" else "@invariant"
+        for entry in listed:
+            if not isinstance(entry, Property) or (attribute == "lemmas" and entry.kind != "invariant"):
+                label = getattr(entry, "__name__", None) or getattr(entry, "name", repr(entry))
+                noun = "property" if attribute == "properties" else "invariant"
+                message = f"{cls.__name__}.{attribute} lists {label}, which is no {noun}"
+                raise error_at(cls, "Q008", message, attribute, f"list functions under {decorators}")
+        return [rebind_property(cls, prop) for prop in listed]
 
     @classmethod
-    def _own_properties(cls) -> list[Property]:
-        """List the properties that are class attributes."""
-        return [bound_property(cls, prop) for prop in cls._declarations(Property).values()]
+    def _attribute_properties(cls) -> list[Property]:
+        """Return the properties that are declared as class attributes."""
+        return [rebind_property(cls, prop) for prop in cls._declarations(Property).values()]
 
     @classmethod
     def constraints(cls) -> tuple[Property, ...]:
-        """The `@constraint` methods."""
-        return tuple(p for p in cls._own_properties() if p.kind == "constraint")
+        """Return the state constraints declared with `@constraint`."""
+        return tuple(p for p in cls._attribute_properties() if p.kind == "constraint")
 
-    def _first_variable(self) -> str:
-        """What would give the model a state variable."""
+    def _hint_for_no_variables(self) -> str:
+        """Suggest how to declare a state variable in a model that has none."""
         cls = type(self)
-        plain = {name: value for name, value in vars(cls).items() if not is_special(name)}
+        attributes = {name: value for name, value in vars(cls).items() if not is_dunder(name)}
         names = [
             name
-            for name, value in plain.items()
+            for name, value in attributes.items()
             if isinstance(value, bool | int | str | list | dict | set | enum.Enum | None)
         ]
         if names:
-            return f"write {names[0]} = {variable_for(plain[names[0]])}"
+            return f"write {names[0]} = {suggest_declaration(attributes[names[0]])}"
         for name, kind in self.types.items():
-            if name[:1].islower() and (cure := with_first_value(cls, name, kind)) is not None:
-                return f"write {cure}: without an init= it names a type"
-        bare = [name for name in inspect.get_annotations(cls) if name not in plain]
-        return f"write {bare[0]} = Int(lo, hi, init=0)" if bare else "declare one, such as n = Int(0, 3, init=0)"
+            if name[:1].islower() and (fixed := suggest_init(cls, name, kind)) is not None:
+                return f"write {fixed}: without an init= it names a type"
+        unset = [name for name in inspect.get_annotations(cls) if name not in attributes]
+        return f"write {unset[0]} = Int(lo, hi, init=0)" if unset else "declare one, such as n = Int(0, 3, init=0)"
 
     def _resolve_types(self, resolver: Resolver) -> dict[str, Type]:
         types = {}
         for name, declared in self._declared.items():
-            if declared.is_variable and stands_still(declared):
-                cure = "a Timer is a variable of its own, or the value of a Map"
-                raise refused(type(self), "Q019", f"the timers in {name} would stand still", name, cure)
+            if declared.is_variable and has_unticked_timer(declared):
+                hint = "a Timer is a variable of its own, or the value of a Map"
+                raise error_at(type(self), "Q019", f"the timers in {name} would stand still", name, hint)
             try:
                 types[name] = resolver.type(declared)
             except LoadError as error:
-                raise refused(type(self), "Q014", error.message, name, error.hint or "") from None
+                raise error_at(type(self), "Q014", error.message, name, error.hint or "") from None
             except ParameterError as error:
-                raise self._unfit("Q016", error, name) from None
+                raise self._declaration_failure("Q016", error, name) from None
         return types
 
-    def _promised(self, resolver: Resolver) -> tuple[Property, ...]:
-        """The properties, each for every choice of its arguments."""
-        found = []
+    def _instantiate_properties(self, resolver: Resolver) -> tuple[Property, ...]:
+        """Return the properties, expanding each quantified one into an instance per choice of arguments."""
+        instances = []
         for prop in type(self).model_properties():
             names, kinds = [name for name, _ in prop.each], [resolver.type(kind) for _, kind in prop.each]
-            if any(map(versions_in, kinds)):
-                what = f"{prop.name} would ask something of each version, and they have no end"
-                raise refused(type(self), "Q011", what, prop.name, "ask it of what holds one, such as a node")
+            if any(map(version_types, kinds)):
+                msg = f"{prop.name} would ask something of each version, and they have no end"
+                raise error_at(type(self), "Q011", msg, prop.name, "ask it of what holds one, such as a node")
             domains = [kind.values() for kind in kinds]
             choices = [tuple(zip(names, values, strict=True)) for values in itertools.product(*domains)]
-            found += [prop.chosen(values) if values else prop for values in choices]
-        return tuple(found)
+            instances += [prop.chosen(values) if values else prop for values in choices]
+        return tuple(instances)
 
     def _resolve_actions(self, resolver: Resolver) -> tuple[Action, ...]:
         actions, by_name = [], dict[str, ActionDeclaration]()
         for name, declared in self._declarations(ActionDeclaration).items():
             if by_name.setdefault(declared.name, declared) is not declared:
-                what = f"there are two actions named {declared.name}: an action has the name of its function"
-                raise refused(type(self), "Q011", what, name, f"write def {name}(...), and call a shared helper in it")
+                msg = f"there are two actions named {declared.name}: an action has the name of its function"
+                raise error_at(type(self), "Q011", msg, name, f"write def {name}(...), and call a shared helper in it")
             try:
                 actions.append(declared.resolve(resolver))
-            except ChanceError as error:
-                raise self._unfit("Q017", error, name) from None
+            except ProbabilityError as error:
+                raise self._declaration_failure("Q017", error, name) from None
         try:
-            found = with_fairness(actions, bound_fairness(type(self), getattr(type(self), "fairness", ())))
+            resolved = apply_fairness(actions, rebind_fairness(type(self), getattr(type(self), "fairness", ())))
         except DeclarationError as error:
-            raise refused(type(self), error.code, str(error), "fairness", error.hint or "") from None
-        for action in found:
-            if (wrong := misused(action)) is not None:
-                is_listed = action.fair_as and (action.fair_per or action.fair_where)
-                raise refused(type(self), "Q011", wrong[0], "fairness" if is_listed else action.name, wrong[1])
+            raise error_at(type(self), error.code, str(error), "fairness", error.hint or "") from None
+        for action in resolved:
+            if (problem := find_misuse(action)) is not None:
+                is_listed = action.fair_as and (action.fair_per or action.fair_filter)
+                raise error_at(type(self), "Q011", problem[0], "fairness" if is_listed else action.name, problem[1])
         for rewrite in self._action_rewrites:
-            found = rewrite(self, found)
-        return found
+            resolved = rewrite(self, resolved)
+        return resolved
 
-    def _unfit(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
-        """What is wrong with a declaration at these parameters: if none was set, the model itself is at fault."""
+    def _declaration_failure(self, code: str, error: ParameterError, name: str) -> ParameterError | LoadError:
+        """Return `error`, or a LoadError that blames the model if all parameters have their default values."""
         if any(self.parameters_in_use[key] != param.default for key, param in self.parameters().items()):
             return error
-        return refused(type(self), code, error.message, name, error.hint or "change its declaration")
+        return error_at(type(self), code, error.message, name, error.hint or "change its declaration")
 
     @property
     def parameter_values(self) -> dict[str, int | bool | str]:
-        """The parameter values in use, as plain data."""
-        return {name: constant_data(value) for name, value in self.parameters_in_use.items()}
+        """The parameter values of this instance, as JSON-compatible data."""
+        return {name: constant_to_data(value) for name, value in self.parameters_in_use.items()}
 
-    # -- the model in a state: what `self` is in an action and `m` in a property
+    # -- the model bound to a state: `self` in an action, `m` in a property
 
     def at(self, state: State, *, frozen: bool = True) -> Any:
-        """The model in a state: variables, types, parameters and helpers can be used. `frozen` forbids writes."""
-        # a copy, made the short way: this is where Python spends its time when it takes steps
+        """Return a copy of the model whose variables read from `state`. With `frozen`, writes are forbidden."""
+        # Copy by hand: this is the hot spot when Python executes steps.
         model = object.__new__(type(self))
         working = dict(zip(self.variables, state._values, strict=True))
         vars(model).update(vars(self), _working=working, _frozen=frozen, _sent=[], _before=state, _arguments={})
         return model
 
-    def _enabled(self, step: Any, /, *arguments: Any, **named: Any) -> bool:
-        """True if a step can be taken now: `self.enabled(self.enter, i)`, in properties and conditions.
+    def _enabled(self, step: Any, /, *arguments: Any, **keywords: Any) -> bool:
+        """Return True if a step is enabled in the current state: `self.enabled(self.enter, i)`.
 
-        A bound does not count: without it the step would be possible. Raises EnabledError for a step of which that can
-        only be said once it has changed something.
+        `within` bounds are ignored. Raises `EnabledError` if the guard cannot be evaluated without changing the state.
         """
-        return bool(bound_guard(self, step)(*arguments, **named))
+        return bool(bound_guard(self, step)(*arguments, **keywords))
 
     if TYPE_CHECKING:
         enabled = _enabled
     else:
 
         def __getattr__(self, name):
-            # a model may have an `enabled` of its own
+            # Only a fallback, because a model may define its own `enabled`.
             return self._enabled if name == "enabled" else self.__getattribute__(name)
 
-    def _begun(self, state: State, arguments: Mapping[str, Any]) -> Any:
-        """The model in a state, for the body of an action to change. Both are as `choices` gives them."""
+    def _begin_step(self, state: State, arguments: Mapping[str, Any]) -> Any:
+        """Return a writable copy of the model for an action's body, given a state and arguments from `live_values`."""
         working = self.at(state, frozen=False)
         vars(working)["_arguments"] = arguments
         return working
 
     def _read(self, declared: Declaration) -> Any:
-        """The value of a variable, or the resolved type of a named type (called by attribute access)."""
+        """Return a variable's value or a named type's resolved type. Called by `Declaration.__get__`."""
         name = declared.name or ""
         if name not in self.variables:
             kind = self.types[name]
             if isinstance(kind, VersionType) and self._working is not None and not self._frozen:
-                return Giver(kind, self._working, self._before, self._arguments)
+                return VersionAllocator(kind, self._working, self._before, self._arguments)
             return kind
         if self._working is None:
             raise AttributeError(f"{name} is state: use initial_states(), successors(state) or at(state)")
         kind, value = self.variables[name], self._working[name]
         if value is UNSET:
             raise ModelFault("none", f"{name} has no value yet")
-        place = None if self._frozen else Place(self._working, self.variables, name)
+        lvalue = None if self._frozen else StatePath(self._working, self.variables, name)
         if isinstance(kind, NetworkType):
-            return NetworkValue(kind, value, place, self._sent)
-        return value.at(place) if place is not None and isinstance(value, Compound) else value
+            return NetworkValue(kind, value, lvalue, self._sent)
+        return value.at(lvalue) if lvalue is not None and isinstance(value, Compound) else value
 
     def _write(self, declared: Declaration, value: Any) -> None:
-        """Store a variable (called by attribute assignment)."""
+        """Check and store a variable's value. Called by `Declaration.__set__`."""
         name = declared.name or ""
         if self._working is None or self._frozen or name not in self.variables:
             raise AttributeError(f"{name} cannot be assigned here")
@@ -405,17 +407,17 @@ class Model:
         else:
             raise AttributeError(f"{type(self).__name__} has no state variable {name!r}")
 
-    def _state(self, working: Mapping[str, Any]) -> State:
+    def _make_state(self, working: Mapping[str, Any]) -> State:
         return State(self.variables, tuple(working[name] for name in self.variables))
 
     def state_from_data(self, data: Mapping[str, Any]) -> State:
-        """The state that plain data means (the inverse of `State.to_data`).
+        """Build a state from JSON-compatible data. This is the inverse of `State.to_data`.
 
-        Raises UsageError, naming the variable, if it is no state of this model.
+        Raises UsageError, naming the variable, if `data` is not a state of this model.
         """
         if data.keys() != self.variables.keys():
-            wrong = sorted(data.keys() ^ self.variables.keys())
-            raise UsageError(f"this is no state of {type(self).__name__}: it differs in {', '.join(wrong)}")
+            mismatched = sorted(data.keys() ^ self.variables.keys())
+            raise UsageError(f"this is no state of {type(self).__name__}: it differs in {', '.join(mismatched)}")
         values = []
         for name, kind in self.variables.items():
             try:
@@ -424,16 +426,18 @@ class Model:
                 raise UsageError(f"this is no state of {type(self).__name__}: {name}: {error}") from None
         return State(self.variables, tuple(values))
 
-    # -- native semantics
+    # -- reference semantics
 
     def initial_states(self) -> list[State]:
-        """All initial states, each once, in order."""
-        return list(each_initial_state(self))
+        """Return the distinct initial states in a deterministic order."""
+        return list(iter_initial_states(self))
 
     def initial_transitions(self, draw: Random | None = None) -> Iterator[Transition]:
-        """What makes the initial states, in order: one for each choice of each `@init`'s arguments that is enabled, or
-        that a `within` cuts. With `draw` they are drawn at random, without an end, also those that are not enabled.
-        Raises LoadError for one that fails, or that leaves a variable without a value."""
+        """Yield a transition for each choice of `@init` arguments that is enabled or pruned by `within`.
+
+        With the random generator `draw`, yield an endless sample that includes disabled choices. Raises LoadError if an
+        `@init` fails or leaves a variable unassigned.
+        """
         declared: dict[str, Any] = {}
         inits = [action for action in self.actions if action.kind == "init"]
         for name, kind in self.variables.items():
@@ -443,146 +447,149 @@ class Model:
                 declared[name] = kind.unset()
             else:
                 try:
-                    declared[name] = self._declared_value(name)
+                    declared[name] = self._initial_value(name)
                 except ModelFault as fault:
                     raise LoadError(f"the init= of {name} does not fit its type: {fault}") from None
-        start = State(self.variables, counted(self.variables, self._state(declared)._values))
+        start = State(self.variables, init_version_counters(self.variables, self._make_state(declared)._values))
         if not inits:
-            yield self._with_room(Transition("init", {}, start))
+            yield self._check_version_slots(Transition("init", {}, start))
             return
-        runs = itertools.chain.from_iterable(self._runs(action, start) for action in inits)
-        for made in runs if draw is None else self._drawn_runs(inits, start, draw):
-            if made.fault is not None:
-                raise self._init_failed(made.action, made.fault)
-            unset = [name for name in self.variables if made.state is not None and not is_set(made.state[name])]
+        steps = itertools.chain.from_iterable(self._action_transitions(action, start) for action in inits)
+        for step in steps if draw is None else self._sample_inits(inits, start, draw):
+            if step.fault is not None:
+                raise self._init_error(step.action, step.fault)
+            unset = [name for name in self.variables if step.state is not None and not is_initialized(step.state[name])]
             if unset:
-                message = f"@init {made.action} leaves {unset[0]}, or a part of it, without a value"
-                raise refused(
+                message = f"@init {step.action} leaves {unset[0]}, or a part of it, without a value"
+                raise error_at(
                     type(self), "Q606", message, unset[0], f"assign self.{unset[0]} in it, or give it an init="
                 )
-            yield self._with_room(made)
+            yield self._check_version_slots(step)
 
-    def _with_room(self, made: Transition) -> Transition:
-        """What makes an initial state, if it has no more versions than there may be. Raises LoadError."""
-        if made.state is not None and made.state._grows and (what := too_many(made.state)) is not None:
-            raise LoadError(what, hint="raise the number in Version(...)")
-        return made
+    def _check_version_slots(self, step: Transition) -> Transition:
+        """Return an initial transition, or raise LoadError if its state uses more versions than there are slots."""
+        if step.state is not None and step.state._has_versions and (msg := check_slots(step.state)) is not None:
+            raise LoadError(msg, hint="raise the number in Version(...)")
+        return step
 
-    def _drawn_runs(self, inits: list[Action], start: State, draw: Random) -> Iterator[Transition]:
-        """Steps of some actions without messages, each with arguments drawn at random."""
+    def _sample_inits(self, inits: list[Action], start: State, rng: Random) -> Iterator[Transition]:
+        """Endlessly yield transitions of random `@init` actions with random arguments."""
         while True:
-            action = draw.choice(inits)
+            action = rng.choice(inits)
             kinds = action.arguments.items()
-            arguments = {name: kind.unrank(draw.randrange(kind.cardinality)) for name, kind in kinds}
-            yield self._run(action, arguments, start) or Transition(action.name, arguments, None)
+            arguments = {name: kind.unrank(rng.randrange(kind.cardinality)) for name, kind in kinds}
+            yield self._run_action(action, arguments, start) or Transition(action.name, arguments, None)
 
     @staticmethod
-    def _init_failed(name: str, fault: Fault) -> LoadError:
-        place = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
-        return LoadError(f"@init {name} fails{place}: {fault.message}", hint="initial states are made without failing")
+    def _init_error(name: str, fault: Fault) -> LoadError:
+        where = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
+        return LoadError(f"@init {name} fails{where}: {fault.message}", hint="initial states are made without failing")
 
-    def _declared_value(self, name: str) -> Any:
-        """The value that a variable's `init=` means. Raises ModelFault if it is none of its type."""
-        init = constant(self._declared[name].init, self._resolver)
+    def _initial_value(self, name: str) -> Any:
+        init = resolve_constant(self._declared[name].init, self._resolver)
         return self.variables[name].initial(init)
 
     def unfit_initial_values(self) -> dict[str, str]:
-        """The variables whose `init=` is no value of their type, with the reason."""
+        """Return an error message for each variable whose `init=` value is outside its type."""
         unfit: dict[str, str] = {}
-        if not self._resolver.has_values:
+        if not self._resolver.is_concrete:
             return unfit
         for name in self.variables:
             if self._declared[name].init is not ...:
                 try:
-                    self._declared_value(name)
+                    self._initial_value(name)
                 except ModelFault as fault:
                     unfit[name] = str(fault)
         return unfit
 
     def successors(self, state: State) -> list[Transition]:
-        """The steps that can be taken from a state, in order: only those that lead to a next state."""
+        """Return the transitions from `state` that reach a next state, in a deterministic order."""
         return [step for step in self.transitions(state) if step.state is not None]
 
     def transitions(self, state: State, *, only: str | None = None) -> Iterator[Transition]:
-        """All steps from a state in order, or `only` those of one action; also those that are cut or fail."""
+        """Yield all transitions from `state`, including pruned and failing ones. `only` selects one action by name."""
         for action in self.actions:
             if action.kind != "init" and only in (None, action.name):
-                yield from self._runs(action, state)
-        for step, name in losses(self.variables).items():
+                yield from self._action_transitions(action, state)
+        for step, name in loss_actions(self.variables).items():
             kind = self.variables[name]
             assert isinstance(kind, NetworkType)
             for message in kind.messages if only in (None, step) else ():
                 for lost in kind.receivable(state[name], message):
-                    values = dict(state) | {name: kind.without(state[name], lost)}
-                    yield Transition(step, {"m": lost}, self._state(values))
+                    values = dict(state) | {name: kind.consume(state[name], lost)}
+                    yield Transition(step, {"m": lost}, self._make_state(values))
 
-    def _runs(self, action: Action, state: State) -> Iterator[Transition]:
+    def _action_transitions(self, action: Action, state: State) -> Iterator[Transition]:
         for arguments, before in self.choices(action, state):
-            transition = self._run(action, arguments, before)
+            transition = self._run_action(action, arguments, before)
             if transition is not None:
                 yield transition
 
     def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
-        """The choices of an action's arguments in a state, in order, each with the state its body begins in: the
-        message it receives has been taken out."""
+        """Yield each choice of arguments with the body's start state, in which a received message is consumed."""
         if action.message is None:
-            for arguments in self._arguments_of(action, state):
+            for arguments in self._argument_choices(action, state):
                 yield arguments, state
             return
         for name, kind in self.variables.items():
             if not isinstance(kind, NetworkType):
                 continue
             for message in (
-                one for carried in kind.carries(action.message) for one in kind.receivable(state[name], carried)
+                msg for carried in kind.carried_types(action.message) for msg in kind.receivable(state[name], carried)
             ):
-                before = self._state(dict(state) | {name: kind.without(state[name], message)})
-                for arguments in self._arguments_of(action, state):
-                    yield {action.names[0]: message} | arguments, before
+                before = self._make_state(dict(state) | {name: kind.consume(state[name], message)})
+                for arguments in self._argument_choices(action, state):
+                    yield {action.arg_names[0]: message} | arguments, before
 
-    def _arguments_of(self, action: Action, state: State) -> Iterator[dict[str, Any]]:
-        """The choices of an action's arguments in a state, without a message."""
-        found: Iterator[dict[str, Any]] = iter(({},))
+    def _argument_choices(self, action: Action, state: State) -> Iterator[dict[str, Any]]:
+        """Yield each choice of an action's arguments in `state`, excluding the received message."""
+        bindings: Iterator[dict[str, Any]] = iter(({},))
         for name, kind in action.arguments.items():
-            found = self._with_argument(found, name, kind, action.contents.get(name), state)
-        return found
+            bindings = self._extend_choices(bindings, name, kind, action.contents.get(name), state)
+        return bindings
 
-    def _with_argument(
-        self, chosen: Iterator[dict[str, Any]], name: str, kind: Type, place: Contents | Constants | None, state: State
+    def _extend_choices(
+        self,
+        bindings: Iterator[dict[str, Any]],
+        name: str,
+        kind: Type,
+        source: StateDomain | TableDomain | None,
+        state: State,
     ) -> Iterator[dict[str, Any]]:
-        """Choices with one more argument: each value of its type, or what is listed in a `place`."""
-        if place is None:
-            domain = list(choices(kind, self.variables, state._values) if versions_in(kind) else kind.values())
-        for known in chosen:
-            for value in domain if place is None else place.values(state, kind, known):
-                yield {**known, name: value}
+        """Extend each binding with every value of the argument `name`, taken from `source` or else from its type."""
+        if source is None:
+            domain = list(live_values(kind, self.variables, state._values) if version_types(kind) else kind.values())
+        for binding in bindings:
+            for value in domain if source is None else source.values(state, kind, binding):
+                yield {**binding, name: value}
 
-    def _run(self, action: Action, arguments: Mapping[str, Any], state: State) -> Transition | None:
-        working = self._begun(state, arguments)
+    def _run_action(self, action: Action, arguments: Mapping[str, Any], state: State) -> Transition | None:
+        working = self._begin_step(state, arguments)
         try:
             action.body(working, **arguments)
-        except Disabled:
+        except StepDisabled:
             return None
-        except CutOff as cut:
-            return Transition(action.name, arguments, None, cut=True, span=place_of(cut))
+        except StepPruned as pruned:
+            return Transition(action.name, arguments, None, cut=True, span=exception_span(pruned))
         except Exception as error:
             if type(error).__module__ == "bdb":
-                raise  # the user quits the debugger
-            fault = fault_of(error, action.name, self.arguments_data(action, arguments))
+                raise  # the user is quitting the debugger
+            fault = fault_from_exception(error, action.name, self.arguments_data(action, arguments))
             fault = replace(fault, title=title_of(working))
             return Transition(action.name, arguments, None, fault=fault)
-        state, sent = self._state(working._working), tuple(working._sent)
+        state, sent = self._make_state(working._working), tuple(working._sent)
         return Transition(
             action.name, arguments, state, sent=sent, title=title_of(working), sql=tuple(vars(working).get("_sql", ()))
         )
 
     def arguments_data(self, action: Action, arguments: Mapping[str, Any]) -> dict[str, Any]:
-        """Arguments of a step as plain data."""
-        return {name: data_of(value) for name, value in arguments.items()}
+        """Convert the arguments of a step to JSON-compatible data."""
+        return {name: value_to_data(value) for name, value in arguments.items()}
 
 
-def instance(model: Model | type[Model]) -> Model:
-    """The model; of a class, that with the default parameters, or those at which a broken variant shows its bug. Raises
-    UsageError for anything else."""
+def as_model_instance(model: Model | type[Model]) -> Model:
+    """Instantiate a model class with its defaults, or the parameters that expose a broken variant's bug. Return an
+    instance unchanged, and raise UsageError for anything else."""
     if isinstance(model, type) and issubclass(model, Model):
         return model(**({} if model.expected is None else model.expected.found_at))
     if isinstance(model, Model):
@@ -590,34 +597,34 @@ def instance(model: Model | type[Model]) -> Model:
     raise UsageError(f"this is no model: {model!r}", hint="give a class below quorate.Model, or an instance of one")
 
 
-def each_initial_state(model: Model) -> Iterator[State]:
-    """The initial states, each once, made as one asks for them: there may be millions."""
+def iter_initial_states(model: Model) -> Iterator[State]:
+    """Yield the distinct initial states lazily, since there may be millions."""
     seen: set[State] = set()
-    for made in model.initial_transitions():
-        if made.state is not None and made.state not in seen:
-            seen.add(made.state)
-            yield made.state
+    for step in model.initial_transitions():
+        if step.state is not None and step.state not in seen:
+            seen.add(step.state)
+            yield step.state
 
 
-def version_of(model: type[Model], changes: Mapping[str, Any]) -> type[Model]:
-    """A subclass that passes for the model itself, with other attributes."""
-    names = {"__module__": model.__module__, "__qualname__": model.__qualname__, "__doc__": model.__doc__}
-    return type(model.__name__, (model,), {**names, **changes})
+def derive_model(model: type[Model], overrides: Mapping[str, Any]) -> type[Model]:
+    """Create a subclass with the same name, module and docstring as `model` and the given attributes."""
+    identity = {"__module__": model.__module__, "__qualname__": model.__qualname__, "__doc__": model.__doc__}
+    return type(model.__name__, (model,), {**identity, **overrides})
 
 
-def own_classes(model: type[Model]) -> tuple[type, ...]:
-    """The class of a model and those that it builds on, without `Model` itself."""
+def user_classes(model: type[Model]) -> tuple[type, ...]:
+    """Return the classes that precede `Model` in a model's MRO."""
     return model.__mro__[: model.__mro__.index(Model)]
 
 
-def _looked_up(cls: type, name: str) -> Any:
-    """What `Model.lookup` finds, also in a class that has another `lookup`, and is refused for it."""
+def _lookup_attribute(cls: type, name: str) -> Any:
+    """Implement `Model.lookup` as a function, which still works on an invalid class that shadows `lookup`."""
     for position, base in enumerate(cls.__mro__):
         if name in vars(base):
             value = vars(base)[name]
             if callable(value) and not isinstance(value, ActionDeclaration | Property | Declaration | type):
-                for above in cls.__mro__[position + 1 :]:
-                    if isinstance(vars(above).get(name), ActionDeclaration | Property):
-                        return vars(above)[name].overridden_by(value)
+                for ancestor in cls.__mro__[position + 1 :]:
+                    if isinstance(vars(ancestor).get(name), ActionDeclaration | Property):
+                        return vars(ancestor)[name].overridden_by(value)
             return value
     return None

@@ -1,34 +1,33 @@
-"""The networks that a model declares: which messages they carry, and in which order."""
+"""The `Network` declaration: message types and delivery semantics."""
 
 from __future__ import annotations
 
 import enum
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.language.collections import resolved_bag, resolved_set
+from quorate.language.collections import bag_type, set_type
 from quorate.language.declarations import Declaration, Message, Resolver, Union
-from quorate.language.params import Expression, resolve
+from quorate.language.params import Expression, evaluate_constant
 from quorate.language.types import MapType, MessageType, NetworkType, RecordType, SeqType, Type, UnionType
 
-ORDERS = ("any", "fifo")
-"""The orders of a network."""
+DELIVERY_ORDERS = ("any", "fifo")
 
 
 class Network(Declaration):
-    """The messages on their way; always a state variable, empty at the start.
+    """A state variable that holds the messages in transit. It starts empty and carries the given `messages` types.
 
-    Three forms:
+    There are three delivery models:
 
-    * the default keeps the *set* of all messages ever sent. A message may be received any number of times, at any later
-      moment, or never: delay, reordering, duplication and loss are all included.
-    * `duplicates=False` keeps a *bag* of at most `capacity` messages: receiving one takes it out.
-    * `order="fifo"` keeps a queue of at most `capacity` messages for each link from a `src` to a `dst`; only the head
-      of a queue can be received.
+    * By default the network is the *set* of all messages ever sent. A message may be received at any later time,
+      repeatedly or never, which covers delay, reordering, duplication and loss.
+    * With `duplicates=False` it is a *bag* of at most `capacity` messages. Receiving a message removes it.
+    * With `order="fifo"` it has a queue of at most `capacity` messages for each link from a `src` to a `dst`. Only the
+      head of a queue can be received.
 
-    `loss=True` gives the bag and the queues a step of their own that drops a message (of a queue: its head).
-    `capacity` bounds the set too, and then each message takes a slot instead of every possible one a bit.
+    `loss=True` adds a step that drops a message from the bag or from the head of a queue. `capacity` can also bound the
+    set, which is then stored as one slot per message instead of one bit per possible message.
 
-    `order` may be a parameter whose values are "any" and "fifo": one model, on links that keep the order or do not.
+    `order` may be a parameter with the values "any" and "fifo", so that one model covers both kinds of link.
     """
 
     def __init__(
@@ -40,28 +39,28 @@ class Network(Declaration):
         capacity: int | Expression | None = None,
     ) -> None:
         super().__init__(init=())
-        chosen = isinstance(order, Expression)
-        if not chosen and order not in ORDERS:
+        is_param = isinstance(order, Expression)
+        if not is_param and order not in DELIVERY_ORDERS:
             raise DeclarationError(
                 "Q009", f"a network has no order {order!r}", 'write order="fifo", or leave it out for any order'
             )
-        several = ([*message.options] if isinstance(message, Union) else [message] for message in messages)
-        carried = dict.fromkeys(one for some in several for one in some)
+        groups = ([*message.options] if isinstance(message, Union) else [message] for message in messages)
+        carried = dict.fromkeys(option for group in groups for option in group)
         if not carried or not all(isinstance(message, Message) for message in carried):
             raise DeclarationError(
                 "Q009", "a network is declared with the messages it carries", "write Network(RequestVote, Vote)"
             )
-        self.messages, self.order = tuple(one for one in carried if isinstance(one, Message)), order
-        # with an order to be chosen: the form for any order
+        self.messages, self.order = tuple(option for option in carried if isinstance(option, Message)), order
+        # If `order` is a parameter, this is the form that applies when its value is "any".
         self.form = "fifo" if order == "fifo" else "set" if duplicates else "bag"
         self.loss, self.capacity = loss, capacity
-        if (chosen or self.form != "set") and capacity is None:
+        if (is_param or self.form != "set") and capacity is None:
             raise DeclarationError(
                 "Q009",
                 "this network has no bound",
                 "give it capacity=..., the most messages in it (or on each link) at once",
             )
-        if self.form == "set" and loss and not chosen:
+        if self.form == "set" and loss and not is_param:
             raise DeclarationError(
                 "Q009",
                 "the set of all messages includes loss already: a message may never be received",
@@ -70,39 +69,37 @@ class Network(Declaration):
 
     def resolve(self, resolver: Resolver) -> NetworkType:
         messages = tuple(message.resolve(resolver) for message in self.messages)
-        capacity = None if self.capacity is None else resolver.room(self.capacity, "the capacity of a Network")
+        capacity = None if self.capacity is None else resolver.capacity(self.capacity, "the capacity of a Network")
         form = "fifo" if self.chosen_order(resolver) == "fifo" else self.form
         union = UnionType(messages)
         contents: Type
         if form == "set":
-            contents = resolved_set(union, capacity, self.name)
+            contents = set_type(union, capacity, self.name)
         else:
-            # without a capacity such a network is refused where it is declared
+            # `__init__` rejects a bag or FIFO network without a capacity.
             assert capacity is not None
-            contents = (
-                resolved_bag(union, capacity, self.name) if form == "bag" else queues_for(messages, union, capacity)
-            )
+            contents = bag_type(union, capacity, self.name) if form == "bag" else _fifo_type(messages, union, capacity)
         return NetworkType(messages, form, contents, loss=self.loss and form != "set")
 
     def chosen_order(self, resolver: Resolver) -> str:
-        """The order that is declared, or that a parameter chooses."""
-        chosen = resolve(self.order, resolver.values)
-        order = str(chosen.value) if isinstance(chosen, enum.Enum) else chosen
-        if order not in ORDERS:
+        """Return the delivery order, "any" or "fifo", evaluating it if it is a parameter."""
+        value = evaluate_constant(self.order, resolver.values)
+        order = str(value.value) if isinstance(value, enum.Enum) else value
+        if order not in DELIVERY_ORDERS:
             raise ParameterError(f"a network has no order {order!r}", hint='an order is "any" or "fifo"')
         return order
 
 
-def queues_for(messages: tuple[MessageType, ...], union: UnionType, capacity: int) -> MapType:
-    """A queue for each link from a `src` to a `dst`."""
+def _fifo_type(messages: tuple[MessageType, ...], union: UnionType, capacity: int) -> MapType:
+    """Return the type of a FIFO network's contents: a map from each (src, dst) link to a queue."""
     links: dict[str, RecordType] = {}
     for message in messages:
         src, dst = message.fields.get("src"), message.fields.get("dst")
         if src is None or dst is None:
-            what = f'with order="fifo" all messages need src and dst, and {message.describe()} has not both'
-            raise ParameterError(what, hint="write Ask = Message(src=Client, dst=Server, ...)")
-        # between nodes of several types there are links of several types
+            problem = f'with order="fifo" all messages need src and dst, and {message.describe()} has not both'
+            raise ParameterError(problem, hint="write Ask = Message(src=Client, dst=Server, ...)")
+        # Each pair of sender and receiver types has its own link type.
         links[f"{src.describe()} to {dst.describe()}"] = RecordType(src=src, dst=dst)
     [first, *others] = links.values()
-    several = UnionType(tuple(link.named(name) for name, link in links.items()))
-    return MapType(several if others else first.named("Link"), SeqType(union, capacity))
+    link_union = UnionType(tuple(link.with_name(name) for name, link in links.items()))
+    return MapType(link_union if others else first.with_name("Link"), SeqType(union, capacity))

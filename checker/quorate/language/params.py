@@ -1,4 +1,4 @@
-"""Constants of a model: `Param`, `Bound`, and arithmetic over them at class level."""
+"""Model parameters (`Param`, `Bound`) and arithmetic expressions over them in the class body."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ import operator
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import DeclarationError, LoadError, ParameterError, nearest
-from quorate.data.lenient_parsing import member_meant, number_meant, truth_meant
-from quorate.language.declaration_hints import Explained
+from quorate.data.errors import DeclarationError, LoadError, ParameterError, did_you_mean
+from quorate.data.lenient_parsing import match_enum_member, parse_bool, parse_int
+from quorate.language.declaration_hints import UsageHintMeta
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 Constant = int | bool | enum.Enum
 
 
-class Expression(metaclass=Explained):
-    """A constant computed from parameters in a class body, such as `servers // 2 + 1`. Readable as `self.name`."""
+class Expression(metaclass=UsageHintMeta):
+    """A constant computed from parameters, such as `quorum = servers // 2 + 1`. Methods read it as `self.quorum`."""
 
     name: str | None = None
 
@@ -30,79 +30,79 @@ class Expression(metaclass=Explained):
         return self if instance is None else self.resolve(instance.parameters_in_use)
 
     def resolve(self, values: Mapping[str, Constant]) -> Any:
-        """The value under these parameter values."""
+        """Evaluate the expression for the given parameter values."""
         raise NotImplementedError
 
     def __add__(self, other: Any) -> Expression:
-        return Computed(operator.add, self, other)
+        return BinaryExpression(operator.add, self, other)
 
     def __radd__(self, other: Any) -> Expression:
-        return Computed(operator.add, other, self)
+        return BinaryExpression(operator.add, other, self)
 
     def __sub__(self, other: Any) -> Expression:
-        return Computed(operator.sub, self, other)
+        return BinaryExpression(operator.sub, self, other)
 
     def __rsub__(self, other: Any) -> Expression:
-        return Computed(operator.sub, other, self)
+        return BinaryExpression(operator.sub, other, self)
 
     def __mul__(self, other: Any) -> Expression:
-        return Computed(operator.mul, self, other)
+        return BinaryExpression(operator.mul, self, other)
 
     def __rmul__(self, other: Any) -> Expression:
-        return Computed(operator.mul, other, self)
+        return BinaryExpression(operator.mul, other, self)
 
     def __floordiv__(self, other: Any) -> Expression:
-        return Computed(operator.floordiv, self, other)
+        return BinaryExpression(operator.floordiv, self, other)
 
     def __mod__(self, other: Any) -> Expression:
-        return Computed(operator.mod, self, other)
+        return BinaryExpression(operator.mod, self, other)
 
     def __truediv__(self, other: Any) -> Expression:
-        return Computed(fraction, self, other)
+        return BinaryExpression(fraction, self, other)
 
     def __rtruediv__(self, other: Any) -> Expression:
-        return Computed(fraction, other, self)
+        return BinaryExpression(fraction, other, self)
 
 
 def fraction(*parts: Any) -> Fraction:
-    """A `Fraction`. Few models have one, and its module is slow to load."""
+    """Construct a `Fraction`. The import is deferred because it is slow and few models need it."""
     from fractions import Fraction
 
     return Fraction(*parts)
 
 
-_SYMBOLS = {
+_OPERATOR_SYMBOLS = {
     operator.add: "+", operator.sub: "-", operator.mul: "*", operator.floordiv: "//", operator.mod: "%", fraction: "/",
 }  # fmt: skip
 
 
-class Computed(Expression):
-    """An operator applied to two operands, each a constant or an `Expression`."""
+class BinaryExpression(Expression):
+    """An arithmetic operator applied to two operands, each a constant or an `Expression`."""
 
     def __init__(self, function: Callable[[Any, Any], Any], left: Any, right: Any) -> None:
         self.function, self.left, self.right = function, left, right
 
     def __str__(self) -> str:
-        sides = [f"({side})" if isinstance(side, Computed) else str(side) for side in (self.left, self.right)]
-        return f" {_SYMBOLS[self.function]} ".join(sides)
+        sides = [f"({side})" if isinstance(side, BinaryExpression) else str(side) for side in (self.left, self.right)]
+        return f" {_OPERATOR_SYMBOLS[self.function]} ".join(sides)
 
     def resolve(self, values: Mapping[str, Constant]) -> Any:
         try:
-            return self.function(resolve(self.left, values), resolve(self.right, values))
+            return self.function(evaluate_constant(self.left, values), evaluate_constant(self.right, values))
         except ZeroDivisionError as error:
             raise ParameterError("a constant of the model divides by zero at these parameters") from error
 
 
-def resolve(value: Any, values: Mapping[str, Constant]) -> Any:
-    """`value` itself, or what it computes to if it is an `Expression`."""
+def evaluate_constant(value: Any, values: Mapping[str, Constant]) -> Any:
+    """Evaluate `value` if it is an `Expression`, and otherwise return it unchanged."""
     return value.resolve(values) if isinstance(value, Expression) else value
 
 
 class Param(Expression):
-    """A constant of the model, set by `-p name=value` or `Model(name=value)`.
+    """A model parameter, set with `-p name=value` or `Model(name=value)`: `servers = Param(3, minimum=1)`.
 
-    `default` is an int, a bool or an enum member and fixes the kind of the parameter; `minimum` and `maximum`
-    (inclusive) apply to ints. Raises ParameterError, naming the range, for a value that is not allowed.
+    `default` is an int, bool or enum member and determines the parameter's type. `doc` describes the parameter.
+    `minimum` and `maximum` are inclusive limits for an int. An invalid value raises ParameterError.
     """
 
     is_bound = False
@@ -125,20 +125,20 @@ class Param(Expression):
         return self.name or "a Param without a name"
 
     def resolve(self, values: Mapping[str, Constant]) -> Constant:
-        # by name, so that a subclass can declare a parameter anew with another default
+        # Look up by name so that a subclass can redeclare the parameter with another default.
         if self.name is None or self.name not in values:
             raise LoadError("a Param without a name is used", hint="assign it to a name in the class body first")
         return values[self.name]
 
     @property
     def choices(self) -> tuple[str, ...] | None:
-        """The words a non-numeric parameter takes on the command line, or None for an int."""
+        """The command-line spellings of a bool or enum parameter's values, or None for an int."""
         if isinstance(self.default, enum.Enum):
             return tuple(str(member.value) for member in type(self.default))
         return ("true", "false") if isinstance(self.default, bool) else None
 
     def allowed(self) -> str:
-        """The allowed values in words: "1..9", "at least 1", "push, pull or push-pull"."""
+        """Describe the allowed values, such as "1..9", "at least 1" or "push, pull or push-pull"."""
         if self.choices:
             return " or ".join(filter(None, [", ".join(self.choices[:-1]), self.choices[-1]]))
         match self.minimum, self.maximum:
@@ -152,42 +152,41 @@ class Param(Expression):
                 return f"{low}..{high}"
 
     def parse(self, text: str) -> Constant:
-        """The value that a command line's text means. Raises ParameterError."""
+        """Parse and validate a command-line value. Raise ParameterError if it is invalid."""
         if isinstance(self.default, enum.Enum):
-            name = member_meant(type(self.default), text)
-            found: Constant | None = None if name is None else type(self.default)[name]
+            name = match_enum_member(type(self.default), text)
+            value: Constant | None = None if name is None else type(self.default)[name]
         elif isinstance(self.default, bool):
-            found = truth_meant(text)
+            value = parse_bool(text)
         else:
-            found = number_meant(text)
-        if found is None:
-            raise self._refused(text)
-        return self.check(found)
+            value = parse_int(text)
+        if value is None:
+            raise self._invalid_value_error(text)
+        return self.check(value)
 
     def check(self, value: Any) -> Constant:
-        """`value` if it is allowed. Raises ParameterError. A string is parsed."""
+        """Return `value`, parsing it first if it is a string. Raise ParameterError if it is not allowed."""
         if isinstance(value, str):
             return self.parse(value)
         fits = isinstance(value, type(self.default)) and isinstance(value, bool) == isinstance(self.default, bool)
         if fits and isinstance(value, int) and not isinstance(value, bool):
             fits = (self.minimum is None or value >= self.minimum) and (self.maximum is None or value <= self.maximum)
         if not fits:
-            raise self._refused(value)
+            raise self._invalid_value_error(value)
         return value  # type: ignore[no-any-return]
 
-    def _refused(self, value: object) -> ParameterError:
+    def _invalid_value_error(self, value: object) -> ParameterError:
         return ParameterError(f"parameter {self.name}={value}: it must be {self.allowed()}")
 
 
 class Bound(Param):
-    """A parameter that only limits the search, used in `within(...)`: the verdict says what it cut."""
+    """A parameter that only limits the search, for use in `within(...)`. The verdict reports the pruned steps."""
 
     is_bound = True
 
 
 class NodeCount(Param):
-    """How many nodes there are of a type that is declared with a plain number, as in `Worker = Node(2)`: a parameter
-    under the name of the type, which is mentioned only where it has another value."""
+    """The implicit size parameter of `Worker = Node(2)`, named after the type and reported only if overridden."""
 
     def __init__(self, default: int, name: str) -> None:
         super().__init__(default, minimum=1, maximum=64)
@@ -197,14 +196,14 @@ class NodeCount(Param):
         return int(values.get(str(self.name), self.default))  # type: ignore[arg-type]
 
 
-def growth(counts: Mapping[str, NodeCount], values: Mapping[str, Constant]) -> int:
-    """Return the factor for capacities given as plain numbers: with more nodes than declared, more is in transit."""
+def capacity_growth(counts: Mapping[str, NodeCount], values: Mapping[str, Constant]) -> int:
+    """Return the factor that scales literal capacities, since more nodes than declared put more in transit."""
     ratios = (-(-count.resolve(values) // count.resolve({})) for count in counts.values())
     return max(ratios, default=1) ** 2
 
 
-class GrowingCapacity(Expression):
-    """A capacity that is declared as a plain number, as the parameters scale it."""
+class ScaledCapacity(Expression):
+    """A capacity declared as an integer literal and multiplied by `capacity_growth`."""
 
     def __init__(self, declared: int, counts: Mapping[str, NodeCount]) -> None:
         self.declared, self.counts = declared, counts
@@ -213,25 +212,25 @@ class GrowingCapacity(Expression):
         return self.name or str(self.declared)
 
     def resolve(self, values: Mapping[str, Constant]) -> int:
-        return self.declared * growth(self.counts, values)
+        return self.declared * capacity_growth(self.counts, values)
 
 
 def unknown_parameter(model: str, name: str, declared: Mapping[str, Param]) -> ParameterError:
-    """The error for a parameter that a model does not have."""
-    known = f"its parameters are {', '.join(declared)}" if declared else "it has no parameters"
-    return ParameterError(f"{model} has no parameter {name}", hint=nearest(name, declared) or known)
+    """Build the error for a parameter name that the model does not declare."""
+    listing = f"its parameters are {', '.join(declared)}" if declared else "it has no parameters"
+    return ParameterError(f"{model} has no parameter {name}", hint=did_you_mean(name, declared) or listing)
 
 
-def constant_data(value: Constant) -> int | bool | str:
-    """A parameter value as plain data: an enum member as its value's text."""
+def constant_to_data(value: Constant) -> int | bool | str:
+    """Convert a parameter value to JSON-compatible data. An enum member becomes the string of its value."""
     return str(value.value) if isinstance(value, enum.Enum) else value
 
 
-def one_larger(declared: Mapping[str, Param], values: Mapping[str, int | bool | str]) -> dict[str, int]:
-    """The numbers among some parameters that could be larger by one, each with that value."""
-    found = {}
+def increment_parameters(declared: Mapping[str, Param], values: Mapping[str, int | bool | str]) -> dict[str, int]:
+    """Map each integer parameter that is below its maximum to its value plus one."""
+    incremented = {}
     for name, param in declared.items():
         value = values[name]
         if type(value) is int and param.choices is None and (param.maximum is None or value < param.maximum):
-            found[name] = value + 1
-    return found
+            incremented[name] = value + 1
+    return incremented

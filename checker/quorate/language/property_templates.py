@@ -1,7 +1,7 @@
-"""Properties that are written once, for the variables of any model: `mutual_exclusion(holds)`.
+"""Property templates: reusable properties over the variables of any model, such as `mutual_exclusion(holds)`.
 
-`promise` makes them from a rule about values. A model gets a property whose text applies the rule to its own variables,
-as if it had been written in the class.
+`property_template` builds a template from a rule, which is a predicate on plain values. Instantiating the template
+generates a property that applies the rule to the model's variables, as if it were written in the class body.
 """
 
 from __future__ import annotations
@@ -19,42 +19,39 @@ from quorate.data.errors import DeclarationError, Span
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Var
 from quorate.language.properties.base import Property
-from quorate.language.reserved_names import refused
-from quorate.language.source.locations import declaration
+from quorate.language.reserved_names import error_at
+from quorate.language.source.locations import find_declaration
 from quorate.language.transform import property_templates as templates
 from quorate.language.transform.modules import GeneratedModule
-from quorate.language.transform.syntax import call, generator, item, load
+from quorate.language.transform.syntax import call, generator, load, subscript
 
 P = ParamSpec("P")
 
 
 @dataclass(frozen=True)
 class Takes:
-    """What a rule takes for a parameter, as its annotation says: `Annotated[Any, Takes("a Set", (Set,))]`.
+    """The variable types that a rule's parameter accepts: `Annotated[Any, Takes("a Set", (Set,))]`.
 
-    `of` are the declarations that fit: classes, and for a map a pair of `Map` and what its values are. With `each` the
-    rule is about one value, and a map of such values has to keep it for each of them. With `members` a map to Bool
-    stands for the set of its keys that are true.
+    `of` lists declaration classes, or `(Map, value class)` pairs. With `each`, the rule takes one value and is applied
+    to every value of a map. With `members`, a map to Bool is passed as the set of its true keys.
     """
 
-    words: str
+    description: str
     of: tuple[Any, ...]
     each: bool = False
     members: bool = False
 
-    def fits(self, given: Declaration) -> bool:
-        """True if a rule can take the variable."""
-        inner = _innermost(given) if self.each else given
-        return any(_is(inner, one) for one in self.of)
+    def matches(self, variable: Declaration) -> bool:
+        inner = _leaf_type(variable) if self.each else variable
+        return any(_matches_pattern(inner, pattern) for pattern in self.of)
 
 
-class Promise(Property):
-    """A property that applies a rule to variables. They get their names when their class is complete, so its text is
-    made when it is first asked for."""
+class TemplateProperty(Property):
+    """A template's rule applied to specific variables."""
 
     rule: FunctionType
     applied: dict[str, tuple[Takes, Any]]
-    """The variable or method for each parameter of the rule that was given one."""
+    """The variable or method bound to each supplied parameter of the rule."""
 
     def __init__(self, kind: str, rule: FunctionType, applied: dict[str, tuple[Takes, Any]]) -> None:
         vars(self).update(kind=kind, given=rule.__name__, rule=rule, applied=applied)
@@ -64,7 +61,7 @@ class Promise(Property):
 
     @functools.cached_property
     def predicate(self) -> Callable[..., bool]:
-        """The function that the compiler reads."""
+        """The predicate for the compiler, generated lazily because variables are unnamed until the class exists."""
         states = ("old", "new") if self.kind == "step_invariant" else ("self",)
         variables = self.applied
         parameters = list(inspect.signature(self.rule).parameters.values())
@@ -72,164 +69,162 @@ class Promise(Property):
             name != parameter.name or parameter.kind is parameter.KEYWORD_ONLY
             for name, parameter in zip(variables, parameters, strict=False)
         )
-        values = [_read(state, *argument) for state in states for argument in variables.values()]
+        values = [_argument_ast(state, *argument) for state in states for argument in variables.values()]
         rule = load(self.rule.__name__)
         condition = call(rule, **dict(zip(variables, values, strict=True))) if by_keyword else call(rule, *values)
-        if loops := _loops(states[0], *max(variables.values(), key=lambda argument: _levels(*argument))):
+        if loops := _key_loops(states[0], *max(variables.values(), key=lambda argument: _nesting(*argument))):
             condition = call(load("all"), generator(condition, loops))
         definition = templates.predicate.statements(NAME=self.name, STATES=states, CONDITION=condition)
-        scope = GeneratedModule(self.name, {}).run(definition)
-        made: FunctionType = scope[self.name]
-        # the property may have the name of its rule, which is what its text means
+        scope = GeneratedModule(self.name, {}).execute(definition)
+        function: FunctionType = scope[self.name]
+        # The property may have the same name as its rule, and the generated code must call the rule.
         scope[self.rule.__name__] = self.rule
-        made.__doc__ = _claim(self.rule)
-        return made
+        function.__doc__ = _doc_summary(self.rule)
+        return function
 
-    def place_in(self, model: Any) -> Span | None:
-        """Where the class of a model declares it, or lists it."""
-        listed = "lemmas" if self in model.model_lemmas() else "properties"
-        found = declaration(model, self.name) or declaration(model, listed)
-        return None if found is None else found.span()
+    def span_in(self, model: Any) -> Span | None:
+        """Return the source span where `model` declares or lists this property."""
+        list_name = "lemmas" if self in model.model_lemmas() else "properties"
+        assignment = find_declaration(model, self.name) or find_declaration(model, list_name)
+        return None if assignment is None else assignment.span()
 
     def overridden_by(self, predicate: Callable[..., bool]) -> Property:
         return Property(self.kind, predicate, given=self.name)
 
 
-def promise(kind: str) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
-    """Make a function that takes variables of a model, and returns a property of that kind, of a rule about values.
+def property_template(kind: str) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
+    """Return a decorator that turns a rule into a template for properties of the given `kind`.
 
-    Each parameter of the rule is annotated with what it takes. The first paragraph of its docstring is what the
-    property claims.
+    Each parameter of the rule must be annotated with `Takes`. The first paragraph of the rule's docstring becomes the
+    property's description.
     """
 
     def decorate(rule: Callable[P, bool]) -> Callable[P, Property]:
-        def make(*values: P.args, **named: P.kwargs) -> Property:
-            return _applied(kind, rule, signature, values, named)
+        def instantiate(*args: P.args, **kwargs: P.kwargs) -> Property:
+            return _instantiate_template(kind, rule, signature, args, kwargs)
 
-        functools.update_wrapper(make, rule)
+        functools.update_wrapper(instantiate, rule)
         signature = inspect.signature(rule).replace(return_annotation="Property")
-        vars(make)["__signature__"] = signature
-        return make
+        vars(instantiate)["__signature__"] = signature
+        return instantiate
 
     return decorate
 
 
-def promise_of_steps(rule: Callable[[Any, Any], bool]) -> Callable[[Any], Property]:
-    """The same for a rule about each step: it is given the old and the new value of one variable."""
+def step_property_template(rule: Callable[[Any, Any], bool]) -> Callable[[Any], Property]:
+    """Turn a rule on the old and new value of one variable into a template for step invariants."""
 
-    def make(variable: Any) -> Property:
-        return _applied("step_invariant", rule, signature, (variable,), {})
+    def instantiate(variable: Any) -> Property:
+        return _instantiate_template("step_invariant", rule, signature, (variable,), {})
 
-    signature = inspect.signature(make)
-    functools.update_wrapper(make, rule)
-    vars(make)["__signature__"] = signature
-    return make
+    signature = inspect.signature(instantiate)
+    functools.update_wrapper(instantiate, rule)
+    vars(instantiate)["__signature__"] = signature
+    return instantiate
 
 
-def _applied(
-    kind: str, rule: Any, signature: inspect.Signature, values: tuple[Any, ...], named: dict[str, Any]
+def _instantiate_template(
+    kind: str, rule: Any, signature: inspect.Signature, args: tuple[Any, ...], kwargs: dict[str, Any]
 ) -> Property:
-    """The property. Raises DeclarationError if it is given other variables than the rule takes."""
+    """Bind variables to a rule's parameters. Raise DeclarationError if their number or types do not match."""
     try:
-        given = signature.bind(*values, **named).arguments
+        arguments = signature.bind(*args, **kwargs).arguments
     except TypeError:
-        wanted = ", ".join(signature.parameters)
-        what = f"{rule.__name__} takes {len(signature.parameters)} of the model's variables"
-        raise DeclarationError("Q020", what, f"write {rule.__name__}({wanted})") from None
+        expected = ", ".join(signature.parameters)
+        msg = f"{rule.__name__} takes {len(signature.parameters)} of the model's variables"
+        raise DeclarationError("Q020", msg, f"write {rule.__name__}({expected})") from None
     hints = typing.get_type_hints(rule, include_extras=True)
     applied = {}
-    for name, variable in given.items():
-        # the one variable of a rule about steps is described by the rule's first parameter
+    for name, variable in arguments.items():
+        # For a step template, the rule's first parameter describes the single variable.
         parameter = name if name in inspect.signature(rule).parameters else next(iter(hints), name)
         takes = next((t for t in getattr(hints.get(parameter), "__metadata__", ()) if isinstance(t, Takes)), None)
         if takes is None:
-            what = f"the parameter {name} of {rule.__name__} does not say what it takes"
-            raise DeclarationError("Q020", what, "annotate it with Annotated[Any, Takes(...)]")
-        _refuse_other(rule.__name__, name, takes, variable)
+            msg = f"the parameter {name} of {rule.__name__} does not say what it takes"
+            raise DeclarationError("Q020", msg, "annotate it with Annotated[Any, Takes(...)]")
+        _check_argument(rule.__name__, name, takes, variable)
         applied[name] = takes, variable
-    if len({_levels(*argument) for argument in applied.values()} - {0}) > 1:
-        what = f"{rule.__name__} is given maps of different depths"
-        raise DeclarationError("Q020", what, "give it maps with the same keys, or methods that return one value")
-    return Promise(kind, rule, applied)
+    if len({_nesting(*argument) for argument in applied.values()} - {0}) > 1:
+        msg = f"{rule.__name__} is given maps of different depths"
+        raise DeclarationError("Q020", msg, "give it maps with the same keys, or methods that return one value")
+    return TemplateProperty(kind, rule, applied)
 
 
-def refuse_reshaped_variables(model: Any) -> None:
+def check_template_variables(model: Any) -> None:
     """Raise LoadError if a class redeclares a variable so that an inherited property template would misread it."""
     listed = [value for value in (model.properties, model.lemmas) if isinstance(value, list | tuple)]
-    for prop in [*model._declarations(Promise).values(), *(entry for entries in listed for entry in entries)]:
-        for takes, given in prop.applied.values() if isinstance(prop, Promise) else ():
-            current = model.lookup(given.name) if isinstance(given, Declaration) and given.name else None
-            if isinstance(current, Declaration) and _shape(takes, current) != _shape(takes, given):
-                what = f"{prop.name} was declared for another type of {given.name}"
-                cure = f"declare {prop.rule.__name__}(...) again in {model.__name__}"
-                raise refused(model, "Q020", what, given.name, cure)
+    for prop in [*model._declarations(TemplateProperty).values(), *(entry for entries in listed for entry in entries)]:
+        for takes, original in prop.applied.values() if isinstance(prop, TemplateProperty) else ():
+            current = model.lookup(original.name) if isinstance(original, Declaration) and original.name else None
+            if isinstance(current, Declaration) and _assumed_shape(takes, current) != _assumed_shape(takes, original):
+                msg = f"{prop.name} was declared for another type of {original.name}"
+                hint = f"declare {prop.rule.__name__}(...) again in {model.__name__}"
+                raise error_at(model, "Q020", msg, original.name, hint)
 
 
-def _shape(takes: Takes, variable: Declaration) -> tuple[int, bool, bool]:
-    """Return all that the generated predicate assumes about the type of a variable."""
-    return _levels(takes, variable), takes.members and isinstance(_meant(variable), Map), takes.fits(variable)
+def _assumed_shape(takes: Takes, variable: Declaration) -> tuple[int, bool, bool]:
+    """Return everything that the generated predicate assumes about a variable's type."""
+    return _nesting(takes, variable), takes.members and isinstance(_unwrap_var(variable), Map), takes.matches(variable)
 
 
-def _refuse_other(rule: str, name: str, takes: Takes, given: Any) -> None:
-    """Raises DeclarationError for what is no variable that fits, and no method either."""
-    if isinstance(given, FunctionType) and given.__name__.isidentifier():
+def _check_argument(rule: str, name: str, takes: Takes, argument: Any) -> None:
+    """Raise DeclarationError unless `argument` is a named method or a variable of an accepted type."""
+    if isinstance(argument, FunctionType) and argument.__name__.isidentifier():
         return
-    if not isinstance(given, Declaration) or not given.is_variable:
-        cure = f"give it {takes.words}, or a method that returns one"
-        raise DeclarationError("Q020", f"{rule} is given what is no variable for {name}: {given!r}", cure)
-    if not takes.fits(given):
-        what = f"{rule} is given a variable of another type for {name}"
-        raise DeclarationError("Q020", what, f"give it {takes.words}, or a method that returns one")
+    if not isinstance(argument, Declaration) or not argument.is_variable:
+        hint = f"give it {takes.description}, or a method that returns one"
+        raise DeclarationError("Q020", f"{rule} is given what is no variable for {name}: {argument!r}", hint)
+    if not takes.matches(argument):
+        msg = f"{rule} is given a variable of another type for {name}"
+        raise DeclarationError("Q020", msg, f"give it {takes.description}, or a method that returns one")
 
 
-def _read(state: str, takes: Takes, given: Any) -> ast.expr:
-    """Return the argument of a rule: a variable, its entry for the keys of `_loops`, or the result of a method."""
-    if isinstance(given, FunctionType):
-        return call(load(state, given.__name__))
-    value = load(state, given.name)
-    for level in range(_levels(takes, given)):
-        value = item(value, load(f"k{level}"))
-    if takes.members and not takes.each and isinstance(_meant(given), Map):
-        return templates.members.expression(MAP=value)
+def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:
+    """Build a rule's argument: a variable, its entry at the keys of `_key_loops`, or a method call."""
+    if isinstance(argument, FunctionType):
+        return call(load(state, argument.__name__))
+    value = load(state, argument.name)
+    for level in range(_nesting(takes, argument)):
+        value = subscript(value, load(f"k{level}"))
+    if takes.members and not takes.each and isinstance(_unwrap_var(argument), Map):
+        return templates.true_keys.expression(MAP=value)
     return value
 
 
-def _loops(state: str, takes: Takes, given: Any) -> list[tuple[str, ast.expr]]:
-    """Return the loops over the keys of the maps to whose values a rule applies."""
+def _key_loops(state: str, takes: Takes, arg: Any) -> list[tuple[str, ast.expr]]:
+    """Build the comprehension loops over the keys of the nested maps whose values a rule checks."""
     loops: list[tuple[str, ast.expr]] = []
-    for level in range(_levels(takes, given)):
-        loops.append((f"k{level}", item(loops[-1][1], load(loops[-1][0])) if loops else load(state, given.name)))
+    for level in range(_nesting(takes, arg)):
+        loops.append((f"k{level}", subscript(loops[-1][1], load(loops[-1][0])) if loops else load(state, arg.name)))
     return loops
 
 
-def _levels(takes: Takes, given: Any) -> int:
-    """Return the number of maps around the values to which a rule applies one by one."""
-    return _depth(given) if takes.each and isinstance(given, Declaration) else 0
+def _nesting(takes: Takes, argument: Any) -> int:
+    """Return the number of nested maps to iterate over before applying the rule."""
+    return _map_depth(argument) if takes.each and isinstance(argument, Declaration) else 0
 
 
-def _claim(rule: Callable[..., bool]) -> str:
+def _doc_summary(rule: Callable[..., bool]) -> str:
     return " ".join((rule.__doc__ or "").split("\n\n")[0].split())
 
 
-def _is(declared: Declaration, wanted: Any) -> bool:
-    """True if a declaration is of a class; a tuple is a map and what its values are."""
-    meant = _meant(declared)
-    if isinstance(wanted, tuple):
-        return isinstance(meant, wanted[0]) and _is(meant.value_type, wanted[1])
-    return isinstance(meant, wanted)
+def _matches_pattern(declared: Declaration, pattern: Any) -> bool:
+    """Return True if a declaration matches a class or a `(Map, value pattern)` pair."""
+    inner = _unwrap_var(declared)
+    if isinstance(pattern, tuple):
+        return isinstance(inner, pattern[0]) and _matches_pattern(inner.value_type, pattern[1])
+    return isinstance(inner, pattern)
 
 
-def _meant(declared: Declaration) -> Declaration:
-    """The type of a variable that names it: `Var(T, init=...)`."""
-    return _meant(declared.of) if isinstance(declared, Var) else declared
+def _unwrap_var(declared: Declaration) -> Declaration:
+    return _unwrap_var(declared.of) if isinstance(declared, Var) else declared
 
 
-def _innermost(declared: Declaration) -> Declaration:
-    meant = _meant(declared)
-    return _innermost(meant.value_type) if isinstance(meant, Map) else meant
+def _leaf_type(declared: Declaration) -> Declaration:
+    inner = _unwrap_var(declared)
+    return _leaf_type(inner.value_type) if isinstance(inner, Map) else inner
 
 
-def _depth(declared: Declaration) -> int:
-    """In how many maps the values of a variable are."""
-    meant = _meant(declared)
-    return 1 + _depth(meant.value_type) if isinstance(meant, Map) else 0
+def _map_depth(declared: Declaration) -> int:
+    inner = _unwrap_var(declared)
+    return 1 + _map_depth(inner.value_type) if isinstance(inner, Map) else 0

@@ -1,4 +1,4 @@
-"""What is drawn at random: `Random` marks an argument of an action, and says how likely each of its values is."""
+"""`Random`: action arguments that are drawn from a probability distribution."""
 
 from __future__ import annotations
 
@@ -6,71 +6,73 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import ParameterError
-from quorate.language.declarations import Declaration, Resolver, declared
-from quorate.language.params import fraction, resolve
+from quorate.language.declarations import Declaration, Resolver, as_declaration
+from quorate.language.params import evaluate_constant, fraction
 from quorate.language.types import ModelFault, Type
 
 if TYPE_CHECKING:
     from fractions import Fraction
 
-MOST_WEIGHTED = 4096
-"""The most values of a type that can have weights."""
+MAX_WEIGHTED_VALUES = 4096
+"""The maximum cardinality of a type that can be given weights."""
 
 
-class ChanceError(ParameterError):
-    """A chance or a rate that cannot be meant."""
+class ProbabilityError(ParameterError):
+    """An invalid probability or rate."""
 
 
 class Random:
-    """An argument that is drawn among the values for which the step is possible: `@action(partner=Random(Server))`.
+    """An action argument drawn at random from the enabled values of the type `of`: `@action(partner=Random(Server))`.
 
-    All are equally likely, unless `weights` gives chances: `Random(Bool(), {True: Fraction(1, 3)})`. Values without a
-    weight share what is left of 1. A decimal is taken as it is written: 0.1 is a tenth.
+    The distribution is uniform unless `weights` maps values to probabilities: `Random(Bool(), {True: Fraction(1, 3)})`.
+    Unlisted values share the remainder equally. Decimals are exact, so 0.1 is one tenth.
 
-    Only `quorate chance` looks at the difference: every other command takes the argument as one that may be anything.
+    Only `quorate chance` uses the distribution. All other commands treat the argument as a nondeterministic choice.
     """
 
     def __init__(self, of: Any, weights: Mapping[Any, Any] | None = None) -> None:
-        self.of: Declaration = declared(of)
-        # what a modeller writes there may be anything
+        self.of: Declaration = as_declaration(of)
+        # User input, validated in `evaluate_constant`.
         self.weights: Any = weights
 
     def __repr__(self) -> str:
         return f"Random({self.of!r})"
 
     def resolve(self, kind: Type, resolver: Resolver) -> tuple[Fraction, ...] | None:
-        """The chance of each value of the type, in its order; None if all have the same. Raises ChanceError."""
+        """Return the probabilities in rank order, or None if uniform. Raise `ProbabilityError` for invalid weights."""
         if self.weights is None:
             return None
-        if not isinstance(self.weights, Mapping) or kind.cardinality > MOST_WEIGHTED:
-            raise ChanceError(f"the weights of {self!r} are no dict from its values to their chances")
-        given: dict[int, Fraction] = {}
-        for value, chance in self.weights.items():
+        if not isinstance(self.weights, Mapping) or kind.cardinality > MAX_WEIGHTED_VALUES:
+            raise ProbabilityError(f"the weights of {self!r} are no dict from its values to their chances")
+        explicit: dict[int, Fraction] = {}
+        for value, weight in self.weights.items():
             try:
                 rank = kind.rank(kind.check(value))
             except (ModelFault, TypeError, ValueError, AttributeError) as error:
-                raise ChanceError(f"{value!r} has a weight, and is no value of {kind.describe()}: {error}") from None
-            given[rank] = number(chance, resolver, f"the chance of {value!r}")
-        left, others = 1 - sum(given.values()), kind.cardinality - len(given)
-        if left < 0 or (left and not others):
-            raise ChanceError(
-                f"the chances of {self!r} sum to {sum(given.values())}, not to 1",
+                raise ProbabilityError(
+                    f"{value!r} has a weight, and is no value of {kind.describe()}: {error}"
+                ) from None
+            explicit[rank] = resolve_fraction(weight, resolver, f"the chance of {value!r}")
+        remainder, unlisted = 1 - sum(explicit.values()), kind.cardinality - len(explicit)
+        if remainder < 0 or (remainder and not unlisted):
+            raise ProbabilityError(
+                f"the chances of {self!r} sum to {sum(explicit.values())}, not to 1",
                 hint="leave one value out, which then has the rest; or write Fraction(1, 3) for a third",
             )
-        return tuple(given.get(rank, fraction(left, others or 1)) for rank in range(kind.cardinality))
+        return tuple(explicit.get(rank, fraction(remainder, unlisted or 1)) for rank in range(kind.cardinality))
 
 
-def number(value: Any, resolver: Resolver, what: str) -> Fraction:
-    """A number that may be computed from parameters, as a fraction. Raises ChanceError for a negative one too."""
+def resolve_fraction(value: Any, resolver: Resolver, role: str) -> Fraction:
+    """Evaluate a number or parameter expression exactly. Raise `ProbabilityError` unless it is a nonnegative number."""
     from fractions import Fraction
 
-    found = resolve(value, resolver.values)
-    if isinstance(found, bool) or not isinstance(found, int | float | Fraction):
-        raise ChanceError(f"{what} is {found!r}, which is no number", hint="write Fraction(1, 3), or 0.25")
+    number = evaluate_constant(value, resolver.values)
+    if isinstance(number, bool) or not isinstance(number, int | float | Fraction):
+        raise ProbabilityError(f"{role} is {number!r}, which is no number", hint="write Fraction(1, 3), or 0.25")
     try:
-        exact = Fraction(str(found))
+        exact = Fraction(str(number))
     except ValueError:
-        raise ChanceError(f"{what} is {found}, which is no number") from None
+        raise ProbabilityError(f"{role} is {number}, which is no number") from None
     if exact < 0:
-        raise ChanceError(f"{what} is {found}, and cannot be less than 0")
+        raise ProbabilityError(f"{role} is {number}, and cannot be less than 0")
     return exact

@@ -1,4 +1,4 @@
-"""What the code of a model mentions, by names."""
+"""The names that a model's actions refer to, directly or through helper methods."""
 
 from __future__ import annotations
 
@@ -7,20 +7,20 @@ from types import FunctionType
 from quorate.language.actions import ActionDeclaration
 from quorate.language.database.declarations import Transaction
 from quorate.language.model import Model
-from quorate.language.source.parse_cache import names_in
+from quorate.language.source.parse_cache import referenced_names
 
 
-def names_of_steps(model: type[Model]) -> set[str]:
-    """The names of the steps of a model, and of all methods that they call; helpers of properties are none of them."""
-    names = [
+def names_used_by_actions(model: type[Model]) -> set[str]:
+    """Return the names of all actions and transactions, and every name that they use through any chain of methods."""
+    pending = [
         name
         for owner in model.__mro__
         for name in vars(owner)
         if isinstance(model.lookup(name), ActionDeclaration | Transaction)
     ]
     used: set[str] = set()
-    while names:
-        name = names.pop()
+    while pending:
+        name = pending.pop()
         if name in used:
             continue
         used.add(name)
@@ -28,5 +28,5 @@ def names_of_steps(model: type[Model]) -> set[str]:
             function = vars(owner).get(name)
             body = function.body if isinstance(function, ActionDeclaration | Transaction) else function
             if isinstance(body, FunctionType) and issubclass(owner, Model) and owner is not Model:
-                names += names_in(body.__code__)
+                pending += referenced_names(body.__code__)
     return used

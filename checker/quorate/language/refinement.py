@@ -1,4 +1,4 @@
-"""A model that does nothing but what another one does: `implements = refines(Voting, as_voting)`."""
+"""Refinement mappings (Abadi and Lamport 1991): `implements = refines(Voting, as_voting)`."""
 
 from __future__ import annotations
 
@@ -12,109 +12,108 @@ from quorate.data.errors import DeclarationError, UsageError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.properties.ltl import Condition
-from quorate.language.state import State, data_of
+from quorate.language.properties.ltl import Predicate
+from quorate.language.state import State, value_to_data
 from quorate.language.types import Compound, NodeValue, Type
 
 
 @dataclass(frozen=True)
 class Refinement(Property):
-    """Each run is one of the model `above`, seen through a mapping: the predicate."""
+    """The property that every behavior maps to a behavior of the `abstract` model. `predicate` is the mapping."""
 
-    above: Any = None
+    abstract: Any = None
 
     def __set_name__(self, owner: type, name: str) -> None:
         object.__setattr__(self, "given", name)
 
     @property
-    def conditions(self) -> tuple[Condition, ...]:
-        """It has none that are true or false."""
+    def conditions(self) -> tuple[Predicate, ...]:
+        """Empty, because the mapping is not a Boolean predicate."""
         return ()
 
     @property
     def functions(self) -> tuple[Callable[..., Any], ...]:
-        above = _class_of(self.above)
-        steps = (getattr(above, name) for name in dir(above))
-        return (self.predicate, *(one.body for one in steps if isinstance(one, ActionDeclaration)))
+        abstract = _model_class(self.abstract)
+        members = (getattr(abstract, name) for name in dir(abstract))
+        return (self.predicate, *(member.body for member in members if isinstance(member, ActionDeclaration)))
 
     @property
     def doc(self) -> str:
-        return f"Each step is one of {_class_of(self.above).__name__}, or changes nothing there."
+        return f"Each step is one of {_model_class(self.abstract).__name__}, or changes nothing there."
 
-    def model_above(self, model: Model) -> Model:
-        """The other model, with the values that this one has for parameters of the same name."""
-        if isinstance(self.above, Model):
-            return self.above
-        names = {*self.above.parameters(), *self.above._node_counts()}
-        made: Model = self.above(**{name: value for name, value in model.parameters_in_use.items() if name in names})
-        return made
+    def abstract_model(self, model: Model) -> Model:
+        """Instantiate the abstract model, passing on the parameter values that `model` has under the same names."""
+        if isinstance(self.abstract, Model):
+            return self.abstract
+        names = {*self.abstract.parameters(), *self.abstract._node_counts()}
+        spec: Model = self.abstract(**{name: value for name, value in model.parameters_in_use.items() if name in names})
+        return spec
 
-    def image(self, view: Any, above: Model) -> State:
-        """The state of the model above for a state of this one, given as a view of it. Raises UsageError."""
-        return image(self.mapping, view, above)
+    def abstract_state(self, view: Any, abstract: Model) -> State:
+        """Map `view`, the model bound to a state, to a state of `abstract`. Raise UsageError on failure."""
+        return map_state(self.mapping, view, abstract)
 
-    def raw_image(self, above: Model) -> Callable[[Any], State]:
-        """The mapping as a function that raises what it raises."""
+    def state_mapper(self, abstract: Model) -> Callable[[Any], State]:
+        """Return a function like `abstract_state` that lets the mapping's exceptions propagate."""
 
-        def made(view: Any) -> State:
-            return mapped(self.mapping, view, above)
+        def mapper(view: Any) -> State:
+            return apply_mapping(self.mapping, view, abstract)
 
-        made.__name__ = self.predicate.__name__
-        return made
+        mapper.__name__ = self.predicate.__name__
+        return mapper
 
     @property
     def mapping(self) -> Callable[..., Any] | None:
-        """The function from states to states; None if each variable is the one of its name."""
-        return None if self.predicate is _as_it_is else self.predicate
+        """The refinement mapping, or None if variables map to those of the same name."""
+        return None if self.predicate is _identity_mapping else self.predicate
 
 
 def refines(above: Any, mapping: Callable[..., Any] | None = None, *, name: str = "") -> Refinement:
-    """Each step of this model is a step of another one, or changes nothing there; it starts where that one does, and is
-    as fair.
+    """Declare that this model refines the abstract model `above`, given as a class or an instance.
 
-    `mapping` is a function of this model that returns a dict with the other one's variables. Without it they are
-    variables of the same names here.
+    Initial states must map to initial states of `above`, each step must map to one of its steps or to stuttering, and
+    its fairness must hold. `mapping` takes this model and returns a dict of the abstract variables. By default,
+    variables map to those of the same name. `name` is the property's name when it is not assigned to an attribute.
     """
     if not (isinstance(above, Model) or (isinstance(above, type) and issubclass(above, Model))):
-        cure = "write refines(Voting, as_voting), with Voting another model"
-        raise DeclarationError("Q022", f"refines takes a model, and {above!r} is none", cure)
+        hint = "write refines(Voting, as_voting), with Voting another model"
+        raise DeclarationError("Q022", f"refines takes a model, and {above!r} is none", hint)
     if mapping is not None and not isinstance(mapping, FunctionType):
-        cure = "write def as_voting(self): return {...}, and refines(Voting, as_voting)"
-        raise DeclarationError("Q022", f"refines takes a function, and {mapping!r} is none", cure)
+        hint = "write def as_voting(self): return {...}, and refines(Voting, as_voting)"
+        raise DeclarationError("Q022", f"refines takes a function, and {mapping!r} is none", hint)
     return Refinement(
-        "refines", mapping or _as_it_is, given=name or f"refines_{_class_of(above).__name__}", above=above
+        "refines", mapping or _identity_mapping, given=name or f"refines_{_model_class(above).__name__}", abstract=above
     )
 
 
-def _as_it_is(model: Any) -> Any:
-    """The mapping that changes nothing."""
+def _identity_mapping(model: Any) -> Any:
     return {name: getattr(model, name) for name in model.variables}
 
 
-def _class_of(above: Any) -> type:
-    return above if isinstance(above, type) else type(above)
+def _model_class(model: Any) -> type:
+    return model if isinstance(model, type) else type(model)
 
 
-def mapped(mapping: Callable[..., Any] | None, view: Any, above: Model) -> State:
-    """The state above that a mapping makes of a view of the model. Raises UsageError, and what the mapping raises."""
-    found: Mapping[str, Any] = dict((mapping or _as_it_is)(view))
-    values = {name: found[name] for name in above.variables if name in found} if mapping is None else found
-    wrong = [name for name in (*above.variables, *values) if (name in above.variables) != (name in values)]
-    if wrong:
-        raise UsageError(f"the mapping must give the variables {', '.join(above.variables)}; see {wrong[0]}")
-    return above.state_from_data({name: _plain(kind, values[name]) for name, kind in above.variables.items()})
+def apply_mapping(mapping: Callable[..., Any] | None, view: Any, abstract: Model) -> State:
+    """Map `view` to a state of `abstract`. Raise UsageError for a bad result; the mapping's exceptions propagate."""
+    result: Mapping[str, Any] = dict((mapping or _identity_mapping)(view))
+    values = {name: result[name] for name in abstract.variables if name in result} if mapping is None else result
+    mismatched = [name for name in (*abstract.variables, *values) if (name in abstract.variables) != (name in values)]
+    if mismatched:
+        raise UsageError(f"the mapping must give the variables {', '.join(abstract.variables)}; see {mismatched[0]}")
+    return abstract.state_from_data({name: _to_data(kind, values[name]) for name, kind in abstract.variables.items()})
 
 
-def image(mapping: Callable[..., Any] | None, view: Any, above: Model) -> State:
-    """The same. Raises UsageError for whatever goes wrong."""
+def map_state(mapping: Callable[..., Any] | None, view: Any, abstract: Model) -> State:
+    """Call `apply_mapping`, converting any exception to UsageError."""
     try:
-        return mapped(mapping, view, above)
+        return apply_mapping(mapping, view, abstract)
     except UsageError:
         raise
-    except Exception as error:  # noqa: BLE001 - whatever the user's function raises is what is reported
+    except Exception as error:  # noqa: BLE001 - report any exception from the user's function
         raise UsageError(f"the mapping fails: {type(error).__name__}: {error}") from None
 
 
-def _plain(kind: Type, value: Any) -> Any:
-    """A value that a mapping gives, in data form; one of the model that is mapped, or a plain one of Python."""
-    return data_of(value if isinstance(value, Compound | enum.Enum | NodeValue) else kind.check(value))
+def _to_data(kind: Type, value: Any) -> Any:
+    """Convert a mapping's result, either a model value or a plain Python value, to JSON-compatible data."""
+    return value_to_data(value if isinstance(value, Compound | enum.Enum | NodeValue) else kind.check(value))

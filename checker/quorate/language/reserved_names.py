@@ -1,4 +1,4 @@
-"""Names that every model has already: what a class declares under one of them is refused, before anybody reads it."""
+"""Rejection of declarations that shadow attributes of `Model`, and construction of declaration errors."""
 
 from __future__ import annotations
 
@@ -7,36 +7,37 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
-from quorate.language.source.locations import class_span, declaration
+from quorate.language.source.locations import class_span, find_declaration
 
-FREE = {"properties", "lemmas", "expected", "fault_actions", "_failing", "_has_database", "_has_processes"}
-"""These are there to be set, to anything but a part of the model."""
-OVERRIDDEN = {"declarations", "chance_questions", "declared_value", "idea"}
-"""A model may have variables of these names: they came after the first release, whose models go on working. Quorate
-reads none of them from a model, but for an `idea` that is a text. A new name begins with an underscore."""
+SETTABLE_NAMES = {"properties", "lemmas", "expected", "fault_actions", "_failing", "_has_database", "_has_processes"}
+"""Attributes that a model may assign, but not to a variable, parameter, action or property."""
+SHADOWABLE_NAMES = {"declarations", "chance_questions", "declared_value", "idea"}
+"""Attributes added after the first release, which models may shadow so that older models keep working.
+
+Quorate reads none of them from a model, except `idea` if it is a string. New attributes must start with an underscore.
+"""
 
 
-def refuse_reserved_names(model: type, base: type) -> None:
-    """Refuse a class that hides what `base` gives to every model. Raises LoadError, naming all that do."""
-    reserved = {name for name in (*vars(base), *base.__annotations__) if not is_special(name)}
+def check_reserved_names(model: type, base: type) -> None:
+    """Raise a LoadError that lists every reserved attribute of `base` that `model` shadows."""
+    reserved = {name for name in (*vars(base), *base.__annotations__) if not is_dunder(name)}
     kinds = Declaration | Expression | ActionDeclaration | Property
-    declared = [(name, value) for name, value in vars(model).items() if name in reserved - OVERRIDDEN]
-    taken = [name for name, value in declared if name not in FREE or isinstance(value, kinds)]
-    if taken:
-        message = f"{model.__name__} declares {', '.join(taken)}, which every model has already"
-        single = taken[0] in ("properties", "lemmas") and isinstance(vars(model)[taken[0]], Property)
-        cure = f"{taken[0]} is a list: write {taken[0]} = [...]" if single else "choose another name"
-        raise refused(model, "Q007", message, taken[0], cure)
+    declared = [(name, value) for name, value in vars(model).items() if name in reserved - SHADOWABLE_NAMES]
+    shadowed = [name for name, value in declared if name not in SETTABLE_NAMES or isinstance(value, kinds)]
+    if shadowed:
+        message = f"{model.__name__} declares {', '.join(shadowed)}, which every model has already"
+        needs_list = shadowed[0] in ("properties", "lemmas") and isinstance(vars(model)[shadowed[0]], Property)
+        hint = f"{shadowed[0]} is a list: write {shadowed[0]} = [...]" if needs_list else "choose another name"
+        raise error_at(model, "Q007", message, shadowed[0], hint)
 
 
-def refused(model: type, code: str, message: str, name: str | None, hint: str) -> LoadError:
-    """The error of a declaration, or of the class itself, with its place."""
-    place = None if name is None else declaration(model, name)
-    span = class_span(model) if place is None else place.span()
+def error_at(model: type, code: str, message: str, name: str | None, hint: str) -> LoadError:
+    """Build a LoadError located at the declaration of `name`, or at the class if there is no such declaration."""
+    assignment = None if name is None else find_declaration(model, name)
+    span = class_span(model) if assignment is None else assignment.span()
     return LoadError(f"{model.__name__} has 1 mistake", diagnostics=(Diagnostic(code, message, span, hint),))
 
 
-def is_special(name: str) -> bool:
-    """True if Python gives a class attribute its meaning: each release adds some to every class, such as
-    `__annotations__`, `__firstlineno__` and `__annotate_func__`."""
+def is_dunder(name: str) -> bool:
+    """Return True for any `__name__`. Python releases keep adding such attributes, like `__firstlineno__`."""
     return name.startswith("__") and name.endswith("__")

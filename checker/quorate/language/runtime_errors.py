@@ -1,4 +1,4 @@
-"""From a Python exception in a model's method to a fault of the model, with the place in the model's text."""
+"""Conversion of exceptions raised in a model's methods into faults with source locations."""
 
 from __future__ import annotations
 
@@ -12,27 +12,27 @@ from quorate.data.errors import Span
 from quorate.data.trace import Fault
 from quorate.language.types import ModelFault
 
-_PACKAGE = str(Path(__file__).parents[1]) + os.sep
+_PACKAGE_DIR = str(Path(__file__).parents[1]) + os.sep
 
 
-def place_of(error: BaseException) -> Span | None:
-    """The innermost stretch of the model's own text that an exception passed through."""
-    # `traceback` would look up the source of every frame; most steps that Python tries end here
-    found, trace = None, error.__traceback__
+def exception_span(error: BaseException) -> Span | None:
+    """Return the source span of the innermost traceback frame outside the Quorate package."""
+    # This is a hot path, and the `traceback` module would load the source of every frame.
+    innermost, trace = None, error.__traceback__
     while trace is not None:
-        if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE):
-            found = trace
+        if not trace.tb_frame.f_code.co_filename.startswith(_PACKAGE_DIR):
+            innermost = trace
         trace = trace.tb_next
-    if found is None:
+    if innermost is None:
         return None
-    code = found.tb_frame.f_code
-    line, end_line, start, end = next(islice(code.co_positions(), found.tb_lasti // 2, None))
-    line = line or found.tb_lineno
+    code = innermost.tb_frame.f_code
+    line, end_line, start, end = next(islice(code.co_positions(), innermost.tb_lasti // 2, None))
+    line = line or innermost.tb_lineno
     return Span(code.co_filename, line, start or 0, end_line or line, end or (start or 0) + 1)
 
 
-def kind_of(error: BaseException) -> str | None:
-    """Which kind of fault an exception is, or None for one that a model has no business to raise."""
+def classify_exception(error: BaseException) -> str | None:
+    """Return the fault kind of an exception, or None if models are not expected to raise it."""
     text = str(error)
     match error:
         case ModelFault():
@@ -46,7 +46,7 @@ def kind_of(error: BaseException) -> str | None:
         case IndexError():
             return "index"
         case ValueError() if "empty" in text or "not in" in text:
-            # of `min([])` and `[].index(x)`
+            # Raised by `min([])` and `[].index(x)`.
             return "empty"
         case ValueError() if "to unpack" in text:
             return "index"
@@ -55,20 +55,20 @@ def kind_of(error: BaseException) -> str | None:
         case TypeError() | AttributeError() if "None" in text:
             return "none"
         case AttributeError() if "has no field" in text:
-            # a record of another type than the one that is wanted
+            # The record has a different type than the code expects.
             return "range"
         case _:
             return None
 
 
-def fault_of(error: Exception, action: str, arguments: Mapping[str, Any]) -> Fault:
-    """The fault that an exception means; an unforeseen exception is a fault of kind "exception"."""
+def fault_from_exception(error: Exception, action: str, arguments: Mapping[str, Any]) -> Fault:
+    """Convert an exception to a `Fault`. An unexpected exception gets the kind "exception"."""
     message = str(error)
     if isinstance(error, KeyError) and error.args:
-        (what,) = error.args[:1]
-        # a map says what is wrong, a dict of Python's own has only the key
-        message = what if isinstance(what, str) else f"the table has no {what}"
-    kind = kind_of(error) or "exception"
+        (key,) = error.args[:1]
+        # A model's map raises a full message, but a Python dict raises only the key.
+        message = key if isinstance(key, str) else f"the table has no {key}"
+    kind = classify_exception(error) or "exception"
     if kind == "exception":
         message = f"{type(error).__name__}: {message}"
-    return Fault(kind, message or type(error).__name__, action, arguments, place_of(error))
+    return Fault(kind, message or type(error).__name__, action, arguments, exception_span(error))

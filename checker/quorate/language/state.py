@@ -1,4 +1,4 @@
-"""States of a model, and the steps between them."""
+"""States and transitions of the reference semantics."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.data.trace import Fault
 from quorate.language.types import Compound, Type
-from quorate.language.types.versions import grows, is_unobservable, ranked
+from quorate.language.types.versions import has_versions, is_unobservable, rank_versions
 
 
 class State(Mapping[str, Any]):
-    """One state of a model: a value for each variable, readable as attribute or by name. Equal by value, hashable.
+    """An immutable, hashable state of a model. Read a variable as `state.name` or `state["name"]`.
 
-    Of versions only the order counts: states are equal if they differ in nothing that a model can find out.
+    `Version` values are compared by their relative order, so states that a model cannot distinguish are equal.
     """
 
     __slots__ = ("_hash", "_ranks", "_types", "_values")
@@ -32,28 +32,28 @@ class State(Mapping[str, Any]):
         object.__setattr__(self, "_hash", None)
 
     @property
-    def _ranked(self) -> tuple[Any, ...]:
-        """The values, with ranks in the place of versions."""
+    def _normalized(self) -> tuple[Any, ...]:
+        """The values with each version replaced by its rank."""
         if self._ranks is None:
-            object.__setattr__(self, "_ranks", ranked(self._types, self._values) if self._grows else self._values)
+            object.__setattr__(
+                self, "_ranks", rank_versions(self._types, self._values) if self._has_versions else self._values
+            )
         return self._ranks  # type: ignore[return-value]
 
     @property
-    def _grows(self) -> bool:
-        """True if the state has versions."""
-        return grows(self._types)
+    def _has_versions(self) -> bool:
+        return has_versions(self._types)
 
-    def _is_same(self, other: State) -> bool:
-        """True if the other state has the same versions too. A step to a state that is equal, but not the same, changes
-        something."""
-        if not self._grows:
+    def _is_identical(self, other: State) -> bool:
+        """Compare actual versions instead of ranks. A step to an equal but not identical state is not stuttering."""
+        if not self._has_versions:
             return self._values == other._values
-        kinds = zip(self._types.values(), self._values, other._values, strict=True)
-        return all(one == two for kind, one, two in kinds if not is_unobservable(kind))
+        triples = zip(self._types.values(), self._values, other._values, strict=True)
+        return all(left == right for kind, left, right in triples if not is_unobservable(kind))
 
     def __getitem__(self, name: str) -> Any:
-        for known, value in zip(self._types, self._values, strict=True):
-            if known == name:
+        for variable, value in zip(self._types, self._values, strict=True):
+            if variable == name:
                 return value
         raise KeyError(name)
 
@@ -74,26 +74,26 @@ class State(Mapping[str, Any]):
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, State):
             return False
-        return self._values == other._values or (self._grows and self._ranked == other._ranked)
+        return self._values == other._values or (self._has_versions and self._normalized == other._normalized)
 
     def __hash__(self) -> int:
-        # whoever follows a run looks a state up again and again
+        # Cached because code that follows an execution looks up the same state repeatedly.
         if self._hash is None:
-            object.__setattr__(self, "_hash", hash(self._ranked))
+            object.__setattr__(self, "_hash", hash(self._normalized))
         return self._hash  # type: ignore[return-value]
 
     def __repr__(self) -> str:
-        return f"<{', '.join(self._shown())}>"
+        return f"<{', '.join(self._format_variables())}>"
 
     def __str__(self) -> str:
-        return "\n".join(self._shown())
+        return "\n".join(self._format_variables())
 
-    def _shown(self) -> Iterator[str]:
+    def _format_variables(self) -> Iterator[str]:
         items = zip(self._types.items(), self._values, strict=True)
         return (f"{name}: {kind.show(value)}" for (name, kind), value in items)
 
     def to_data(self) -> dict[str, Any]:
-        """The state in the plain form of `quorate.data.trace`."""
+        """Convert the state to the JSON-compatible format of `quorate.data.trace`."""
         return {
             name: kind.to_data(value) for (name, kind), value in zip(self._types.items(), self._values, strict=True)
         }
@@ -101,11 +101,10 @@ class State(Mapping[str, Any]):
 
 @dataclass(frozen=True)
 class Transition:
-    """One possible step from a state: an action, the choice of its arguments, and where it leads.
+    """One step from a state: the name of an `action`, its `arguments` and the outcome.
 
-    Exactly one of these is so: `state` is the next state; `cut` is true (the `within` at `span` stopped it); `fault` is
-    set. `sent` are the messages that the step sent, in order, and `title` is what it calls itself.
-    `sql` are the statements that it is to a database (see `titles.in_sql`).
+    The outcome is exactly one of: the next `state`; `cut`, if the `within` at `span` pruned the step; or a `fault`.
+    `sent` lists the messages sent, in order, `title` is the step's label, and `sql` holds its database statements.
     """
 
     action: str
@@ -119,8 +118,8 @@ class Transition:
     sql: tuple[tuple[str | None, tuple[Any, ...]], ...] = field(default=(), compare=False, repr=False)
 
 
-def data_of(value: Any) -> Any:
-    """A value in the plain form of `quorate.data.trace`."""
+def value_to_data(value: Any) -> Any:
+    """Convert a value to the JSON-compatible format of `quorate.data.trace`."""
     if isinstance(value, Compound):
         return value._type.to_data(value)
     if isinstance(value, enum.Enum):

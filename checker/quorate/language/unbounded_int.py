@@ -1,20 +1,19 @@
-"""Integers without an end: a proof knows them, a search refuses them."""
+"""Detection of unbounded integers (`Int()`), which proofs support but explicit-state search does not."""
 
 from __future__ import annotations
 
 from quorate.language.model import Model
-from quorate.language.reserved_names import refused
+from quorate.language.reserved_names import error_at
 from quorate.language.types import EndlessType, Type
 
 
-def is_endless(kind: Type) -> bool:
-    """True if a value of a type may hold any integer."""
-    return isinstance(kind, EndlessType) or any(map(is_endless, kind.parts))
+def has_unbounded_int(kind: Type) -> bool:
+    return isinstance(kind, EndlessType) or any(map(has_unbounded_int, kind.parts))
 
 
-def refuse_endless(model: Model) -> None:
-    """Refuse to search a model whose variables hold any integer. Raises LoadError."""
+def reject_unbounded_ints(model: Model) -> None:
+    """Raise LoadError if a variable contains an unbounded integer, since a search would not terminate."""
     for name, kind in model.variables.items():
-        if is_endless(kind):
-            what = f"{name} has infinitely many values, so a search would never end"
-            raise refused(type(model), "Q004", what, name, "write Int(lo, hi); only `quorate prove` needs no range")
+        if has_unbounded_int(kind):
+            msg = f"{name} has infinitely many values, so a search would never end"
+            raise error_at(type(model), "Q004", msg, name, "write Int(lo, hi); only `quorate prove` needs no range")

@@ -1,4 +1,4 @@
-"""`Version`: values without an end of which only the order matters, and how a model makes new ones."""
+"""The `Version` declaration, for unbounded values of which only the order matters, and version allocation."""
 
 from __future__ import annotations
 
@@ -6,67 +6,68 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.data.trace import GIVEN
-from quorate.language.actions import Action, CutOff
+from quorate.data.trace import VERSION_COUNTER_PREFIX
+from quorate.language.actions import Action, StepPruned
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.params import Expression
 from quorate.language.state import State
-from quorate.language.types import Compound, GivenType, LaterType, Type, VersionType, versions_in
-from quorate.language.types.versions import held, in_use, numbering
+from quorate.language.types import Compound, GivenType, LaterType, Type, VersionType, version_types
+from quorate.language.types.versions import assign_ranks, iter_versions, live_versions
 
-MOST_VERSIONS = 63
-"""The most versions of a type that can be in use at once."""
+MAX_VERSIONS = 63
+"""The maximum number of versions of one type that can be in use at once."""
 
 
 class Version(Declaration):
-    """Values without an end of which only the order matters: versions, terms, time stamps, generated names.
+    """A type of unbounded values of which only the order matters: versions, terms, timestamps or fresh names.
 
-    `Ver = Version(5)` names the type, `version = Var(Ver, init=0)` is a variable, and `self.Ver.new()` in a step gives
-    a value greater than all before it. At most so many are in use at once, with those that the step makes: a step that
-    needs more is cut, as by `within`. What no variable holds any more is not in use.
+    `Ver = Version(5)` names the type and `version = Var(Ver, init=0)` declares a variable. In an action,
+    `self.Ver.new()` returns a value greater than all earlier ones. At most `slots` versions are in use at once,
+    counting those that variables hold and those that the step creates. A step that needs more is pruned, as by
+    `within`.
 
-    With `plus=1` one may be added to a version. What holds such a sum is a `Ver + 1`. Versions are then consecutive:
-    `new()` returns exactly the last version plus one.
+    `plus=1` allows adding 1 to a version, and the sum has the type `Ver + 1`. Versions are then consecutive: `new()`
+    returns exactly the last version plus one.
     """
 
     def __init__(self, slots: int | Expression, *, plus: int = 0) -> None:
         super().__init__()
-        given: Any = slots
-        if not isinstance(given, int | Expression):
-            cure = "write Version(5), for at most five different ones at once"
-            raise DeclarationError("Q015", "a Version type is declared with how many are in use at once", cure)
+        count: Any = slots
+        if not isinstance(count, int | Expression):
+            hint = "write Version(5), for at most five different ones at once"
+            raise DeclarationError("Q015", "a Version type is declared with how many are in use at once", hint)
         self.slots, self.plus = slots, plus
 
-    def __add__(self, more: int) -> Later:
-        """The type of these versions, and of those to which up to so much was added."""
-        if not 1 <= more <= self.plus:
-            cure = f"write Version(..., plus={more})" if more > 0 else "write Ver + 1"
-            raise DeclarationError("Q015", f"nothing said that {more} may be added to this Version", cure)
-        return Later(self, more)
+    def __add__(self, offset: int) -> Later:
+        """Return the type of these versions with up to `offset` added."""
+        if not 1 <= offset <= self.plus:
+            hint = f"write Version(..., plus={offset})" if offset > 0 else "write Ver + 1"
+            raise DeclarationError("Q015", f"nothing said that {offset} may be added to this Version", hint)
+        return Later(self, offset)
 
     def resolve(self, resolver: Resolver) -> Type:
-        slots = resolver.number(self.slots, "the number of versions in use")
-        most = MOST_VERSIONS // (self.plus + 1)
-        if not 1 <= slots <= most:
-            raise ParameterError(f"{self.name or 'a Version'} has {slots} slots: it must be 1..{most}")
+        slots = resolver.resolve_int(self.slots, "the number of versions in use")
+        max_slots = MAX_VERSIONS // (self.plus + 1)
+        if not 1 <= slots <= max_slots:
+            raise ParameterError(f"{self.name or 'a Version'} has {slots} slots: it must be 1..{max_slots}")
         return VersionType(slots, self.plus)
 
 
 class Later(Declaration):
-    """Versions to which something may have been added: `Ver + 1`."""
+    """The type of versions with an offset added, written `Ver + 1`."""
 
-    def __init__(self, of: Version, more: int) -> None:
+    def __init__(self, of: Version, offset: int) -> None:
         super().__init__()
-        self.of, self.more = of, more
+        self.of, self.offset = of, offset
 
     def resolve(self, resolver: Resolver) -> Type:
         of = resolver.type(self.of)
         assert isinstance(of, VersionType)
-        return LaterType(of, self.more)
+        return LaterType(of, self.offset)
 
 
 class Given(Declaration):
-    """The counter of a type of versions."""
+    """The hidden variable that counts the allocated versions of a type."""
 
     def __init__(self, of: Version) -> None:
         super().__init__(init=0, hidden=True)
@@ -78,73 +79,79 @@ class Given(Declaration):
         return GivenType(of)
 
 
-def counter_name(kind: Declaration | Type) -> str:
-    """The name of the variable that counts the versions of a type."""
-    return f"{GIVEN}{kind.name}"
+def version_counter_name(kind: Declaration | Type) -> str:
+    return f"{VERSION_COUNTER_PREFIX}{kind.name}"
 
 
 def counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, Given]]:
-    """The variables that types of versions need, by name."""
-    for one in dict.fromkeys(declared.values()):
-        counter = Given(one)
-        counter.name = counter_name(one)
+    """Yield the name and declaration of a counter variable for each version type."""
+    for version in dict.fromkeys(declared.values()):
+        counter = Given(version)
+        counter.name = version_counter_name(version)
         yield counter.name, counter
 
 
-def misused(action: Action) -> tuple[str, str] | None:
-    """What an action does with versions that it cannot, and the cure; None if there is nothing."""
-    for name, kind in action.kinds.items():
-        for version in versions_in(kind):
-            own = version.describe()
+def find_misuse(action: Action) -> tuple[str, str] | None:
+    """Return a message and a hint if an action's arguments use versions in an unsupported way."""
+    for name, kind in action.arg_types.items():
+        for version in version_types(kind):
+            label = version.describe()
             if version.plus:
-                what = f"{name} of {action.name} cannot be {version.in_words()}, to which something is added elsewhere"
-                return what, "take the node that has it as an argument"
+                msg = (
+                    f"{name} of {action.name} cannot be {version.noun_phrase()}, to which something is added elsewhere"
+                )
+                return msg, "take the node that has it as an argument"
             if action.kind == "init":
-                return f"there is no {own} yet that {action.name} could choose", f"write self.{own}.new() in it"
+                return f"there is no {label} yet that {action.name} could choose", f"write self.{label}.new() in it"
             if name in action.drawn:
-                return f"{name} is {version.in_words()}, and has no end to draw from", f"write {name}={own}"
-            if action.fair_where is not None:
-                what = f"whether a step of {action.name} is fair would depend on its {own}, of which there is no end"
-                return what, f"say it of all steps of {action.name}"
+                return f"{name} is {version.noun_phrase()}, and has no end to draw from", f"write {name}={label}"
+            if action.fair_filter is not None:
+                msg = f"whether a step of {action.name} is fair would depend on its {label}, of which there is no end"
+                return msg, f"say it of all steps of {action.name}"
             if name in action.fair_per:
-                what = f"fairness for each {own} would ask for one after another without an end"
-                return what, f"leave {name} out of {'per=' if action.fair_as else 'fair_per'}"
+                msg = f"fairness for each {label} would ask for one after another without an end"
+                return msg, f"leave {name} out of {'per=' if action.fair_as else 'fair_per'}"
     return None
 
 
-def without_name(variables: Mapping[str, Type]) -> tuple[str, str] | None:
-    """A variable with versions of a type that has no name, and the cure; None if there is none."""
-    known = {kind.of for kind in variables.values() if isinstance(kind, GivenType)}
+def find_unnamed(variables: Mapping[str, Type]) -> tuple[str, str] | None:
+    """Return the name of a variable whose version type is anonymous and a hint, or None."""
+    named = {kind.of for kind in variables.values() if isinstance(kind, GivenType)}
     for name, kind in variables.items():
-        for version in versions_in(kind) - known:
+        for version in version_types(kind) - named:
             return name, f"name the type: Ver = Version({version.slots}), and write Ver here"
     return None
 
 
-def too_many(state: State) -> str | None:
-    """Why an initial state has too many versions; None if it has not."""
+def check_slots(state: State) -> str | None:
+    """Return an error message if an initial state uses more versions than there are slots."""
     for kind in state._types.values():
-        if isinstance(kind, GivenType) and len(in_use(state._types, state._values, kind.of, room=True)) > kind.hi:
+        if (
+            isinstance(kind, GivenType)
+            and len(live_versions(state._types, state._values, kind.of, sums=True)) > kind.hi
+        ):
             return f"there are more than {kind.of.slots} different ones of {kind.of.describe()} at the start"
     return None
 
 
-class Giver:
-    """A type of versions as an action reads it: `self.Ver.new()`. Its step began with `before` and `arguments`."""
+class VersionAllocator:
+    """The value of `self.Ver` in an action, which provides `new()`. `before` is the step's source state."""
 
     def __init__(self, kind: VersionType, working: dict[str, Any], before: State, arguments: Mapping[str, Any]) -> None:
         self._kind, self._working, self._before, self._arguments = kind, working, before, arguments
 
     def new(self) -> int:
-        """A version that is greater than all before it. The step is cut if too many are in use."""
-        name = counter_name(self._kind)
-        given: int = self._working[name]
-        used = in_use(self._before._types, self._before._values, self._kind, room=True)
+        """Return a version greater than all earlier ones, or prune the step if no slot is free."""
+        name = version_counter_name(self._kind)
+        version: int = self._working[name]
+        used = live_versions(self._before._types, self._before._values, self._kind, sums=True)
         for value in self._arguments.values():
-            # a message that it receives is in no variable any more
-            used |= set(held(value._type, value, self._kind, room=True)) if isinstance(value, Compound) else set()
-        _, before = numbering(self._kind, used, self._before[name])
-        if before + given - self._before[name] >= self._kind.cardinality - self._kind.plus:
-            raise CutOff
-        self._working[name] = given + 1
-        return given
+            # A received message may hold versions that are no longer in any variable.
+            used |= (
+                set(iter_versions(value._type, value, self._kind, sums=True)) if isinstance(value, Compound) else set()
+            )
+        _, start_rank = assign_ranks(self._kind, used, self._before[name])
+        if start_rank + version - self._before[name] >= self._kind.cardinality - self._kind.plus:
+            raise StepPruned
+        self._working[name] = version + 1
+        return version

@@ -1,9 +1,9 @@
 # ruff: noqa: N802, N803
 # mypy: disallow-subclassing-any=False
-"""Generated subclasses that surround the actions of a model with more statements.
+"""Generated subclasses that wrap a model's actions in additional statements.
 
-An action is normally wrapped by overriding its method. That would also affect other methods that call it as a helper,
-so such an action keeps its method, and only the body that the engines run as a step is replaced.
+An action is normally wrapped by overriding its method. That would also affect methods that call it as a helper, so such
+an action keeps its method, and only the body that the engines run as a step is replaced.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from typing import Any
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.reserved_names import refused
-from quorate.language.source.parse_cache import names_in, tree_in_text
-from quorate.language.transform.generated_functions import tree_of
+from quorate.language.reserved_names import error_at
+from quorate.language.source.parse_cache import find_function_def, referenced_names
+from quorate.language.transform.generated_functions import generated_tree
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.templates import Block, template
 
@@ -47,7 +47,7 @@ def _wrapper(DOCSTRING: Block, BEFORE: Block, INNER: Block, AFTER: Block) -> Non
 
 @template
 def call_inherited(ARGUMENTS: Any) -> None:
-    """Run the body that the base class has for an action."""
+    """Call the base class's implementation of an action."""
     super().ACTION(*ARGUMENTS)  # type: ignore[misc]
 
 
@@ -61,8 +61,8 @@ def _call_function(self: Any, FUNCTION: Any, ARGUMENTS: Any) -> None:
     FUNCTION(self, *ARGUMENTS)
 
 
-class Subclass:
-    """A subclass of a model under construction. Generated code refers to the model's class as `Base`."""
+class SubclassBuilder:
+    """A builder for a generated subclass of a model. Generated code refers to the model's class as `Base`."""
 
     def __init__(self, base: type[Model], title: str, names: Mapping[str, Any]) -> None:
         self.base = base
@@ -70,24 +70,24 @@ class Subclass:
         self.module.bind("Base", base)
         self.members: list[ast.stmt] = []
         self.rewrites: list[ActionRewrite] = []
-        """Adjustments to the actions of each instance, for what depends on its parameters."""
+        """Adjustments to each instance's actions, for changes that depend on parameter values."""
         self.uses = ActionUses(base)
-        self._steps: list[ast.stmt] = []
+        self._step_bodies: list[ast.stmt] = []
 
     def wrap(
         self, action: Action, before: list[ast.stmt], after: Sequence[ast.stmt] = (), *, is_helper: bool, doc: str = ""
     ) -> None:
-        """Run statements before and after each step of an action. They refer to its arguments by their own names.
+        """Run `before` and `after` around each step of an action. They can use the action's argument names.
 
         With `is_helper`, they do not run when another method calls the action.
         """
-        name, arguments, target = action.name, parameters_of(self.base, action), self._steps
+        name, arguments, target = action.name, action_parameters(self.base, action), self._step_bodies
         if not is_helper:
             inner, target = call_inherited.statements(ACTION=name, ARGUMENTS=arguments), self.members
         elif action.body is self.base.lookup(name).body:
             inner = _call_method.statements(ACTION=name, ARGUMENTS=arguments)
         else:
-            # an earlier transformation has replaced the step already
+            # An earlier transformation has already replaced the step's body.
             function = self.module.bind(f"step_{name}_", action.body)
             inner = _call_function.statements(FUNCTION=function, ARGUMENTS=arguments)
         docstring: list[ast.stmt] = [ast.Expr(ast.Constant(doc))] if doc else []
@@ -97,11 +97,11 @@ class Subclass:
 
     def build(self, functions: Sequence[ast.stmt] = ()) -> type[Model]:
         """Create the class, and define `functions` in its module."""
-        # the class takes the name of its base, which must not hide a name that its methods use
+        # The subclass reuses the name of its base, which must not shadow a name that its methods use.
         name = self.base.__name__
         unique = self.module.bind(name if name.isidentifier() else "Model", object())
-        classes = _subclass.statements(NAME=unique, MEMBERS=self.members, STEPS=self._steps)
-        names = self.module.run([*classes, *functions])
+        classes = _subclass.statements(NAME=unique, MEMBERS=self.members, STEPS=self._step_bodies)
+        names = self.module.execute([*classes, *functions])
         result: type[Model] = names[unique]
         result.__name__ = result.__qualname__ = name
         bodies = {key: body for key, body in vars(names["StepBodies_"]).items() if isinstance(body, FunctionType)}
@@ -120,46 +120,46 @@ class _ReplaceBodies:
         )
 
 
-def parameters_of(model: type[Model], action: Action) -> tuple[str, ...]:
-    """Return the parameters of an action's method. Raises LoadError unless they are those that it declares."""
+def action_parameters(model: type[Model], action: Action) -> tuple[str, ...]:
+    """Return the parameter names of an action's method. Raise LoadError if they do not match its decorator."""
     received = action.message is not None
-    if len(action.names) < received or set(action.names[received:]) != action.arguments.keys():
-        wanted = ", ".join(["self", *["m"] * received, *action.arguments])
-        what = f"the parameters of {action.name} differ from those of its decorator"
-        raise refused(model, "Q601", what, action.name, f"write def {action.name}({wanted})")
-    return action.names
+    if len(action.arg_names) < received or set(action.arg_names[received:]) != action.arguments.keys():
+        expected = ", ".join(["self", *["m"] * received, *action.arguments])
+        msg = f"the parameters of {action.name} differ from those of its decorator"
+        raise error_at(model, "Q601", msg, action.name, f"write def {action.name}({expected})")
+    return action.arg_names
 
 
 class ActionUses:
-    """How the code of a model refers to its own actions."""
+    """An index of the references that a model's code makes to its own actions."""
 
     def __init__(self, model: type[Model]) -> None:
-        self.called: dict[str, list[tuple[str, tuple[str, ...] | None]]] = {}
-        """The calls of each action as a helper: the caller, and the arguments if all are its unchanged parameters."""
-        self.queried: set[str] = set()
+        self.helper_calls: dict[str, list[tuple[str, tuple[str, ...] | None]]] = {}
+        """The (caller, arguments) pairs per method. Arguments are None unless all are unmodified parameters."""
+        self.enabled_queries: set[str] = set()
         """The actions that are passed to `enabled`."""
         actions = model._declarations(ActionDeclaration).keys()
-        for function in _functions_of(model):
-            if not actions.isdisjoint(names_in(function.__code__)):
-                self._scan(tree_of(function) or tree_in_text(function))
+        for function in _reachable_functions(model):
+            if not actions.isdisjoint(referenced_names(function.__code__)):
+                self._scan(generated_tree(function) or find_function_def(function))
 
     def _scan(self, tree: ast.FunctionDef | None) -> None:
         if tree is None:
-            # the compiler refuses a function without source
+            # The compiler reports functions without source.
             return
         parameters = {node.arg for node in ast.walk(tree) if isinstance(node, ast.arg)}
         stored = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
         for node in ast.walk(tree):
             match node:
                 case ast.Call(ast.Attribute(_, "enabled"), [ast.Attribute(_, name), *_]):
-                    self.queried.add(name)
+                    self.enabled_queries.add(name)
                 case ast.Call(ast.Attribute(ast.Name(owner), name), arguments, keywords) if owner in parameters:
                     passed = tuple(map(ast.unparse, arguments))
                     is_forwarded = not keywords and set(passed) <= parameters - stored
-                    self.called.setdefault(name, []).append((tree.name, passed if is_forwarded else None))
+                    self.helper_calls.setdefault(name, []).append((tree.name, passed if is_forwarded else None))
 
 
-def _functions_of(model: type[Model]) -> Iterator[FunctionType]:
+def _reachable_functions(model: type[Model]) -> Iterator[FunctionType]:
     """Yield the methods and properties of a model, and the module-level functions that they refer to."""
     pending: list[Any] = [value for base in model._declaring_classes() for value in vars(base).values()]
     seen = set[FunctionType]()
@@ -176,4 +176,4 @@ def _functions_of(model: type[Model]) -> Iterator[FunctionType]:
         elif isinstance(value, FunctionType) and value not in seen:
             seen.add(value)
             yield value
-            pending += map(value.__globals__.get, names_in(value.__code__))
+            pending += map(value.__globals__.get, referenced_names(value.__code__))

@@ -1,1 +1,4 @@
-"""All states of a model: the search, its limits, and its traces replayed by native Python."""
+"""Explicit-state search: compiled BFS over packed states, symmetry reduction, liveness checking and trace replay.
+
+Read `bfs.py` first. `exploration.py` runs a search from the compiled model to its verdicts.
+"""

@@ -1,4 +1,4 @@
-"""The successors of a block of states, in batches, with what was counted on the way."""
+"""Successor generation on one thread: expands blocks of states into batches of successors and counts the steps."""
 
 from __future__ import annotations
 
@@ -8,179 +8,174 @@ from itertools import accumulate, islice
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import STRIP, Finding, Job
-from quorate.host.memory import zeros
-from quorate.search.recent_state_cache import RecentStates
+from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.host.memory import zeroed_array
+from quorate.search.recent_state_cache import RecentStateCache
 
 if TYPE_CHECKING:
-    from quorate.search.symmetry.canonical import CanonicalForm
+    from quorate.search.symmetry.canonical import Canonicalizer
 
-BLOCK = 1 << 14
-ROOM = 1 << 15
-"""The successors in a batch, unless it is made for more."""
+BLOCK_SIZE = 1 << 14
+MIN_BATCH_CAPACITY = 1 << 15
+"""The minimum number of successors that a batch can hold."""
 
 
-class Counters:
-    """The counters of a thread: `arrays` for COUNTS, CUTS, DROPPED and the actions' part of COVERAGE in a `Job`."""
+class ThreadCounters:
+    """One thread's counter arrays for the `Job` cells COUNTS, CUTS, DROPPED and COVERAGE (actions only)."""
 
     def __init__(self, kernel: Kernel) -> None:
         system = kernel.system
-        of_actions = sum(plan.words for plan in kernel.plans[: len(system.actions)])
-        self.sizes = (2 * len(system.actions), len(system.sites), len(system.constraints), of_actions)
+        coverage_words = sum(plan.words for plan in kernel.coverage_plans[: len(system.actions)])
+        self.sizes = (2 * len(system.actions), len(system.sites), len(system.constraints), coverage_words)
         memory = bytearray(8 * sum(self.sizes))
-        ends = list(accumulate(self.sizes, initial=0))
+        offsets = list(accumulate(self.sizes, initial=0))
         self.arrays: tuple[Any, ...] = tuple(
-            (ctypes.c_uint64 * size).from_buffer(memory, 8 * begin)
-            for size, begin in zip(self.sizes, ends, strict=False)
+            (ctypes.c_uint64 * size).from_buffer(memory, 8 * offset)
+            for size, offset in zip(self.sizes, offsets, strict=False)
         )
         self._memory = memory
 
-    def now(self) -> bytes:
-        """A copy of all counters."""
+    def snapshot(self) -> bytes:
         return bytes(self._memory)
 
-    def read(self, held: bytes) -> list[list[int]]:
-        """The numbers of each array in such a copy."""
-        numbers = iter(memoryview(held).cast("Q"))
-        return [list(islice(numbers, size)) for size in self.sizes]
+    def unpack(self, snapshot: bytes) -> list[list[int]]:
+        values = iter(memoryview(snapshot).cast("Q"))
+        return [list(islice(values, size)) for size in self.sizes]
 
 
 class StateSource(Protocol):
-    """Packed states that can be expanded, such as those of a store. The members are those of
-    `quorate.search.visited_set.VisitedStates`."""
+    """An array of packed states to expand. `VisitedSet` documents the members."""
 
     @property
     def count(self) -> int: ...
     @property
     def states_address(self) -> int: ...
-    def address(self, number: int) -> int: ...
-    def sift(self, successors: int, origins: int, filled: int, tags: int, recent: int) -> int: ...
+    def address(self, state_id: int) -> int: ...
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int: ...
 
 
-class Batch:
-    """Successors, in a buffer of `room` and one more, and what was `counted` until they were found.
+class SuccessorBatch:
+    """A buffer of successors of the states `first` .. `end` - 1, with a snapshot of the thread's counters.
 
-    There are `pending` of them, sifted, with their `origins` and `tags`, from states `first` .. `end` - 1. In the last
-    batch of those, which `ends_block`, `live` has a byte of `quorate.codegen.kernel_abi.Live` for each, and `sizes` how
-    many states each stands for, if that is not one. With a `finding` the expansion stopped in `state`, at a step of
-    `action` to `successor`; `detail` as in `Job.DETAIL`.
+    It holds `count` successors after duplicate filtering, with their `origins` and `hashes`, and has one slot beyond
+    `capacity`. In the last batch of a block (`ends_block`), `live` has a byte of `StateFlags` flags per expanded state, and
+    `orbit_sizes` their orbit sizes under symmetry reduction. If there is a `finding`, expansion stopped in `state`, at
+    a step of `action` to `successor`; `detail` is `Job.DETAIL`.
     """
 
-    def __init__(self, kernel: Kernel, recent: Sequence[RecentStates], room: int) -> None:
-        """`recent` are the states that the thread has left last, as they were found; then those in canonical form."""
+    def __init__(self, kernel: Kernel, recent: Sequence[RecentStateCache], capacity: int) -> None:
+        """`recent` has the thread's duplicate filters: one for raw successors, then one for canonicalized ones."""
         self.words, self.recent = kernel.layout.words, recent
-        self.room = max(ROOM, room) + kernel.fan_out
-        self.buffer = zeros(ctypes.c_uint64, (self.room + 1) * self.words)
-        self.origins = zeros(ctypes.c_uint64, self.room + 1)
-        self.tags = zeros(ctypes.c_uint32, self.room + 1)
-        # where these three lie
+        self.capacity = max(MIN_BATCH_CAPACITY, capacity) + kernel.fan_out
+        self.buffer = zeroed_array(ctypes.c_uint64, (self.capacity + 1) * self.words)
+        self.origins = zeroed_array(ctypes.c_uint64, self.capacity + 1)
+        self.hashes = zeroed_array(ctypes.c_uint32, self.capacity + 1)
         self.addresses = (
             ctypes.addressof(self.buffer),
             ctypes.addressof(self.origins),
-            ctypes.addressof(self.tags),
+            ctypes.addressof(self.hashes),
         )
-        self.counted = b""
-        self.pending = 0
+        self.counters = b""
+        self.count = 0
         self.first, self.end, self.ends_block, self.live = 0, 0, False, b""
-        self.sizes: list[int] | None = None
-        self.finding, self.state, self.detail, self.action = Finding.NONE, 0, 0, 0
+        self.orbit_sizes: list[int] | None = None
+        self.finding, self.state, self.detail, self.action = ExpansionStop.NONE, 0, 0, 0
         self.successor: tuple[int, ...] = ()
 
     @property
     def memory_bytes(self) -> int:
-        """Memory of the buffer."""
-        return ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.tags)
+        return ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.hashes)
 
-    def sift(self, store: StateSource, filled: int, canonical: CanonicalForm | None = None) -> None:
-        """Sift `filled` states that were put into the buffer, in canonical form if there are `canonical`."""
-        buffer, origins, tags = self.addresses
-        self.pending = store.sift(buffer, origins, filled, tags, self.recent[0].address)
-        if canonical is not None:
-            canonical.canonicalise(buffer, self.pending)
-            self.pending = store.sift(buffer, origins, self.pending, tags, self.recent[1].address)
-
-    @property
-    def size(self) -> int:
-        """The number of states that those of the block stand for."""
-        return self.end - self.first if self.sizes is None else sum(self.sizes)
+    def filter_duplicates(self, store: StateSource, count: int, canonicalizer: Canonicalizer | None = None) -> None:
+        """Drop recent duplicates among `count` buffered states, and again after canonicalization if there is any."""
+        buffer, origins, hashes = self.addresses
+        self.count = store.filter_duplicates(buffer, origins, count, hashes, self.recent[0].address)
+        if canonicalizer is not None:
+            canonicalizer.canonicalize(buffer, self.count)
+            self.count = store.filter_duplicates(buffer, origins, self.count, hashes, self.recent[1].address)
 
     @property
-    def terminal(self) -> int:
-        """The number of states of the block that no step leaves."""
-        if self.sizes is None:
+    def expanded_count(self) -> int:
+        """The number of states in the block, counting every member of each orbit."""
+        return self.end - self.first if self.orbit_sizes is None else sum(self.orbit_sizes)
+
+    @property
+    def terminal_count(self) -> int:
+        """The number of states in the block that have no outgoing step, counting every member of each orbit."""
+        if self.orbit_sizes is None:
             return self.live.count(0)
-        return sum(size for size, live in zip(self.sizes, self.live, strict=True) if not live)
+        return sum(size for size, live in zip(self.orbit_sizes, self.live, strict=True) if not live)
 
 
-Batches: TypeAlias = Generator[Batch, None, None]
+Batches: TypeAlias = Generator[SuccessorBatch, None, None]
 
 
 class ExpanderThread:
-    """The job, the counters and the batches of one thread. `taken` is a copy of the counters, made with the last batch
-    that the search has taken."""
+    """One thread's kernel job, counters and batch buffers. `consumed_counters` is the counter snapshot of the last
+    batch that the search has consumed."""
 
     def __init__(
-        self, kernel: Kernel, store: StateSource, batches: int, canonical: CanonicalForm | None, room: int = 0
+        self, kernel: Kernel, store: StateSource, batches: int, canonicalizer: Canonicalizer | None, size: int = 0
     ) -> None:
-        self.kernel, self.store, self.canonical = kernel, store, canonical
-        self.counters = Counters(kernel)
-        self.taken = self.counters.now()
-        self.recent = [RecentStates(kernel.layout.words) for _ in range(1 if canonical is None else 2)]
-        self.spare = [Batch(kernel, self.recent, room) for _ in range(batches)]
-        self.live = (ctypes.c_uint8 * BLOCK)()
+        self.kernel, self.store, self.canonicalizer = kernel, store, canonicalizer
+        self.counters = ThreadCounters(kernel)
+        self.consumed_counters = self.counters.snapshot()
+        self.recent = [RecentStateCache(kernel.layout.words) for _ in range(1 if canonicalizer is None else 2)]
+        self.batches = [SuccessorBatch(kernel, self.recent, size) for _ in range(batches)]
+        self.live = (ctypes.c_uint8 * BLOCK_SIZE)()
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job[Job.STORE], self.job[Job.LIVE] = store.states_address, ctypes.addressof(self.live)
-        for cell, array in zip((Job.COUNTS, Job.CUTS, Job.DROPPED, Job.COVERAGE), self.counters.arrays, strict=True):
+        for cell, array in zip((Job.COUNTS, Job.PRUNED, Job.DROPPED, Job.COVERAGE), self.counters.arrays, strict=True):
             self.job[cell] = ctypes.addressof(array)
-        self.job[Job.ROOM] = self.spare[0].room
-        self.sizes = (ctypes.c_uint64 * (BLOCK if canonical is not None else 0))()
-        self.job[Job.SIZES] = ctypes.addressof(self.sizes)
-        invariants = sum(prop.kind == "step_invariant" for prop in kernel.system.properties)
-        self.still = (ctypes.c_uint8 * (STRIP * invariants))()
-        self.job[Job.STILL] = ctypes.addressof(self.still)
+        self.job[Job.CAPACITY] = self.batches[0].capacity
+        self.orbit_sizes = (ctypes.c_uint64 * (BLOCK_SIZE if canonicalizer is not None else 0))()
+        self.job[Job.ORBIT_SIZES] = ctypes.addressof(self.orbit_sizes)
+        step_invariants = sum(prop.kind == "step_invariant" for prop in kernel.system.properties)
+        self.stutter_results = (ctypes.c_uint8 * (STRIP * step_invariants))()
+        self.job[Job.STUTTER] = ctypes.addressof(self.stutter_results)
 
-    def forget(self) -> None:
-        """Leave states again that were left before: they are for another store, or for none."""
-        for states in self.recent:
-            states.forget()
+    def clear_recent(self) -> None:
+        """Reset the duplicate filters, so that states seen before are generated again, as another store needs."""
+        for cache in self.recent:
+            cache.clear()
 
-    def expanded(self, first: int, end: int, take: Callable[[], Batch] | None = None) -> Batches:
-        """The successors of the states `first` .. `end` - 1, block by block, in batches that it takes; or in its first
-        one, which is good until the next is asked for."""
+    def expand(self, first: int, end: int, get_batch: Callable[[], SuccessorBatch] | None = None) -> Batches:
+        """Yield the successors of the states `first` .. `end` - 1 in batches, block by block. Without `get_batch` to
+        supply empty batches, one batch is reused and is valid only until the next iteration."""
         job, address = self.job, ctypes.addressof(self.job)
-        for begin in range(first, end, BLOCK):
-            stop = min(end, begin + BLOCK)
-            # `ctypes.memset` would release the interpreter's lock
+        for begin in range(first, end, BLOCK_SIZE):
+            stop = min(end, begin + BLOCK_SIZE)
+            # `ctypes.memset` would release the GIL.
             memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
-            job[Job.BLOCK], job[Job.FINDING] = begin, Finding.NONE
+            job[Job.BLOCK], job[Job.STOP_REASON] = begin, ExpansionStop.NONE
             job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = begin, begin, stop, 0
             expand = self.kernel.expand_all
-            if self.canonical is not None:
+            if self.canonicalizer is not None:
                 expand = self.kernel.expand_canonical
-                self.canonical.canonicalise(self.store.address(begin), stop - begin, self.sizes)
-            more = 1
-            while more:
-                batch = self.spare[0] if take is None else take()
+                self.canonicalizer.canonicalize(self.store.address(begin), stop - begin, self.orbit_sizes)
+            has_more = 1
+            while has_more:
+                batch = self.batches[0] if get_batch is None else get_batch()
                 job[Job.BUFFER], job[Job.ORIGINS], _ = batch.addresses
                 job[Job.FILLED] = 0
-                more = expand(address)
+                has_more = expand(address)
                 batch.first, batch.end = begin, stop
-                self.hand_over(batch, more=bool(more))
+                self.finish_batch(batch, has_more=bool(has_more))
                 yield batch
-                if batch.finding != Finding.NONE:
+                if batch.finding != ExpansionStop.NONE:
                     return
 
-    def hand_over(self, batch: Batch, *, more: bool) -> None:
-        """Note in a batch what the job says of it; it has `more` of the block to come."""
+    def finish_batch(self, batch: SuccessorBatch, *, has_more: bool) -> None:
+        """Copy the kernel's results from the job to `batch`. `has_more` is True if the block is unfinished."""
         job = self.job
-        filled, batch.finding = int(job[Job.FILLED]), Finding(job[Job.FINDING])
-        if batch.finding == Finding.STEP:
-            # the new state lies behind the successors
+        filled, batch.finding = int(job[Job.FILLED]), ExpansionStop(job[Job.STOP_REASON])
+        if batch.finding == ExpansionStop.STEP_VIOLATION:
+            # The kernel leaves the target of the violating step just after the last successor.
             batch.successor = tuple(batch.buffer[filled * batch.words : (filled + 1) * batch.words])
-        batch.sift(self.store, filled, self.canonical)
+        batch.filter_duplicates(self.store, filled, self.canonicalizer)
         batch.state, batch.detail, batch.action = int(job[Job.FIRST]), int(job[Job.DETAIL]), int(job[Job.ACTION])
-        batch.ends_block = not more or batch.finding != Finding.NONE
+        batch.ends_block = not has_more or batch.finding != ExpansionStop.NONE
         size = batch.end - batch.first if batch.ends_block else 0
         batch.live = ctypes.string_at(self.live, size)
-        batch.sizes = None if self.canonical is None else self.sizes[:size]
-        batch.counted = self.counters.now()
+        batch.orbit_sizes = None if self.canonicalizer is None else self.orbit_sizes[:size]
+        batch.counters = self.counters.snapshot()

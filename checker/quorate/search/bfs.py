@@ -1,8 +1,8 @@
-"""Breadth-first search over the packed states of a model.
+"""Breadth-first search (BFS) over the packed states of a model.
 
-Levels are contiguous slices of the store. A level is expanded block by block into batches, and
-each batch is absorbed into the store; with several threads the others expand meanwhile. The order of the
-states, and with it the counterexample and the counts, depends on nothing but the model.
+Each level is a contiguous slice of the visited set. It is expanded block by block into batches of successors, which one
+thread inserts while the other threads keep expanding. The order of the states, and therefore the counterexample and the
+counts, depends only on the model.
 """
 
 from __future__ import annotations
@@ -15,32 +15,32 @@ from itertools import pairwise, zip_longest
 from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import Finding, Job, TooManyOrders
+from quorate.codegen.kernel_abi import ExpansionStop, Job, TooManyPermutations
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress, Symmetry
-from quorate.host.deadline import Patience
-from quorate.search.batches import Batch
+from quorate.host.deadline import Deadline
+from quorate.search.batches import SuccessorBatch
 from quorate.search.expander import Expander
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.symmetry import reduction
-from quorate.search.symmetry.reduction import SymmetryFinder, real_run
-from quorate.search.visited_set import VisitedStates, build_search
+from quorate.search.symmetry.reduction import SymmetryFinder, concretize_path
+from quorate.search.visited_set import VisitedSet, compile_visited_set
 
 if TYPE_CHECKING:
-    from quorate.search.symmetry.canonical import CanonicalForm
+    from quorate.search.symmetry.canonical import Canonicalizer
 
-ROOT = 0xFFFF_FFFF
+NO_PARENT = 0xFFFF_FFFF
 PROGRESS_SECONDS = 0.25
-LONG_SECONDS = 0.3
-"""Processor time after which a search is long: then optimised code is worth its compilation."""
+LONG_SEARCH_SECONDS = 0.3
+"""The CPU time after which a search counts as long, and compiling an optimized kernel pays off."""
 
 
 @dataclass(frozen=True)
 class Violation:
-    """A failure that the search found: its state, and the property (None: a fault, or a deadlock).
+    """A failure found by the search, with the ID of its state and the index of the property involved, if any.
 
-    `kind` is "invariant", "step_invariant", "fault" or "deadlock"; `action` is the number of the action of a step,
-    `successor` the packed new state of a violating step, `site` where a fault happened.
+    `kind` is "invariant", "step_invariant", "fault" or "deadlock". `action` is the index of the failing action,
+    `successor` the packed target of a violating step, and `site` the site of a runtime error.
     """
 
     kind: str
@@ -50,22 +50,21 @@ class Violation:
     successor: tuple[int, ...] | None = None
     site: int | None = None
 
-    def at(self, state: int) -> Violation:
-        """The same in another state."""
+    def with_state(self, state: int) -> Violation:
         return replace(self, state=state)
 
 
-class _Anew(Exception):  # noqa: N818 - an outcome, not an error
-    """The search is to begin anew, with one state for all that the renamings lead to."""
+class _RestartWithSymmetry(Exception):  # noqa: N818 - a control-flow signal, not an error
+    """A signal to restart the search with symmetry reduction, storing one representative per orbit."""
 
-    def __init__(self, canonical: CanonicalForm) -> None:
+    def __init__(self, canonicalizer: Canonicalizer) -> None:
         super().__init__()
-        self.canonical = canonical
+        self.canonicalizer = canonicalizer
 
 
 @dataclass
-class Tally:
-    """Counts of a search; the lists, by action, by site, by constraint, are filled in when it ends."""
+class SearchStats:
+    """The counts and findings of a search. The per-action, per-site and per-constraint lists are filled at its end."""
 
     enabled: list[int]
     generated: list[int]
@@ -79,8 +78,8 @@ class Tally:
     witnesses: dict[int, int] = field(default_factory=dict)
 
 
-class Search:
-    """A search of one model. `run` may be called once; the store stays until `close`."""
+class BreadthFirstSearch:
+    """A breadth-first search of one model. Call `run` once; the visited set stays available until `close`."""
 
     def __init__(
         self,
@@ -94,262 +93,265 @@ class Search:
         threads: int = 1,
         symmetry_finder: SymmetryFinder | None = None,
     ) -> None:
-        """`initial` are the packed initial states, `dropped` how many more each constraint rejected. `threads`
-        expand the states of large levels. `on_long` is called once in a long search, before a level, when no other
-        thread is at work. Seconds spent `compiling` meanwhile do not count as time of the search. With a
-        `symmetry_finder` a large search may keep one state for all that differ only in which node is which
-        (`canonical`); what is counted is the same."""
+        """Prepare a search from the packed `initial` states. `dropped` counts those that each constraint rejected.
+
+        Large levels are expanded on `threads` threads. With a `symmetry_finder`, a large search may switch to symmetry
+        reduction, which changes no counts. `on_long_search` is called once in a long search, between levels, while no
+        other thread runs. `compile_seconds` is excluded from the search time.
+        """
         self.kernel, self.limits, self.initial, self.dropped = kernel, limits, initial, dropped
         self.deadlock, self.keep_going, self.threads = deadlock, keep_going, threads
         self.symmetry_finder = symmetry_finder
         self.on_progress: Callable[[Progress], None] | None = None
         self.interrupted: Callable[[], bool] = lambda: False
-        self.on_long: Callable[[], None] | None = None
+        self.on_long_search: Callable[[], None] | None = None
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         self.job_address = ctypes.addressof(self.job)
-        self.began = time.perf_counter()
-        self.reported = self.began
-        self.began_computing = time.process_time()
-        self.compiling = 0.0
-        self._begin(None)
+        self.start_time = time.perf_counter()
+        self.last_report = self.start_time
+        self.start_cpu_time = time.process_time()
+        self.compile_seconds = 0.0
+        self._reset(None)
 
-    def _begin(self, canonical: CanonicalForm | None) -> None:
-        """Begin with an empty store. With `canonical`, it has one state for all that a renaming leads to."""
-        self.canonical = canonical
+    def _reset(self, canonicalizer: Canonicalizer | None) -> None:
+        """Start over with an empty visited set. With a `canonicalizer` it stores one representative per orbit."""
+        self.canonicalizer = canonicalizer
         kernel, words, actions = self.kernel, self.kernel.layout.words, len(self.kernel.system.actions)
-        self.store = VisitedStates(build_search(words, kernel.cache_dir), words)
+        self.store = VisitedSet(compile_visited_set(words, kernel.cache_dir), words)
         if self.limits.max_states is not None:
             self.store.capacity = min(self.store.capacity, self.limits.max_states)
-        initial = len(self.initial) + sum(self.dropped)
-        self.tally = Tally([0] * actions, [0] * actions, [], self.dropped, initial=initial)
+        initial_count = len(self.initial) + sum(self.dropped)
+        self.stats = SearchStats([0] * actions, [0] * actions, [], self.dropped, initial=initial_count)
         self.level_ends: list[int] = []
         self.level_sizes: list[int] = []
-        self.asks_for_deadlock = self.deadlock
-        self.watched = [k for k, check in enumerate(kernel.check) if check is not None]
-        self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonical, self.limits.max_memory)
-        # the words of the actions stand first, and are those of the expander
-        self.observed = (ctypes.c_uint64 * sum(plan.words for plan in kernel.plans))()
+        self.checks_deadlock = self.deadlock
+        self.open_properties = [k for k, check in enumerate(kernel.check) if check is not None]
+        self.expander = Expander(kernel, self.store, self.dropped, self.threads, canonicalizer, self.limits.max_memory)
+        # The leading words belong to the actions, whose coverage the expander records instead.
+        self.covered = (ctypes.c_uint64 * sum(plan.words for plan in kernel.coverage_plans))()
 
     def run(self) -> None:
-        """Search until the space is exhausted or something is found.
+        """Search until the state space is exhausted or a violation ends the search.
 
-        Raises StopAtLimit when a limit is reached, KeyboardInterrupt when the user stops it, MemoryError; the tally
-        and the store then hold what was found so far.
+        Raises StopAtLimit at a limit, KeyboardInterrupt if the user interrupts, and MemoryError. `stats` and `store`
+        then hold the partial results.
         """
         while True:
-            self.job[Job.STORE], self.job[Job.COVERAGE] = self.store.states_address, ctypes.addressof(self.observed)
-            canonical = None
+            self.job[Job.STORE], self.job[Job.COVERAGE] = self.store.states_address, ctypes.addressof(self.covered)
+            canonicalizer = None
             try:
-                self._search()
-            except _Anew as anew:
-                canonical = anew.canonical
-            except TooManyOrders:
+                self._explore_levels()
+            except _RestartWithSymmetry as restart:
+                canonicalizer = restart.canonicalizer
+            except TooManyPermutations:
                 assert self.symmetry_finder is not None
                 self.symmetry_finder.give_up()
             else:
                 return
             finally:
-                self.expander.rest()
-                counts, self.tally.cuts, self.tally.dropped, _ = self.expander.counted()
-                self.tally.enabled, self.tally.generated = counts[::2], counts[1::2]
+                self.expander.pause()
+                counts, self.stats.cuts, self.stats.dropped, _ = self.expander.total_counters()
+                self.stats.enabled, self.stats.generated = counts[::2], counts[1::2]
             self.store.close()
-            self._begin(canonical)
+            self._reset(canonicalizer)
 
     @property
     def finished(self) -> bool:
-        """True if every state found has been expanded."""
-        return self.tally.expanded == self.store.count
+        """True if every discovered state has been expanded."""
+        return self.stats.expanded == self.store.count
 
     @property
     def levels(self) -> tuple[int, ...]:
-        """The number of states found at each depth; of the deepest perhaps not all."""
-        ends = self._bounds
-        left = [self.size(min(max(begin, self.tally.expanded), end), end) for begin, end in pairwise(ends)]
-        return tuple(size + more for size, more in zip_longest(self.level_sizes, left, fillvalue=0))
+        """The number of states at each depth. The deepest level may be incomplete."""
+        bounds = self._level_bounds
+        queued = [self.count_states(min(max(begin, self.stats.expanded), end), end) for begin, end in pairwise(bounds)]
+        return tuple(size + rest for size, rest in zip_longest(self.level_sizes, queued, fillvalue=0))
 
     @property
-    def _bounds(self) -> list[int]:
-        """The first state of each level in the store, and the end of the last one."""
+    def _level_bounds(self) -> list[int]:
+        """The ID of the first state of each level, followed by the end of the last level."""
         return list(dict.fromkeys((0, *self.level_ends, self.store.count)))
 
     @property
-    def left_on_queue(self) -> int:
-        """The number of states found and not expanded."""
-        return self.size(self.tally.expanded, self.store.count)
+    def frontier_size(self) -> int:
+        """The number of states discovered but not yet expanded."""
+        return self.count_states(self.stats.expanded, self.store.count)
 
-    def size(self, first: int, end: int) -> int:
-        """The number of states that those in the store from `first` up to `end` stand for."""
-        if self.canonical is None:
+    def count_states(self, first: int, end: int) -> int:
+        """Count the states represented by the IDs `first` .. `end` - 1, including every member of each orbit."""
+        if self.canonicalizer is None:
             return end - first
-        return sum(self.canonical.weights(self.store.address(first), end - first))
+        return sum(self.canonicalizer.orbit_sizes_at(self.store.address(first), end - first))
 
-    def arrays(self) -> Iterator[tuple[int, int]]:
-        """All packed states: where arrays of them lie, and how many are in each."""
+    def state_arrays(self) -> Iterator[tuple[int, int]]:
+        """Yield the address and length of each array of packed states."""
         yield self.store.states_address, self.store.count
 
-    def sample(self, level: int, most: int) -> list[tuple[int, ...]]:
-        """At most so many states of a level, evenly chosen; -1 is the last level."""
-        begin, end = list(pairwise(self._bounds))[level]
-        return [self.store.state(number) for number in range(begin, end, max(1, -(-(end - begin) // most)))]
+    def sample_level(self, level: int, limit: int) -> list[tuple[int, ...]]:
+        """Return at most `limit` evenly spaced states of a BFS level; -1 is the last level."""
+        begin, end = list(pairwise(self._level_bounds))[level]
+        return [self.store.state(i) for i in range(begin, end, max(1, -(-(end - begin) // limit)))]
 
-    def path(self, state: int) -> list[tuple[int, ...]]:
-        """The packed states of a shortest run from an initial state to the one with this id, or to a renaming of it."""
-        ids = [state]
-        while (parent := self.store.parent(ids[-1])) != ROOT:
+    def path_to(self, state_id: int) -> list[tuple[int, ...]]:
+        """Return a shortest path of packed states from an initial state to this state, or to a symmetric one."""
+        ids = [state_id]
+        while (parent := self.store.parent(ids[-1])) != NO_PARENT:
             ids.append(parent)
-        found = [self.store.state(number) for number in reversed(ids)]
-        return found if self.canonical is None else real_run(found, self.initial, self.canonical, self.expander.steps)
+        path = [self.store.state(i) for i in reversed(ids)]
+        return (
+            path
+            if self.canonicalizer is None
+            else concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
+        )
 
-    def variation(self, most: int | None = None) -> tuple[int, ...]:
-        """The words of a state with each bit set that is not the same in all states, or in the first `most`."""
-        bits = self.store.variation(most)
-        return bits if self.canonical is None else self.canonical.variation(bits, self.store.state(0))
+    def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
+        """Return a mask, as state words, of the bits that differ among all states, or among the first `limit`."""
+        bits = self.store.varying_bits(limit)
+        return bits if self.canonicalizer is None else self.canonicalizer.varying_bits(bits, self.store.state(0))
 
     @property
     def symmetry(self) -> Symmetry | None:
-        """The symmetry that was used, or the reason why none was; None if nobody asked for it."""
+        """A report of the symmetry used, or of why none was. None if symmetry reduction was not requested."""
         if self.symmetry_finder is None:
             return None
-        nodes = () if self.canonical is None else tuple(node.describe() for node in self.canonical.nodes)
+        nodes = () if self.canonicalizer is None else tuple(node.describe() for node in self.canonicalizer.nodes)
         return Symmetry(nodes, self.store.count, self.symmetry_finder.why_not)
 
-    def has(self, state: tuple[int, ...]) -> bool:
-        """True if the search found a state, given as its words."""
-        return self.store.find(state if self.canonical is None else self.canonical.of(state)) >= 0
+    def has_state(self, state: tuple[int, ...]) -> bool:
+        return self.store.find(state if self.canonicalizer is None else self.canonicalizer.representative(state)) >= 0
 
     @property
-    def full(self) -> bool:
-        """True if it holds as many states, or levels, as it may."""
+    def is_at_limit(self) -> bool:
+        """True if the search has reached `max_states` or `max_depth`."""
         count, depth = self.limits.max_states, self.limits.max_depth
-        return (count is not None and self.store.count >= count) or (depth is not None and self.tally.depth >= depth)
+        return (count is not None and self.store.count >= count) or (depth is not None and self.stats.depth >= depth)
 
-    def _search(self) -> None:
-        tally, store = self.tally, self.store
-        self.keep_initial()
-        if self._look_at(0):
+    def _explore_levels(self) -> None:
+        stats, store = self.stats, self.store
+        self.insert_initial_states()
+        if self._check_properties(0):
             return
-        while tally.expanded < store.count:
-            if self.limits.max_depth is not None and tally.depth >= self.limits.max_depth:
+        while stats.expanded < store.count:
+            if self.limits.max_depth is not None and stats.depth >= self.limits.max_depth:
                 raise StopAtLimit(LimitReached("depth", self.limits.max_depth))
-            level, level_end = tally.depth, store.count
+            level, level_end = stats.depth, store.count
             self.level_ends.append(level_end)
             self.level_sizes.append(0)
-            if self.on_long is not None and self._is_long():
-                self.expander.rest()
-                on_long, self.on_long = self.on_long, None
-                on_long()
+            if self.on_long_search is not None and self._is_long():
+                self.expander.pause()
+                callback, self.on_long_search = self.on_long_search, None
+                callback()
             self._check_limits()
-            if self._take(self.expander.batches(tally.expanded, level_end), level, level_end):
+            if self._process_level(self.expander.expand_level(stats.expanded, level_end), level, level_end):
                 return
 
-    def _take(self, batches: Iterator[Batch], level: int, level_end: int) -> bool:
-        """Take in the successors of a level. Whether the search ends here."""
-        tally, store = self.tally, self.store
-        found = store.count
+    def _process_level(self, batches: Iterator[SuccessorBatch], level: int, level_end: int) -> bool:
+        """Insert and check the successors of one level. Return True if the search must stop."""
+        stats, store = self.stats, self.store
+        checked = store.count
         for batch in batches:
-            if batch.finding != Finding.NONE:
-                self._step_found(batch)
-            self._absorb(batch)
+            if batch.finding != ExpansionStop.NONE:
+                self._record_step_violation(batch)
+            self._insert_batch(batch)
             if not batch.ends_block:
                 continue
             if store.count > level_end:
-                tally.depth = level + 1
-            if batch.finding != Finding.NONE:
+                stats.depth = level + 1
+            if batch.finding != ExpansionStop.NONE:
                 return True
-            tally.expanded = batch.end
-            self.level_sizes[-1] += batch.size
-            if self._count_terminal(batch) or self._look_at(found):
+            stats.expanded = batch.end
+            self.level_sizes[-1] += batch.expanded_count
+            if self._check_terminal_states(batch) or self._check_properties(checked):
                 return True
-            found = store.count
+            checked = store.count
             if batch.end < level_end:
                 self._check_limits()
         return False
 
-    def keep_initial(self) -> None:
-        """Put the initial states into the store; `run` begins with it."""
-        batch = self.expander.batch
-        # an initial state has no parent, and no action found it: one more than there are is its own
-        origin = ROOT | len(self.kernel.expand) << 32
-        for begin in range(0, len(self.initial), batch.room):
-            some = self.initial[begin : begin + batch.room]
-            batch.buffer[: batch.words * len(some)] = [word for state in some for word in state]
-            batch.origins[: len(some)] = [origin] * len(some)
-            batch.sift(self.store, len(some), self.canonical)
-            self._absorb(batch)
-        self.tally.depth = 1 if self.initial else 0
+    def insert_initial_states(self) -> None:
+        batch = self.expander.scratch_batch
+        # An initial state has no parent, and its action index is one past the last action.
+        origin = NO_PARENT | len(self.kernel.expand) << 32
+        for begin in range(0, len(self.initial), batch.capacity):
+            chunk = self.initial[begin : begin + batch.capacity]
+            batch.buffer[: batch.words * len(chunk)] = [word for state in chunk for word in state]
+            batch.origins[: len(chunk)] = [origin] * len(chunk)
+            batch.filter_duplicates(self.store, len(chunk), self.canonicalizer)
+            self._insert_batch(batch)
+        self.stats.depth = 1 if self.initial else 0
 
-    # -- one batch
+    # -- processing a batch
 
-    def _step_found(self, batch: Batch) -> None:
-        """Note what an expansion stopped at; the search ends there."""
-        if batch.finding == Finding.FAULT:
+    def _record_step_violation(self, batch: SuccessorBatch) -> None:
+        if batch.finding == ExpansionStop.FAULT:
             violation = Violation("fault", batch.state, action=batch.action, site=batch.detail)
         else:
             violation = Violation("step_invariant", batch.state, batch.detail, batch.action, batch.successor)
-        self.tally.violations.append(violation)
+        self.stats.violations.append(violation)
 
-    def _count_terminal(self, batch: Batch) -> bool:
-        terminal = 0 in batch.live
-        if terminal:
-            self.tally.terminal += batch.terminal
-        if not terminal or not self.asks_for_deadlock:
+    def _check_terminal_states(self, batch: SuccessorBatch) -> bool:
+        """Count the block's terminal states and record the first deadlock. Return True if the search must stop."""
+        has_terminal = 0 in batch.live
+        if has_terminal:
+            self.stats.terminal += batch.terminal_count
+        if not has_terminal or not self.checks_deadlock:
             return False
-        stuck = self.kernel.codec.stuck(batch.live, lambda number: self.store.state(batch.first + number))
-        if stuck is None:
+        offset = self.kernel.codec.find_deadlock(batch.live, lambda i: self.store.state(batch.first + i))
+        if offset is None:
             return False
-        self.tally.violations.append(Violation("deadlock", batch.first + stuck))
-        self.asks_for_deadlock = False
+        self.stats.violations.append(Violation("deadlock", batch.first + offset))
+        self.checks_deadlock = False
         return not self.keep_going
 
-    def _absorb(self, batch: Batch) -> None:
-        """Put the successors in a batch into the store, growing its index as needed."""
+    def _insert_batch(self, batch: SuccessorBatch) -> None:
         done = 0
-        buffer, origins, tags = batch.addresses
+        buffer, origins, hashes = batch.addresses
         while True:
-            left = batch.pending - done
-            done += self.store.absorb(buffer + 8 * batch.words * done, origins + 8 * done, tags + 4 * done, left)
-            if done == batch.pending:
+            left = batch.count - done
+            done += self.store.insert(buffer + 8 * batch.words * done, origins + 8 * done, hashes + 4 * done, left)
+            if done == batch.count:
                 return
             if self.limits.max_states is not None and self.store.count >= self.limits.max_states:
                 raise StopAtLimit(LimitReached("states", self.limits.max_states))
             limit = self.limits.max_memory
-            if limit is not None and self.store.bytes_if_index_grows() > limit:
+            if limit is not None and self.store.bytes_after_grow() > limit:
                 raise StopAtLimit(LimitReached("memory", limit))
             self.store.grow(self.threads)
 
-    # -- properties of states
+    # -- state properties
 
-    def _look_at(self, first: int) -> bool:
-        """Evaluate the properties on the states from `first` on. Whether the search ends."""
-        end, found = self.store.count, []
-        for number in list(self.watched):
-            at, fault = self._first(number, first, end)
-            if at == end:
+    def _check_properties(self, first: int) -> bool:
+        """Evaluate the open properties on the states from ID `first` on. Return True if the search must stop."""
+        end, violations = self.store.count, []
+        for index in list(self.open_properties):
+            state_id, site = self._scan_property(index, first, end)
+            if state_id == end:
                 continue
-            if fault is not None:
-                found.append(Violation("fault", at, number, site=fault))
-            elif self.kernel.system.properties[number].kind == "reachable":
-                self.tally.witnesses[number] = at
-                self.watched.remove(number)
+            if site is not None:
+                violations.append(Violation("fault", state_id, index, site=site))
+            elif self.kernel.system.properties[index].kind == "reachable":
+                self.stats.witnesses[index] = state_id
+                self.open_properties.remove(index)
             else:
-                found.append(Violation("invariant", at, number))
-        if not found:
+                violations.append(Violation("invariant", state_id, index))
+        if not violations:
             return False
-        found.sort(key=lambda violation: violation.state)
+        violations.sort(key=lambda violation: violation.state)
         if not self.keep_going:
-            del found[1:]
-        for violation in found:
-            self.tally.violations.append(violation)
-            self.watched.remove(violation.property)  # type: ignore[arg-type]
+            del violations[1:]
+        for violation in violations:
+            self.stats.violations.append(violation)
+            self.open_properties.remove(violation.property)  # type: ignore[arg-type]
         return not self.keep_going
 
-    def _first(self, number: int, first: int, end: int) -> tuple[int, int | None]:
-        """The first state at which a property has something to say, and the site if its evaluation fails there."""
-        check = self.kernel.check[number]
+    def _scan_property(self, index: int, first: int, end: int) -> tuple[int, int | None]:
+        """Return the ID of the first state that violates, witnesses or crashes a property (or `end`), and the site of
+        the runtime error, if any."""
+        check = self.kernel.check[index]
         assert check is not None
-        self.job[Job.FIRST], self.job[Job.END], self.job[Job.FINDING] = first, end, Finding.NONE
-        at = check(self.job_address)
-        return at, int(self.job[Job.DETAIL]) if self.job[Job.FINDING] == Finding.FAULT else None
+        self.job[Job.FIRST], self.job[Job.END], self.job[Job.STOP_REASON] = first, end, ExpansionStop.NONE
+        state_id = check(self.job_address)
+        return state_id, int(self.job[Job.DETAIL]) if self.job[Job.STOP_REASON] == ExpansionStop.FAULT else None
 
     # -- limits and progress
 
@@ -358,72 +360,67 @@ class Search:
         if self.interrupted():
             raise KeyboardInterrupt
         if self.symmetry_finder is not None and self.symmetry_finder.is_due(self.store.count):
-            self._look_for_symmetry(self.symmetry_finder, now - self.began)
-        counted = 0 if self.canonical is None else sum(self.level_sizes)
-        self.limits.check(self.store.count, counted, now - self.began, self.memory_bytes)
-        if self.on_progress is not None and now - self.reported >= PROGRESS_SECONDS:
-            self.reported = now
-            self.on_progress(self.progress(now - self.began))
+            self._try_symmetry_reduction(self.symmetry_finder, now - self.start_time)
+        represented = 0 if self.canonicalizer is None else sum(self.level_sizes)
+        self.limits.enforce(self.store.count, represented, now - self.start_time, self.memory_bytes)
+        if self.on_progress is not None and now - self.last_report >= PROGRESS_SECONDS:
+            self.last_report = now
+            self.on_progress(self.progress(now - self.start_time))
         if self.kernel.code.quick and self._is_long():
-            self._optimise()
+            self._optimize_kernel()
 
-    def _look_for_symmetry(self, finder: SymmetryFinder, seconds: float) -> None:
-        """Begin anew if one state can stand for several. The search has taken so many `seconds` so far."""
-        seconds = max(reduction.ASKING_LEAST, seconds * reduction.ASKING_SHARE)
-        patience = Patience(seconds, self.interrupted, time.process_time)
-        canonical = finder.canonical_form(self.initial, self.store.count, patience)
-        if canonical is not None:
-            raise _Anew(canonical)
+    def _try_symmetry_reduction(self, finder: SymmetryFinder, seconds: float) -> None:
+        """Restart the search if the model is symmetric. z3's time budget grows with the `seconds` searched so far."""
+        seconds = max(reduction.MIN_SMT_SECONDS, seconds * reduction.SMT_TIME_FRACTION)
+        deadline = Deadline(seconds, self.interrupted, time.process_time)
+        canonicalizer = finder.build_canonicalizer(self.initial, self.store.count, deadline)
+        if canonicalizer is not None:
+            raise _RestartWithSymmetry(canonicalizer)
 
     def _is_long(self) -> bool:
-        return time.process_time() - self.began_computing >= LONG_SECONDS
+        return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
 
-    def _optimise(self) -> None:
-        """Go on with optimised code."""
-        began = time.perf_counter()
-        self.kernel.optimise()
-        self._compiled_since(began)
+    def _optimize_kernel(self) -> None:
+        start = time.perf_counter()
+        self.kernel.optimize()
+        self._record_compile_time(start)
 
-    def _compiled_since(self, began: float) -> None:
-        taken = time.perf_counter() - began
-        self.compiling += taken
-        self.began += taken
+    def _record_compile_time(self, start: float) -> None:
+        elapsed = time.perf_counter() - start
+        self.compile_seconds += elapsed
+        self.start_time += elapsed
 
     @property
-    def steps(self) -> list[int]:
-        """The number of steps that each action has taken so far."""
-        return self.expander.counted()[0][1::2]
+    def step_counts(self) -> list[int]:
+        return self.expander.total_counters()[0][1::2]
 
     @property
     def generated(self) -> int:
-        """Successors and initial states generated so far."""
-        return self.tally.initial + sum(self.steps)
+        """The number of initial states and successors generated so far, including duplicates."""
+        return self.stats.initial + sum(self.step_counts)
 
     @property
     def coverage(self) -> list[int]:
-        """The words of `quorate.codegen.coverage`."""
-        of_actions = self.expander.counted()[3]
-        return [*of_actions, *self.observed[len(of_actions) :]]
+        """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
+        action_words = self.expander.total_counters()[3]
+        return [*action_words, *self.covered[len(action_words) :]]
 
     @property
     def memory_bytes(self) -> int:
-        """Memory of the states, the index and the buffers."""
         return self.store.memory_bytes + self.expander.memory_bytes
 
     def progress(self, seconds: float) -> Progress:
-        """The progress of the search, with its figures so far."""
-        left = self.store.count - self.tally.expanded
-        count = sum(self.level_sizes) + left
+        frontier = self.store.count - self.stats.expanded
+        count = sum(self.level_sizes) + frontier
         return Progress(
-            depth=self.tally.depth,
+            depth=self.stats.depth,
             generated=self.generated,
             distinct=count,
-            left_on_queue=left,
+            left_on_queue=frontier,
             seconds=seconds,
             rate=count / seconds if seconds else 0.0,
             memory_bytes=self.memory_bytes,
         )
 
     def close(self) -> None:
-        """Give the memory back."""
         self.store.close()

@@ -1,4 +1,4 @@
-"""Initial states made by machine code, where an `@init` has so many choices that native Python takes long."""
+"""Initial state enumeration by compiled code, for `@init` methods with too many choices to run in CPython."""
 
 from __future__ import annotations
 
@@ -8,96 +8,94 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from quorate.codegen.fan_out import fan_out
-from quorate.codegen.kernel import MOST_CHOICES, Kernel, build_kernel
-from quorate.codegen.kernel_abi import Finding
+from quorate.codegen.fan_out import max_fan_out
+from quorate.codegen.kernel import MAX_FAN_OUT, Kernel, build_kernel
+from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.codegen.packing.codec import decode
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import Span
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.language.types import MapType, Type
-from quorate.language.types.versions import grows
+from quorate.language.types.versions import has_versions
 from quorate.search.batches import ExpanderThread
 
 
 @dataclass(frozen=True)
-class CompiledStart:
-    """The packed initial states, each once, and how many choices the `within` at a place cut."""
+class CompiledInitialStates:
+    """The distinct packed initial states, and the number of choices that each `within` bound pruned, by span."""
 
     states: list[tuple[int, ...]]
     cuts: Mapping[Span, int]
 
 
-def compiled_start(model: Model, kernel: Kernel) -> CompiledStart | None:
-    """The initial states of a model, before its constraints; None if native Python has to make them.
-
-    So it is where a choice fails, or where it is not plain that each variable is given a value.
-    """
-    if grows(model.variables):
+def compile_initial_states(model: Model, kernel: Kernel) -> CompiledInitialStates | None:
+    """Enumerate the initial states with compiled `@init` methods, ignoring constraints. Return None if CPython must do
+    it instead, such as when a choice fails or a variable may be left unassigned."""
+    if has_versions(model.variables):
         return None
     system = compile_inits(model)
     names = list(model.variables)
     unset = {names.index(name) for name in names if model._declared[name].init is ...}
     kinds = list(model.variables.values())
-    if not all(_gives(action, unset, kinds) and fan_out(action) <= MOST_CHOICES for action in system.actions):
+    if not all(_assigns_all(action, unset, kinds) and max_fan_out(action) <= MAX_FAN_OUT for action in system.actions):
         return None
-    # whatever stands there now is overwritten
+    # Unset variables get a placeholder, which `@init` overwrites.
     values = [
-        decode(kind, 0) if number in unset else model._declared_value(name)
-        for number, (name, kind) in enumerate(model.variables.items())
+        decode(kind, 0) if index in unset else model._initial_value(name)
+        for index, (name, kind) in enumerate(model.variables.items())
     ]
-    start = kernel.codec.encode(State(model.variables, tuple(values)))
-    source = _OneState(start)
+    seed = kernel.codec.encode(State(model.variables, tuple(values)))
+    source = _SingleStateSource(seed)
     worker = ExpanderThread(build_kernel(system, kernel.cache_dir), source, 1, None)
-    found = []
-    for batch in worker.expanded(0, 1):
-        if batch.finding != Finding.NONE:
+    chunks = []
+    for batch in worker.expand(0, 1):
+        if batch.finding != ExpansionStop.NONE:
             return None
-        rows = np.frombuffer(memoryview(batch.buffer).cast("B"), np.uint64, batch.pending * batch.words)
-        found.append(rows.reshape(batch.pending, batch.words).copy())
-    states = np.concatenate(found)
-    _, first = np.unique(states, axis=0, return_index=True)
-    each = list(map(tuple, states[np.sort(first)].tolist()))
-    steps, cuts, _, _ = worker.counters.read(worker.counters.now())
+        rows = np.frombuffer(memoryview(batch.buffer).cast("B"), np.uint64, batch.count * batch.words)
+        chunks.append(rows.reshape(batch.count, batch.words).copy())
+    states = np.concatenate(chunks)
+    _, first_indices = np.unique(states, axis=0, return_index=True)
+    distinct = list(map(tuple, states[np.sort(first_indices)].tolist()))
+    steps, cuts, _, _ = worker.counters.unpack(worker.counters.snapshot())
     if sum(steps[1::2]) > len(states):
-        # a step that changes nothing is counted, and leads nowhere
-        each.insert(0, start)
-    return CompiledStart(each, {system.sites[at].span: cut for at, cut in enumerate(cuts) if cut})
+        # The kernel counts a stuttering step but emits no successor for it, so the seed is an initial state too.
+        distinct.insert(0, seed)
+    return CompiledInitialStates(distinct, {system.sites[site].span: count for site, count in enumerate(cuts) if count})
 
 
-def _gives(action: ir.ActionIR, unset: set[int], kinds: Sequence[Type]) -> bool:
-    """True if an `@init` gives these variables a value each time, and reads none of them."""
-    read = {one.index for one in nodes(action) if isinstance(one, ir.Variable)}
-    return unset <= _given(action.body, kinds) and not unset & read
+def _assigns_all(action: ir.ActionIR, unset: set[int], kinds: Sequence[Type]) -> bool:
+    """Return True if an `@init` assigns all `unset` variables on every path and reads none of them."""
+    read = {node.index for node in walk_ir(action) if isinstance(node, ir.Variable)}
+    return unset <= _definitely_assigned(action.body, kinds) and not unset & read
 
 
-def _given(body: Sequence[ir.Statement], kinds: Sequence[Type], key: ir.For | None = None) -> set[int]:
-    """The variables that statements give a value whatever happens; in a loop over each `key` those that are maps from
-    it. `kinds` are the types of all variables."""
-    found = set[int]()
-    for one in body:
-        match one:
+def _definitely_assigned(body: Sequence[ir.Statement], kinds: Sequence[Type], loop: ir.For | None = None) -> set[int]:
+    """Return the variables that `body` assigns on every path; inside a `loop` over a whole type, the maps that it
+    assigns at the loop's key. `kinds` has the types of all variables."""
+    assigned = set[int]()
+    for statement in body:
+        match statement:
             case ir.Block():
-                found |= _given(one.body, kinds, key)
-            case ir.For(domain=ir.AllOf()) if key is None:
-                found |= _given(one.body, kinds, one)
-            case ir.Store(ir.Target(variable=variable, path=())) if key is None:
-                found.add(variable)
-            case ir.Store(ir.Target(variable=variable, path=((ir.Local(kind, slot), _),))) if key is not None:
-                whole = kinds[variable]
-                if slot == key.slot and isinstance(whole, MapType) and whole.key_type == kind == key.domain.type:
-                    found.add(variable)
-        if any(isinstance(part, ir.Leave) for part in nodes(one)):
-            # what comes next may be left out
+                assigned |= _definitely_assigned(statement.body, kinds, loop)
+            case ir.For(domain=ir.AllOf()) if loop is None:
+                assigned |= _definitely_assigned(statement.body, kinds, statement)
+            case ir.Store(ir.Target(variable=variable, path=())) if loop is None:
+                assigned.add(variable)
+            case ir.Store(ir.Target(variable=variable, path=((ir.Local(kind, slot), _),))) if loop is not None:
+                typ = kinds[variable]
+                if slot == loop.slot and isinstance(typ, MapType) and typ.key_type == kind == loop.domain.type:
+                    assigned.add(variable)
+        if any(isinstance(node, ir.Leave) for node in walk_ir(statement)):
+            # The remaining statements may be skipped.
             break
-    return found
+    return assigned
 
 
-class _OneState:
-    """A single packed state, as a source of states to expand."""
+class _SingleStateSource:
+    """A `StateSource` that holds one packed state and filters no duplicates."""
 
     count = 1
 
@@ -105,10 +103,8 @@ class _OneState:
         self._words = (ctypes.c_uint64 * len(words))(*words)
         self.states_address = ctypes.addressof(self._words)
 
-    def address(self, number: int) -> int:
-        """The address of the state."""
+    def address(self, state_id: int) -> int:
         return self.states_address
 
-    def sift(self, successors: int, origins: int, filled: int, tags: int, recent: int) -> int:
-        """Keep all successors."""
-        return filled
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
+        return count

@@ -1,7 +1,7 @@
-"""Expanding the states of a level into batches of successors: as they are asked for, or ahead, on other threads.
+"""Expansion of a BFS level into batches of successors, either on demand or ahead of time on worker threads.
 
-The threads look at states only that were found before. What is counted is handed over with each batch, so that the
-search sees the same batches in the same order, and the same counts, as with one thread.
+Workers read only states that are already stored. Each batch carries a snapshot of its thread's counters, so the search
+sees the same batches, order and counts with any number of threads.
 """
 
 from __future__ import annotations
@@ -13,28 +13,28 @@ from operator import add, or_
 from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import Finding, Job
+from quorate.codegen.kernel_abi import ExpansionStop, Job
 from quorate.data.errors import UsageError
 from quorate.search import batches
-from quorate.search.batches import Batch, Batches, ExpanderThread, StateSource
+from quorate.search.batches import Batches, ExpanderThread, StateSource, SuccessorBatch
 
 if TYPE_CHECKING:
-    from quorate.search.parallel_expansion import Ahead
-    from quorate.search.symmetry.canonical import CanonicalForm
+    from quorate.search.parallel_expansion import ParallelExpander
+    from quorate.search.symmetry.canonical import Canonicalizer
 
-BATCHES = 4
-"""How many batches each of several threads has: so far it may be ahead of the search."""
-LEAST_AHEAD = 1
-"""From so many blocks on, a level gets threads and large batches."""
+BATCHES_PER_THREAD = 4
+"""This bounds how far a worker thread can run ahead of the search."""
+MIN_PARALLEL_BLOCKS = 1
+"""The level size, in blocks, from which expansion uses worker threads and large batches."""
 BATCH_WORDS = 3 << 17
-"""The words of a large batch, successors and origins together. It should hold a whole block: after each batch a thread
-may have to sleep for the interpreter's lock, and a virtual processor is slow to wake."""
-SCARCE = 2 * 10**9
+"""The size of a large batch in words, including origins. It should hold a whole block's successors: after each batch a
+thread may sleep waiting for the GIL, and a virtual CPU is slow to wake."""
+LOW_MEMORY = 2 * 10**9
 """Below this memory limit, in bytes, batches stay small to leave room for the states."""
 
 
 class Expander:
-    """Expands states of a store by all actions of a model, with some `threads` where a level is large."""
+    """The successor generator of a search. It applies every action to stored states, in parallel on large levels."""
 
     def __init__(
         self,
@@ -42,82 +42,81 @@ class Expander:
         store: StateSource,
         dropped: list[int],
         threads: int,
-        canonical: CanonicalForm | None = None,
+        canonicalizer: Canonicalizer | None = None,
         max_memory: int | None = None,
     ) -> None:
-        """`dropped` are the states that each constraint has dropped before. With `canonical` the states of the store
-        are canonical ones, and so are the successors. `max_memory` is the limit of the search, in bytes.
+        """Raise UsageError if `threads` is not positive.
 
-        Raises UsageError for no thread at all.
+        `dropped` has the initial count of states rejected by each constraint. With a `canonicalizer`, stored states and
+        successors are orbit representatives. `max_memory` is the search's limit in bytes.
         """
         if threads < 1:
             raise UsageError(f"threads must be positive, not {threads}")
-        self.kernel, self.store, self.threads, self.canonical = kernel, store, threads, canonical
-        self.room = 0 if (max_memory or SCARCE) < SCARCE else BATCH_WORDS // (kernel.layout.words + 1)
-        self.here = ExpanderThread(kernel, store, 1, canonical)
-        self.here.counters.arrays[2][: len(dropped)] = dropped
-        self.here.taken = self.here.counters.now()
-        self.others: list[ExpanderThread] = []
-        self.ahead: Ahead | None = None
-        self.alone: ExpanderThread | None = None
+        self.kernel, self.store, self.threads, self.canonicalizer = kernel, store, threads, canonicalizer
+        self.capacity = 0 if (max_memory or LOW_MEMORY) < LOW_MEMORY else BATCH_WORDS // (kernel.layout.words + 1)
+        self.main = ExpanderThread(kernel, store, 1, canonicalizer)
+        self.main.counters.arrays[2][: len(dropped)] = dropped
+        self.main.consumed_counters = self.main.counters.snapshot()
+        self.workers: list[ExpanderThread] = []
+        self.parallel: ParallelExpander | None = None
+        self.replayer: ExpanderThread | None = None
 
     @property
-    def batch(self) -> Batch:
-        """A batch that is free as long as nothing is expanded."""
-        return self.here.spare[0]
+    def scratch_batch(self) -> SuccessorBatch:
+        """A batch that callers may use while no expansion is in progress."""
+        return self.main.batches[0]
 
     @property
     def memory_bytes(self) -> int:
-        """Memory of the buffers."""
-        return sum(batch.memory_bytes for worker in (self.here, *self.others) for batch in worker.spare)
+        return sum(batch.memory_bytes for worker in (self.main, *self.workers) for batch in worker.batches)
 
-    def counted(self) -> tuple[list[int], ...]:
-        """The counters of all threads together, up to the last batch that was asked for."""
-        taken = [worker.counters.read(worker.taken) for worker in (self.here, *self.others)]
-        together = (add, add, add, or_)
+    def total_counters(self) -> tuple[list[int], ...]:
+        """Combine the counters of all threads, up to the last batch that the search has consumed."""
+        snapshots = [worker.counters.unpack(worker.consumed_counters) for worker in (self.main, *self.workers)]
+        operators = (add, add, add, or_)
         return tuple(
-            [reduce(operator, same) for same in zip(*arrays, strict=True)]
-            for operator, arrays in zip(together, zip(*taken, strict=True), strict=True)
+            [reduce(operator, column) for column in zip(*arrays, strict=True)]
+            for operator, arrays in zip(operators, zip(*snapshots, strict=True), strict=True)
         )
 
-    def steps(self, state: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
-        """The steps from any state that change something: the number of the action, and the new state. They are not
-        counted. The last may be one at which the search would stop."""
-        if self.alone is None:
-            self.alone = ExpanderThread(self.kernel, self.store, 1, None)
-        alone = self.alone
-        alone.forget()
-        held = (ctypes.c_uint64 * len(state))(*state)
-        alone.job[Job.STORE] = ctypes.addressof(held)
-        for batch in alone.expanded(0, 1):
-            for at in range(batch.pending):
-                yield int(batch.origins[at]) >> 32, tuple(batch.buffer[at * batch.words : (at + 1) * batch.words])
-            if batch.finding == Finding.STEP:
+    def successors(self, state: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
+        """Yield (action index, successor) for the non-stuttering steps from any state, without counting them. The last
+        one may violate a step invariant."""
+        if self.replayer is None:
+            self.replayer = ExpanderThread(self.kernel, self.store, 1, None)
+        replayer = self.replayer
+        replayer.clear_recent()
+        words = (ctypes.c_uint64 * len(state))(*state)
+        replayer.job[Job.STORE] = ctypes.addressof(words)
+        for batch in replayer.expand(0, 1):
+            for i in range(batch.count):
+                yield int(batch.origins[i]) >> 32, tuple(batch.buffer[i * batch.words : (i + 1) * batch.words])
+            if batch.finding == ExpansionStop.STEP_VIOLATION:
                 yield batch.action, batch.successor
 
-    def action(self, old: tuple[int, ...], new: tuple[int, ...]) -> int | None:
-        """The number of the first action that leads from a state to another; None if none does."""
-        return next((action for action, state in self.steps(old) if state == new), None)
+    def action_between(self, old: tuple[int, ...], new: tuple[int, ...]) -> int | None:
+        """Return the index of the first action that leads from `old` to `new`, or None."""
+        return next((action for action, state in self.successors(old) if state == new), None)
 
-    def batches(self, first: int, end: int) -> Batches:
-        """The successors of the states `first` .. `end` - 1, block by block: of a level, after that of the one before.
-        A batch is good until the next is asked for. With several threads, they have to `rest` in the end."""
-        if self.ahead is None and end - first >= LEAST_AHEAD * batches.BLOCK:
-            # it is of no use to a small check, which ought not to wait for its import
-            from quorate.search.parallel_expansion import Ahead
+    def expand_level(self, first: int, end: int) -> Batches:
+        """Yield the successors of the level `first` .. `end` - 1 in batches, each valid until the next is requested.
+        Expand levels in order, and call `pause` at the end if there are several threads."""
+        if self.parallel is None and end - first >= MIN_PARALLEL_BLOCKS * batches.BLOCK_SIZE:
+            # Imported lazily to keep small checks fast.
+            from quorate.search.parallel_expansion import ParallelExpander
 
-            count = BATCHES if self.threads > 1 else 1
+            count = BATCHES_PER_THREAD if self.threads > 1 else 1
             for _ in range(self.threads):
-                self.others.append(ExpanderThread(self.kernel, self.store, count, self.canonical, self.room))
-            self.ahead = Ahead(self.others, first, batches.BLOCK)
-        if self.ahead is not None:
-            yield from self.ahead.batches(end, lambda: self.store.count)
+                self.workers.append(ExpanderThread(self.kernel, self.store, count, self.canonicalizer, self.capacity))
+            self.parallel = ParallelExpander(self.workers, first, batches.BLOCK_SIZE)
+        if self.parallel is not None:
+            yield from self.parallel.expand_level(end, lambda: self.store.count)
             return
-        for batch in self.here.expanded(first, end):
-            self.here.taken = batch.counted
+        for batch in self.main.expand(first, end):
+            self.main.consumed_counters = batch.counters
             yield batch
 
-    def rest(self) -> None:
-        """Have no other thread be at work, until the next level is asked for."""
-        if self.ahead is not None:
-            self.ahead.rest()
+    def pause(self) -> None:
+        """Stop the worker threads until the next level is requested."""
+        if self.parallel is not None:
+            self.parallel.pause()

@@ -1,4 +1,4 @@
-"""A model explored: from its text to what holds in all the states that were found."""
+"""The pipeline of one search: compile the model, enumerate its initial states, run BFS and build the verdicts."""
 
 from __future__ import annotations
 
@@ -7,33 +7,33 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Self
 
-from quorate.codegen.kernel import kernel_of
-from quorate.compiler.build import Build
+from quorate.codegen.kernel import kernel_for_build
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory
-from quorate.data.reasons.symmetry import WhyEveryState
+from quorate.data.reasons.symmetry import NoSymmetryReason
 from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
 from quorate.language.properties.base import Property
-from quorate.search.bfs import Search
-from quorate.search.explosion_diagnosis import busiest, widest
-from quorate.search.initial_states import initial
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.explosion_diagnosis import describe_busiest_action, describe_widest_variable
+from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
-from quorate.search.results import Explored
-from quorate.search.symmetry.reduction import Look, SymmetryFinder
-from quorate.search.verdicts import Summary
+from quorate.search.results import ExploredSpace
+from quorate.search.symmetry.reduction import Recheck, SymmetryFinder
+from quorate.search.verdicts import CheckResultBuilder
 
 
 class Exploration:
-    """One search through the states of a model, closed when it is left as a context.
+    """A context manager for one search of a model's state space, from compilation to the `CheckResult`.
 
-    Raises LoadError for a model that does not compile. `interrupted` is asked between two blocks whether to stop.
+    Raises LoadError if the model does not compile. `interrupted` is polled between blocks of states.
     """
 
     def __init__(
         self,
-        build: Build,
-        chosen: tuple[Property, ...],
+        build: ModelBuild,
+        selected: tuple[Property, ...],
         limits: Limits,
         interrupted: Callable[[], bool],
         *,
@@ -41,29 +41,29 @@ class Exploration:
         keep_going: bool = False,
         threads: int | None = None,
         symmetry: bool = False,
-        why_not: WhyEveryState | None = None,
-        look: Look | None = None,
+        why_not: NoSymmetryReason | None = None,
+        recheck: Recheck | None = None,
         on_progress: Callable[[Progress], None] | None = None,
     ) -> None:
-        """With `symmetry` a large search may keep one state for all that differ only in which node is which, unless
-        there is a reason `why_not`; for questions that do not read the store."""
+        """`symmetry` lets a large search use symmetry reduction, unless `why_not` gives a reason against it. Enable it
+        only for analyses that do not read the visited set."""
         self.build, self.model, self.cache_dir = build, build.model, build.cache_dir
-        self.chosen, self.deadlock = chosen, deadlock
-        self.is_whole = False
-        """Whether all states were found, each of them for itself."""
-        self.began = time.perf_counter()
-        self.kernel = build.once(kernel_of, chosen)
-        self.compiled = time.perf_counter()
-        self.first = initial(self.model, self.kernel, limits, interrupted, told=on_progress)
-        self.search = Search(
+        self.selected, self.deadlock = selected, deadlock
+        self.is_complete = False
+        """True if the visited set holds every reachable state, without symmetry reduction."""
+        self.start_time = time.perf_counter()
+        self.kernel = build.cached(kernel_for_build, selected)
+        self.compile_end = time.perf_counter()
+        self.initial = enumerate_initial_states(self.model, self.kernel, limits, interrupted, on_progress=on_progress)
+        self.search = BreadthFirstSearch(
             self.kernel,
-            self.first.states,
-            self.first.dropped,
+            self.initial.states,
+            self.initial.dropped,
             limits,
             deadlock=deadlock,
             keep_going=keep_going,
             threads=default_workers() if threads is None else threads,
-            symmetry_finder=SymmetryFinder(self.kernel.system, self.cache_dir, why_not, look) if symmetry else None,
+            symmetry_finder=SymmetryFinder(self.kernel.system, self.cache_dir, why_not, recheck) if symmetry else None,
         )
         self.search.interrupted = interrupted
 
@@ -71,40 +71,42 @@ class Exploration:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if not (self.is_whole and self.build.keep(self, self.search.close)):
+        if not (self.is_complete and self.build.retain_search(self, self.search.close)):
             self.search.close()
 
     def run(self) -> Inconclusive | None:
-        """Search; why that stopped before its end, or None."""
-        if self.first.stopped is not None:
-            self.search.keep_initial()
-        stopped = self.first.stopped or why_stopped(self.search.run)
-        ends = any(found.action is not None for found in self.search.tally.violations)
-        self.is_whole = stopped is None and self.search.finished and self.search.canonical is None and not ends
+        """Run the search. Return the reason if a limit or an interrupt stopped it, otherwise None."""
+        if self.initial.stopped is not None:
+            self.search.insert_initial_states()
+        stopped = self.initial.stopped or run_until_stopped(self.search.run)
+        failed = any(violation.action is not None for violation in self.search.stats.violations)
+        self.is_complete = stopped is None and self.search.finished and self.search.canonicalizer is None and not failed
         return stopped
 
     def result(self) -> CheckResult:
-        """Search, and say what was found. Raises InternalError when native Python disagrees."""
-        return self.found(self.run())
+        """Run the search and return its result. Raises InternalError if replay in CPython disagrees."""
+        return self.build_result(self.run())
 
-    def found(self, stopped: Inconclusive | None) -> CheckResult:
-        """The result of the search, which has ended or was `stopped`."""
-        return self.summary(self.search, stopped, self.compiled - self.began + self.search.compiling)
+    def build_result(self, stopped: Inconclusive | None) -> CheckResult:
+        """Return the result of a search that has already run. `stopped` is the return value of `run`."""
+        return self.summarize(self.search, stopped, self.compile_end - self.start_time + self.search.compile_seconds)
 
-    def summary(self, search: Explored, stopped: Inconclusive | None, compiling: float) -> CheckResult:
-        """The result of a search of the model, which took so many seconds of `compiling`."""
-        explored = time.perf_counter()
-        seconds = Seconds(explored - self.began, 0.0, compiling, explored - self.began - compiling)
-        summary = Summary(self.model, self.kernel, search, self.chosen, stopped, self.first.cuts, self.cache_dir)
-        return summary.result(seconds, deadlock=self.deadlock)
+    def summarize(self, search: ExploredSpace, stopped: Inconclusive | None, compile_time: float) -> CheckResult:
+        """Return the result of any search of this model. `compile_time` is in seconds."""
+        now = time.perf_counter()
+        seconds = Seconds(now - self.start_time, 0.0, compile_time, now - self.start_time - compile_time)
+        builder = CheckResultBuilder(
+            self.model, self.kernel, search, self.selected, stopped, self.initial.cuts, self.cache_dir
+        )
+        return builder.build(seconds, deadlock=self.deadlock)
 
 
-def why_stopped(run: Callable[[], None]) -> Inconclusive | None:
-    """Run a search; why it stopped before its end, or None."""
+def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:
+    """Call `run`, and turn a limit, an interrupt or a MemoryError into a verdict. Return None if it completes."""
     try:
         run()
-    except StopAtLimit as reached:
-        return Inconclusive(reached.why)
+    except StopAtLimit as stop:
+        return Inconclusive(stop.why)
     except KeyboardInterrupt:
         return Inconclusive(Interrupted())
     except MemoryError as error:
@@ -112,19 +114,19 @@ def why_stopped(run: Callable[[], None]) -> Inconclusive | None:
     return None
 
 
-class Narrator:
-    """Passes progress on; in a search that runs long it says, every few seconds, what makes the space large."""
+class ProgressAnnotator:
+    """A progress callback that periodically adds the variable and action that contribute most to state growth."""
 
-    INTERVAL = 5.0
+    INTERVAL_SECONDS = 5.0
 
-    def __init__(self, search: Explored, told: Callable[[Progress], None]) -> None:
-        self.search, self.told = search, told
-        self.due = self.INTERVAL
+    def __init__(self, search: ExploredSpace, on_progress: Callable[[Progress], None]) -> None:
+        self.search, self.on_progress = search, on_progress
+        self.next_update = self.INTERVAL_SECONDS
         self.widest: str | None = None
         self.busiest: str | None = None
 
     def __call__(self, progress: Progress) -> None:
-        if progress.seconds >= self.due:
-            self.due = progress.seconds + self.INTERVAL
-            self.widest, self.busiest = widest(self.search), busiest(self.search)
-        self.told(replace(progress, widest=self.widest, busiest=self.busiest))
+        if progress.seconds >= self.next_update:
+            self.next_update = progress.seconds + self.INTERVAL_SECONDS
+            self.widest, self.busiest = describe_widest_variable(self.search), describe_busiest_action(self.search)
+        self.on_progress(replace(progress, widest=self.widest, busiest=self.busiest))

@@ -1,4 +1,4 @@
-"""The initial states of a search, within its limits. Native Python makes them one by one, unless they are many."""
+"""Enumeration of the initial states within a search's limits: in CPython, or by compiled code if there are many."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.runtime_errors import fault_of
+from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.state import State, Transition
 from quorate.search.bfs import PROGRESS_SECONDS
 from quorate.search.limits import Limits
 
-MANY_CHOICES = 10_000
-"""The choices of arguments of `@init` from which on it pays to compile it."""
+MIN_CHOICES_TO_COMPILE = 10_000
+"""The number of `@init` argument combinations from which compiling pays off."""
 
 
 @dataclass
-class Initial:
-    """The packed initial states, how many each constraint dropped, how many choices the `within` at a place cut, and
-    why the making of them stopped before its end (None if it did not)."""
+class InitialStates:
+    """The packed initial states, with the number that each constraint dropped and each `within` bound pruned. `stopped`
+    is the reason why enumeration ended early, or None."""
 
     dropped: list[int]
     states: list[tuple[int, ...]] = field(default_factory=list)
@@ -34,80 +34,78 @@ class Initial:
     stopped: Inconclusive | None = None
 
 
-def initial(
+def enumerate_initial_states(
     model: Model,
     kernel: Kernel,
     limits: Limits,
     interrupted: Callable[[], bool],
     transitions: Iterable[Transition] | None = None,
-    told: Callable[[Progress], None] | None = None,
-) -> Initial:
-    """Make the initial states: all, or those that some `transitions` lead to. Ctrl-C and limits end it with those made
-    so far; who is `told` of the progress hears of it a few times a second.
+    on_progress: Callable[[Progress], None] | None = None,
+) -> InitialStates:
+    """Return all initial states, or only those that `transitions` lead to. An interrupt or a limit yields a partial
+    result. `on_progress` is called a few times a second. Raises LoadError if an `@init` or a constraint fails."""
+    result, meter = InitialStates([0] * len(model.constraints())), _InitProgress(model, kernel, limits, on_progress)
+    if transitions is None and meter.choices >= MIN_CHOICES_TO_COMPILE and not model.constraints():
+        from quorate.search.compiled_initial_states import compile_initial_states
 
-    Raises LoadError if an `@init` or a constraint fails.
-    """
-    found, clock = Initial([0] * len(model.constraints())), _InitialProgress(model, kernel, limits, told)
-    if transitions is None and clock.choices >= MANY_CHOICES and not model.constraints():
-        from quorate.search.compiled_initial_states import compiled_start
-
-        if (start := compiled_start(model, kernel)) is not None:
-            found.states, found.cuts = start.states, dict(start.cuts)
-            limit = clock.reached(clock.choices, len(found.states), len(found.states))
-            return _cut_off(found, limits, limit)
+        if (compiled := compile_initial_states(model, kernel)) is not None:
+            result.states, result.cuts = compiled.states, dict(compiled.cuts)
+            limit = meter.poll(meter.choices, len(result.states), len(result.states))
+            return _truncate_at_limit(result, limits, limit)
     seen: set[tuple[int, ...]] = set()
     limit = None
     try:
-        for tried, made in enumerate(model.initial_transitions() if transitions is None else transitions, 1):
-            if made.cut and made.span is not None:
-                found.cuts[made.span] = found.cuts.get(made.span, 0) + 1
-            # packed, a state takes a tenth of the memory
-            packed = None if made.state is None else kernel.codec.encode(made.state)
-            if made.state is not None and packed is not None and packed not in seen:
+        for tried, step in enumerate(model.initial_transitions() if transitions is None else transitions, 1):
+            if step.cut and step.span is not None:
+                result.cuts[step.span] = result.cuts.get(step.span, 0) + 1
+            # A packed state takes a tenth of the memory of a `State`.
+            packed = None if step.state is None else kernel.codec.encode(step.state)
+            if step.state is not None and packed is not None and packed not in seen:
                 seen.add(packed)
-                if _is_kept(model, found, made.state):
-                    found.states.append(packed)
+                if _passes_constraints(model, result, step.state):
+                    result.states.append(packed)
             if interrupted():
                 raise KeyboardInterrupt
-            limit = clock.reached(tried, len(seen), len(found.states))
+            limit = meter.poll(tried, len(seen), len(result.states))
             if limit is not None:
                 break
     except KeyboardInterrupt:
-        found.stopped = Inconclusive(Interrupted(at_start=True))
-    return _cut_off(found, limits, limit)
+        result.stopped = Inconclusive(Interrupted(at_start=True))
+    return _truncate_at_limit(result, limits, limit)
 
 
-def _cut_off(found: Initial, limits: Limits, limit: LimitReached | None) -> Initial:
-    """The initial states up to the limit that was reached, if one was."""
+def _truncate_at_limit(result: InitialStates, limits: Limits, limit: LimitReached | None) -> InitialStates:
+    """Record the limit that was reached, if any, and drop the states beyond `max_states`."""
     if limit is not None:
-        found.stopped = Inconclusive(limit)
+        result.stopped = Inconclusive(limit)
     if limits.max_states is not None:
-        # the last one was one too many
-        del found.states[limits.max_states :]
-    return found
+        del result.states[limits.max_states :]
+    return result
 
 
-class _InitialProgress:
-    """Looks at the limits while initial states are made, and tells how far that is."""
+class _InitProgress:
+    """A tracker that checks the limits and reports progress while initial states are enumerated."""
 
-    def __init__(self, model: Model, kernel: Kernel, limits: Limits, told: Callable[[Progress], None] | None) -> None:
-        self.limits, self.told = limits, told
-        self.began = self.reported = time.perf_counter()
-        self.bytes_each = 200 + 40 * kernel.layout.words
+    def __init__(
+        self, model: Model, kernel: Kernel, limits: Limits, on_progress: Callable[[Progress], None] | None
+    ) -> None:
+        self.limits, self.on_progress = limits, on_progress
+        self.start_time = self.last_report = time.perf_counter()
+        self.bytes_per_state = 200 + 40 * kernel.layout.words
         inits = [action for action in model.actions if action.kind == "init"]
-        self.choices = sum(math.prod(kind.cardinality for kind in one.arguments.values()) for one in inits)
+        self.choices = sum(math.prod(kind.cardinality for kind in init.arguments.values()) for init in inits)
 
-    def reached(self, tried: int, known: int, kept: int) -> LimitReached | None:
-        """The limit that is reached after so many choices, which led to so many states, if one is."""
-        now, limits, taken = time.perf_counter(), self.limits, known * self.bytes_each
-        if self.told is not None and now - self.reported >= PROGRESS_SECONDS:
-            self.reported, seconds = now, now - self.began
-            self.told(Progress(0, tried, kept, kept, seconds, kept / seconds, taken, choices=self.choices))
-        if limits.max_time is not None and now - self.began >= limits.max_time:
+    def poll(self, tried: int, distinct: int, count: int) -> LimitReached | None:
+        """Report progress if it is due, and return the limit that has been reached, if any."""
+        now, limits, size = time.perf_counter(), self.limits, distinct * self.bytes_per_state
+        if self.on_progress is not None and now - self.last_report >= PROGRESS_SECONDS:
+            self.last_report, seconds = now, now - self.start_time
+            self.on_progress(Progress(0, tried, count, count, seconds, count / seconds, size, choices=self.choices))
+        if limits.max_time is not None and now - self.start_time >= limits.max_time:
             return LimitReached("time", limits.max_time, "start")
-        if limits.max_states is not None and kept > limits.max_states:
+        if limits.max_states is not None and count > limits.max_states:
             return LimitReached("states", limits.max_states, "start")
-        if limits.max_memory is not None and taken > limits.max_memory:
+        if limits.max_memory is not None and size > limits.max_memory:
             return LimitReached("memory", limits.max_memory, "start")
         return None
 
@@ -116,16 +114,16 @@ def satisfies_initially(model: Model, constraint: Property, state: State) -> boo
     """Evaluate a constraint in an initial state. Raises LoadError if the evaluation fails."""
     try:
         return bool(constraint(model.at(state)))
-    except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is reported
-        fault = fault_of(error, constraint.name, {})
-        place = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
-        raise LoadError(f"{constraint.name} fails in an initial state{place}: {fault.message}") from None
+    except Exception as error:  # noqa: BLE001 - any exception in model code is reported
+        fault = fault_from_exception(error, constraint.name, {})
+        location = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
+        raise LoadError(f"{constraint.name} fails in an initial state{location}: {fault.message}") from None
 
 
-def _is_kept(model: Model, found: Initial, state: State) -> bool:
-    """True if no constraint drops an initial state; it is counted if one does."""
-    for number, constraint in enumerate(model.constraints()):
+def _passes_constraints(model: Model, result: InitialStates, state: State) -> bool:
+    """Return True if a state satisfies every constraint; otherwise count it against the first that rejects it."""
+    for index, constraint in enumerate(model.constraints()):
         if not satisfies_initially(model, constraint, state):
-            found.dropped[number] += 1
+            result.dropped[index] += 1
             return False
     return True

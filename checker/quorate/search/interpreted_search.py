@@ -1,6 +1,6 @@
-"""The states and steps of a small model as native Python has them: nothing is packed, nothing is compiled.
+"""Breadth-first search of a small model in CPython, without packing or compilation.
 
-The search of `check` finds states a thousand times faster, but keeps no steps. Here each is kept, to be looked at.
+The compiled search is about a thousand times faster but stores no edges. This one builds the full state graph.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ from dataclasses import dataclass, field
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Fault
-from quorate.language.model import Model, each_initial_state
+from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
 
 
 @dataclass(frozen=True)
-class Taken:
-    """A step between two states, by their numbers; `violates` names the step invariants that are false of it."""
+class InterpretedEdge:
+    """An edge of the state graph between two state IDs. `violates` names the step invariants that it violates."""
 
     source: int
     target: int
@@ -27,33 +27,32 @@ class Taken:
 
 
 @dataclass
-class Space:
-    """States in the order in which they were met, and what is known of each by its number.
+class InterpretedGraph:
+    """A state graph whose states are numbered in order of discovery, with annotations keyed by state ID.
 
-    `hidden` counts the steps of a state, by action, that lead beyond the part of the space that was asked for, `cut`
-    those that a bound or a constraint does not allow.
+    `hidden` counts, per state and action, the steps that leave the requested part of the graph. `cut` counts the steps
+    that a bound or a constraint prunes.
     """
 
     states: list[State] = field(default_factory=list)
-    numbers: dict[State, int] = field(default_factory=dict)
+    ids: dict[State, int] = field(default_factory=dict)
     initial: set[int] = field(default_factory=set)
     terminal: set[int] = field(default_factory=set)
     violates: dict[int, tuple[str, ...]] = field(default_factory=dict)
     hidden: dict[int, Counter[str]] = field(default_factory=dict)
     cut: dict[int, int] = field(default_factory=dict)
-    steps: list[Taken] = field(default_factory=list)
+    edges: list[InterpretedEdge] = field(default_factory=list)
     faults: list[tuple[int, Fault]] = field(default_factory=list)
 
     def add(self, state: State) -> int:
-        """The number of a state, a new one if it has none."""
-        number = self.numbers.setdefault(state, len(self.states))
-        if number == len(self.states):
+        state_id = self.ids.setdefault(state, len(self.states))
+        if state_id == len(self.states):
             self.states.append(state)
-        return number
+        return state_id
 
 
-class NativeSearch:
-    """Walks through the states of a model, breadth first."""
+class InterpretedSearch:
+    """A breadth-first search that builds a state graph by running the model's Python methods."""
 
     def __init__(self, model: Model, max_states: int, interrupted: Callable[[], bool]) -> None:
         self.model, self.max_states, self.interrupted = model, max_states, interrupted
@@ -61,91 +60,89 @@ class NativeSearch:
         self.invariants = [prop for prop in declared if prop.kind == "invariant"]
         self.step_invariants = [prop for prop in declared if prop.kind == "step_invariant"]
         self.constraints = model.constraints()
-        self.space = Space()
-        self._known: dict[State, tuple[Transition, ...]] = {}
+        self.graph = InterpretedGraph()
+        self._steps_cache: dict[State, tuple[Transition, ...]] = {}
 
-    def whole(self) -> Space:
-        """All reachable states. Raises UsageError if there are more than `max_states`, KeyboardInterrupt."""
-        self._start(state for state in each_initial_state(self.model) if self._is_allowed(state))
-        self.space.initial = set(range(len(self.space.states)))
-        done = 0
-        while done < len(self.space.states):
-            self._expand(done, grows=True)
-            done += 1
-        return self.space
+    def explore_all(self) -> InterpretedGraph:
+        """Return the graph of all reachable states. Raises UsageError beyond `max_states`, and KeyboardInterrupt."""
+        self._add_states(state for state in iter_initial_states(self.model) if self._passes_constraints(state))
+        self.graph.initial = set(range(len(self.graph.states)))
+        expanded = 0
+        while expanded < len(self.graph.states):
+            self._expand(expanded, discover=True)
+            expanded += 1
+        return self.graph
 
-    def around(self, path: Iterable[State], radius: int) -> Space:
-        """The states of a path, and those that at most `radius` steps from them lead to. Raises as `whole` does."""
-        space, begun = Space(), 0
-        self.space = space
-        self._start(path)
+    def explore_neighborhood(self, path: Iterable[State], radius: int) -> InterpretedGraph:
+        """Return the graph of the states within `radius` steps from `path`. Raises as `explore_all` does."""
+        graph, level_start = InterpretedGraph(), 0
+        self.graph = graph
+        self._add_states(path)
         for _ in range(radius):
-            level = len(space.states)
-            for number in range(begun, level):
-                self._expand(number, grows=True)
-            begun = level
-        # of the last ones only the steps to states that are there
-        for number in range(begun, len(space.states)):
-            self._expand(number, grows=False)
-        space.initial = {space.numbers[state] for state in self.model.initial_states() if state in space.numbers}
-        return space
+            level_end = len(graph.states)
+            for state_id in range(level_start, level_end):
+                self._expand(state_id, discover=True)
+            level_start = level_end
+        # The outermost states get edges only to states that are already in the graph.
+        for state_id in range(level_start, len(graph.states)):
+            self._expand(state_id, discover=False)
+        graph.initial = {graph.ids[state] for state in self.model.initial_states() if state in graph.ids}
+        return graph
 
-    def _start(self, states: Iterable[State]) -> None:
+    def _add_states(self, states: Iterable[State]) -> None:
         for state in states:
-            self._add(state)
+            self._add_state(state)
 
-    def _add(self, state: State) -> int:
-        before = len(self.space.states)
-        number = self.space.add(state)
-        if number == before:
-            if before >= self.max_states:
-                raise TooLargeError(self.max_states)
+    def _add_state(self, state: State) -> int:
+        count = len(self.graph.states)
+        state_id = self.graph.add(state)
+        if state_id == count:
+            if count >= self.max_states:
+                raise TooManyStatesError(self.max_states)
             view = self.model.at(state)
-            broken = tuple(prop.name for prop in self.invariants if not _is_true(prop, view))
-            if broken:
-                self.space.violates[number] = broken
-        return number
+            violated = tuple(prop.name for prop in self.invariants if not _holds(prop, view))
+            if violated:
+                self.graph.violates[state_id] = violated
+        return state_id
 
-    def _is_allowed(self, state: State) -> bool:
-        return all(_is_true(constraint, self.model.at(state)) for constraint in self.constraints)
+    def _passes_constraints(self, state: State) -> bool:
+        return all(_holds(constraint, self.model.at(state)) for constraint in self.constraints)
 
-    def _expand(self, number: int, *, grows: bool) -> None:
-        """List the steps of a state; where the space `grows`, those to new states too."""
+    def _expand(self, state_id: int, *, discover: bool) -> None:
+        """Add the outgoing edges of a state. Edges to new states are added only if `discover` is set."""
         if self.interrupted():
             raise KeyboardInterrupt
-        space, state = self.space, self.space.states[number]
+        graph, state = self.graph, self.graph.states[state_id]
         is_terminal = True
-        # one who finds the surroundings too large asks again for less
-        if state not in self._known:
-            self._known[state] = tuple(self.model.transitions(state))
-        for step in self._known[state]:
+        # Cached because callers retry with a smaller radius when a neighborhood is too large.
+        if state not in self._steps_cache:
+            self._steps_cache[state] = tuple(self.model.transitions(state))
+        for step in self._steps_cache[state]:
             is_terminal = False
             if step.fault is not None:
-                space.faults.append((number, step.fault))
-            elif step.state is None or not self._is_allowed(step.state):
-                space.cut[number] = space.cut.get(number, 0) + 1
-            elif grows or step.state in space.numbers:
-                target = self._add(step.state)
+                graph.faults.append((state_id, step.fault))
+            elif step.state is None or not self._passes_constraints(step.state):
+                graph.cut[state_id] = graph.cut.get(state_id, 0) + 1
+            elif discover or step.state in graph.ids:
+                target = self._add_state(step.state)
                 views = self.model.at(state), self.model.at(step.state)
-                broken = tuple(prop.name for prop in self.step_invariants if not _is_true(prop, *views))
-                space.steps.append(Taken(number, target, step, broken))
+                violated = tuple(prop.name for prop in self.step_invariants if not _holds(prop, *views))
+                graph.edges.append(InterpretedEdge(state_id, target, step, violated))
             else:
-                space.hidden.setdefault(number, Counter())[step.action] += 1
+                graph.hidden.setdefault(state_id, Counter())[step.action] += 1
         if is_terminal:
-            space.terminal.add(number)
+            graph.terminal.add(state_id)
 
 
-class TooLargeError(UsageError):
-    """There are more states than were allowed."""
-
+class TooManyStatesError(UsageError):
     def __init__(self, limit: int) -> None:
         super().__init__(f"there are more than {limit:,} states", hint="choose smaller parameters, or a larger limit")
         self.limit = limit
 
 
-def _is_true(prop: Property, *views: object) -> bool:
-    """True if a property is true; one that fails is not."""
+def _holds(prop: Property, *views: object) -> bool:
+    """Evaluate a property, treating an exception as False."""
     try:
         return bool(prop(*views))
-    except Exception:  # noqa: BLE001 - whatever the model's own text raises, the property does not hold
+    except Exception:  # noqa: BLE001 - model code can raise anything
         return False

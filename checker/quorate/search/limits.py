@@ -1,20 +1,20 @@
-"""Limits of a search, and what happens when one is reached."""
+"""Resource limits of a search, and the exception raised when one is reached."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 from quorate.data.errors import UsageError
-from quorate.data.reasons.inconclusive import LimitReached, TooManyToCount
+from quorate.data.reasons.inconclusive import LimitReached, StateCountOverflow
 from quorate.host.memory import available_memory
 
-MOST_COUNTED = 10**16
-"""The states that one search may stand for: the steps from them are counted in 64 bits."""
+MAX_REPRESENTED_STATES = 10**16
+"""The maximum total size of all orbits in a search, so that the 64-bit step counters cannot overflow."""
 
 
 @dataclass(frozen=True)
 class Limits:
-    """The most distinct states, levels, seconds and bytes a search may take; None is no limit.
+    """Upper bounds on a search's distinct states, depth, time (seconds) and memory (bytes). None means unlimited.
 
     Raises UsageError for a limit that is not positive.
     """
@@ -29,31 +29,27 @@ class Limits:
             if value is not None and value <= 0:
                 raise UsageError(f"{name.replace('_', '-')} must be positive, not {value}")
 
-    def check(self, kept: int, counted: int, seconds: float, memory_bytes: int = 0) -> None:
-        """Raise StopAtLimit if a search has reached one. Where it has `kept` one state for several, `counted` is
-        how many they are."""
-        if self.max_states is not None and kept >= self.max_states:
+    def enforce(self, stored: int, represented: int, seconds: float, memory_bytes: int = 0) -> None:
+        """Raise StopAtLimit if a limit is reached. `represented` is the total orbit size under symmetry reduction."""
+        if self.max_states is not None and stored >= self.max_states:
             raise StopAtLimit(LimitReached("states", self.max_states))
-        if counted > MOST_COUNTED:
-            raise StopAtLimit(TooManyToCount(MOST_COUNTED))
+        if represented > MAX_REPRESENTED_STATES:
+            raise StopAtLimit(StateCountOverflow(MAX_REPRESENTED_STATES))
         if self.max_time is not None and seconds >= self.max_time:
             raise StopAtLimit(LimitReached("time", self.max_time))
         if self.max_memory is not None and memory_bytes > self.max_memory:
             raise StopAtLimit(LimitReached("memory", self.max_memory))
 
 
-def memory_to_use() -> int | None:
-    """Nine tenths of the memory that is free for us, in bytes; None where the system does not say.
-
-    A search that takes more would be ended by the system, without a verdict.
-    """
+def default_memory_limit() -> int | None:
+    """Return 90% of the available bytes (None if unknown), since the OS might kill a search that uses more."""
     available = available_memory()
     return None if available is None else available * 9 // 10
 
 
 class StopAtLimit(Exception):  # noqa: N818 - an outcome of the search, not an error
-    """A limit was reached; `why` says which."""
+    """The exception that ends a search at a limit. `why` identifies the limit."""
 
-    def __init__(self, why: LimitReached | TooManyToCount) -> None:
+    def __init__(self, why: LimitReached | StateCountOverflow) -> None:
         super().__init__(why)
         self.why = why

@@ -1,8 +1,8 @@
-"""Blocks of states that are expanded ahead, by whichever thread is free.
+"""Parallel expansion: idle threads expand blocks of states ahead of the search.
 
-The thread of the search takes the batches in the order of their blocks, and expands a block itself whenever the next
-one is not ready. So there are no more threads than were asked for, and none waits while there is work. Nor does anybody
-wait for the end of a level: a block of the next one is known as soon as all its states are found.
+The search thread consumes batches in block order, and expands a block itself whenever the next batch is not ready. So
+no extra thread is needed, and none idles while there is work. There is no barrier between levels: a block of the next
+level is assigned as soon as all its states have been discovered.
 """
 
 from __future__ import annotations
@@ -11,21 +11,21 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 
-from quorate.codegen.kernel_abi import Finding
-from quorate.search.batches import Batch, Batches, ExpanderThread
+from quorate.codegen.kernel_abi import ExpansionStop
+from quorate.search.batches import Batches, ExpanderThread, SuccessorBatch
 
 
-class _Share:
-    """The work of one thread: the rest of its `block`, and its batches that are `free` or `full`."""
+class _ExpansionWorker:
+    """One thread's scheduling state: the rest of its current `block`, and its `free` and `full` batches."""
 
-    def __init__(self, own: ExpanderThread) -> None:
-        self.own, self.free = own, list(own.spare)
-        self.full = deque[Batch | BaseException]()
-        self.block: Iterator[Batch] | None = None
+    def __init__(self, expander: ExpanderThread) -> None:
+        self.expander, self.free = expander, list(expander.batches)
+        self.full = deque[SuccessorBatch | BaseException]()
+        self.block: Iterator[SuccessorBatch] | None = None
         self.has_ended = False
 
-    def expand(self) -> None:
-        """Fill a batch. What goes wrong is raised where the search comes to it, if it ever does."""
+    def fill_batch(self) -> None:
+        """Fill the next batch. An exception is queued instead, and raised only if the search reaches it."""
         assert self.block is not None
         try:
             batch = next(self.block)
@@ -34,95 +34,95 @@ class _Share:
             self.full.append(error)
             return
         self.block = None if batch.ends_block else self.block
-        self.has_ended = batch.finding != Finding.NONE
+        self.has_ended = batch.finding != ExpansionStop.NONE
         self.full.append(batch)
 
 
-class Ahead:
-    """Expands all states from `first` on in blocks of `size`, level by level. The first of the `threads` is that of the
-    search; the others run from the first batch that is asked for until they `rest`."""
+class ParallelExpander:
+    """A scheduler that assigns blocks of states to threads, level by level from state `first` on. `threads[0]` is the
+    search thread's; the others run from the first request for a batch until `pause`."""
 
-    def __init__(self, threads: Sequence[ExpanderThread], first: int, size: int) -> None:
-        self.own, *self.others = map(_Share, threads)
-        self.size = size
-        self.given = self.level_end = self.found = first
-        """The end of the blocks that were given out, of the level, and of the states that the store has."""
-        self.order = deque[_Share]()
-        """Who has each of the blocks that were given out, and not taken in yet."""
-        self.changed = threading.Condition()
+    def __init__(self, threads: Sequence[ExpanderThread], first: int, block_size: int) -> None:
+        self.main, *self.helpers = map(_ExpansionWorker, threads)
+        self.block_size = block_size
+        self.assigned_end = self.level_end = self.stored_end = first
+        """The ends of the assigned blocks, of the current level and of the stored states, as state IDs."""
+        self.block_owners = deque[_ExpansionWorker]()
+        """The worker of each block that is assigned but not yet consumed, in block order."""
+        self.condition = threading.Condition()
         self.running: list[threading.Thread] = []
-        self.is_resting = False
+        self.is_paused = False
 
-    def batches(self, end: int, found: Callable[[], int]) -> Batches:
-        """The successors of the level that ends there. `found` says how many states the store has."""
+    def expand_level(self, end: int, count_stored: Callable[[], int]) -> Batches:
+        """Yield the successors of the level that ends at state ID `end`, in block order."""
         self.level_end = end
-        self._start()
+        self._start_threads()
         while True:
-            worker, batch = self._next(found())
-            worker.own.taken = batch.counted
+            worker, batch = self._next_batch(count_stored())
+            worker.expander.consumed_counters = batch.counters
             yield batch
             is_last = batch.ends_block and batch.end == end
             if batch.ends_block:
-                self.order.popleft()
-            # the one that was used last is still in the cache
+                self.block_owners.popleft()
+            # Batches are reused LIFO, because the last one is still in the CPU cache.
             worker.free.append(batch)
             if is_last:
                 return
 
-    def _next(self, found: int) -> tuple[_Share, Batch]:
-        """The next batch in order, and whose it is."""
+    def _next_batch(self, stored_end: int) -> tuple[_ExpansionWorker, SuccessorBatch]:
+        """Return the next batch in block order with its worker, expanding on this thread while it is not ready."""
         while True:
-            with self.changed:
-                self.found = found
-                self.changed.notify_all()
-                while not (self.order and self.order[0].full) and not self._has_work(self.own):
-                    self.changed.wait()
-            worker = self.order[0]
+            with self.condition:
+                self.stored_end = stored_end
+                self.condition.notify_all()
+                while not (self.block_owners and self.block_owners[0].full) and not self._assign_work(self.main):
+                    self.condition.wait()
+            worker = self.block_owners[0]
             if worker.full:
                 batch = worker.full.popleft()
                 if isinstance(batch, BaseException):
                     raise batch
                 return worker, batch
-            self.own.expand()
+            self.main.fill_batch()
 
-    def _has_work(self, worker: _Share) -> bool:
-        """True if a worker can fill a batch. It gets the next block if it has none, and that is known."""
+    def _assign_work(self, worker: _ExpansionWorker) -> bool:
+        """Give a worker the next block if it needs one and one is ready. Return True if it can fill a batch."""
         if worker.has_ended or not worker.free:
             return False
         if worker.block is None:
-            end = self.given + self.size
-            if self.given < self.level_end:
+            end = self.assigned_end + self.block_size
+            if self.assigned_end < self.level_end:
                 end = min(end, self.level_end)
-            elif end > self.found:
+            elif end > self.stored_end:
                 return False
-            worker.block = worker.own.expanded(self.given, end, worker.free.pop)
-            self.given = end
-            self.order.append(worker)
+            worker.block = worker.expander.expand(self.assigned_end, end, worker.free.pop)
+            self.assigned_end = end
+            self.block_owners.append(worker)
         return True
 
-    def _work(self, worker: _Share) -> None:
+    def _run_worker(self, worker: _ExpansionWorker) -> None:
         while True:
-            with self.changed:
-                self.changed.notify_all()
-                while not self.is_resting and not self._has_work(worker):
-                    self.changed.wait()
-                if self.is_resting:
+            with self.condition:
+                self.condition.notify_all()
+                while not self.is_paused and not self._assign_work(worker):
+                    self.condition.wait()
+                if self.is_paused:
                     return
-            worker.expand()
+            worker.fill_batch()
 
-    def _start(self) -> None:
+    def _start_threads(self) -> None:
         if not self.running:
-            self.is_resting = False
-            for worker in self.others:
-                thread = threading.Thread(target=self._work, args=(worker,), name="quorate-expander", daemon=True)
+            self.is_paused = False
+            for worker in self.helpers:
+                thread = threading.Thread(target=self._run_worker, args=(worker,), name="quorate-expander", daemon=True)
                 thread.start()
                 self.running.append(thread)
 
-    def rest(self) -> None:
-        """End the other threads, each behind its batch. They go on with the next level."""
-        with self.changed:
-            self.is_resting = True
-            self.changed.notify_all()
+    def pause(self) -> None:
+        """Join the helper threads after their current batch. The next level restarts them."""
+        with self.condition:
+            self.is_paused = True
+            self.condition.notify_all()
         while self.running:
             self.running[-1].join()
             self.running.pop()

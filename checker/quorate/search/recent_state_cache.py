@@ -1,29 +1,28 @@
-"""The states that were found last, which are what most successors repeat."""
+"""A direct-mapped cache of recent successors, which catches most duplicates before they reach the visited set."""
 
 from __future__ import annotations
 
 import ctypes
 
-from quorate.host.memory import zeros
+from quorate.host.memory import zeroed_array
 
-_RECENT_WORDS = 1 << 14
-"""The words of the states that are noted as recent: they are to stay in the cache of a core, beside a batch."""
-
-
-def recent_states(words: int) -> int:
-    """How many states of so many words are noted as recent: a power of two, and not 1. Of one word they are more, since
-    to absorb them is most of the work, and no other thread can help with it."""
-    return 2 * _RECENT_WORDS if words == 1 else 1 << max(2, _RECENT_WORDS // words).bit_length() - 1
+_CACHE_WORDS = 1 << 14
+"""The cache size in words, chosen to fit in a core's CPU cache together with a batch."""
 
 
-class RecentStates:
-    """Where `sift` notes the states that it has left last, to take them out when they come again: those that come later
-    have to be absorbed later, too."""
+def recent_cache_slots(words: int) -> int:
+    """Return the cache size for states of `words` words: a power of two, at least 2. One-word states get more slots,
+    because single-threaded insertion into the visited set dominates their cost."""
+    return 2 * _CACHE_WORDS if words == 1 else 1 << max(2, _CACHE_WORDS // words).bit_length() - 1
+
+
+class RecentStateCache:
+    """The cache of recent states that `filter_duplicates` uses to drop repeats. Batches that share a cache must be
+    inserted into the visited set in the order in which they were filtered."""
 
     def __init__(self, words: int) -> None:
-        self._states = zeros(ctypes.c_uint64, words * recent_states(words))
+        self._states = zeroed_array(ctypes.c_uint64, words * recent_cache_slots(words))
         self.address = ctypes.addressof(self._states)
 
-    def forget(self) -> None:
-        """Begin with none."""
+    def clear(self) -> None:
         ctypes.memset(self.address, 0, ctypes.sizeof(self._states))

@@ -1,11 +1,10 @@
-"""Runs that take certain steps in order: `time_out(s1), ..., become_leader(s1), ...`.
+"""Scenario-constrained search (`--along`), for executions like `time_out(s1), ..., become_leader(s1), ...`.
 
-A model that takes only such runs is a generated subclass (`scenario_model.py`). It has one variable more:
-a number with a bit for each place in the sequence that the run may have come to. So every engine that takes a model can
-be kept to a sequence.
+The restriction is a generated subclass (`scenario_model.py`), so it works with every engine. One extra variable holds
+the set of scenario positions that the execution may have reached, as a bit mask.
 
-Such a model also begins runs that never come to the end of the sequence. Nobody asked about those, so what they show
-has to be looked at again: see `Along.watching` and `Along.is_early`.
+The subclass also has executions that can never complete the scenario. A finding on an incomplete execution must
+therefore be rechecked: see `ScenarioRestriction.watched` and `ScenarioRestriction.is_incomplete`.
 """
 
 from __future__ import annotations
@@ -14,186 +13,190 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.data.errors import ParameterError
-from quorate.data.reasons.inconclusive import StepNotSeen
-from quorate.data.reasons.symmetry import KeptToSequence
-from quorate.data.reasons.trace_notes import RestCanFollow, in_words
-from quorate.data.reasons.vacuous import StepImpossible
+from quorate.data.reasons.inconclusive import ScenarioUnfinished
+from quorate.data.reasons.symmetry import ScenarioMayNameNodes
+from quorate.data.reasons.trace_notes import ScenarioCanContinue, describe_note
+from quorate.data.reasons.vacuous import ScenarioStepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
-from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst
-from quorate.execution.explain_property import Reason, because, explain_property
-from quorate.execution.property_read_set import with_claim
-from quorate.execution.step_patterns import read_steps
+from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
+from quorate.execution.explain_property import Reason, explain_property, with_explanation
+from quorate.execution.property_read_set import with_property_info
+from quorate.execution.step_patterns import parse_step_patterns
 from quorate.language.model import Model
-from quorate.language.parsing.steps import PrintedCall
+from quorate.language.parsing.steps import ParsedCall
 from quorate.language.properties.base import Property
-from quorate.search.scenario_model import ScenarioModel
+from quorate.search.scenario_model import ScenarioModelBuilder
 
-MOST = 60
-"""The most steps of a sequence: a number of the language has a bit for each, and one more."""
+MAX_STEPS = 60
+"""The progress mask is a model integer, and needs one bit per step plus one."""
 
 
 @dataclass(frozen=True)
-class StepSequence:
-    """A sequence of steps, and the places in it, from 0, at which any number of others may come."""
+class ScenarioPattern:
+    """The steps of a scenario, and the zero-based positions (`gaps`) at which any number of other steps may occur."""
 
-    calls: tuple[PrintedCall, ...]
+    calls: tuple[ParsedCall, ...]
     gaps: tuple[int, ...]
 
     @property
-    def texts(self) -> tuple[str, ...]:
-        """The text of each step."""
+    def labels(self) -> tuple[str, ...]:
         return tuple(map(str, self.calls))
 
 
-def _steps(text: str) -> StepSequence:
-    """The steps that a text lists. Raises ParameterError."""
-    items = read_steps(text)
+def _parse_scenario(text: str) -> ScenarioPattern:
+    """Parse a comma-separated list of steps and `...` gaps. Raises ParameterError if it is invalid or too long."""
+    items = parse_step_patterns(text)
     calls = tuple(item for item in items if item is not ...)
-    if len(calls) > MOST:
-        raise ParameterError(f"{len(calls)} steps are too many: {MOST} are the most", hint="write ... for some of them")
-    gaps = (sum(item is not ... for item in items[:place]) for place, item in enumerate(items) if item is ...)
-    return StepSequence(calls, tuple(dict.fromkeys(gaps)))
+    if len(calls) > MAX_STEPS:
+        raise ParameterError(
+            f"{len(calls)} steps are too many: {MAX_STEPS} are the most", hint="write ... for some of them"
+        )
+    gaps = (sum(item is not ... for item in items[:index]) for index, item in enumerate(items) if item is ...)
+    return ScenarioPattern(calls, tuple(dict.fromkeys(gaps)))
 
 
-class Along:
-    """A model kept to a sequence of steps.
+class ScenarioRestriction:
+    """A model restricted to the executions that follow a scenario, with the mapping of results back to the original.
 
-    Arguments are given by position or name, as they are printed; those that are left out match any, and so do fields of
-    a message. A step `...` stands for any number of any steps. The loss of a message is no step.
+    Arguments are positional or named, as printed in traces. Omitted arguments and message fields match anything, and
+    `...` matches any number of steps. Message loss is not a step. Raises ParameterError for an invalid scenario.
 
-    `model` is the subclass, at the same parameters; `taken` has a property for each step: that it has been taken, after
-    those before it. `unfinished` is an invariant if the last one never is. Raises ParameterError for a text that is no
-    sequence of the model's steps.
+    `model` is the generated subclass with the same parameters. `goals` has a reachability property for each prefix of
+    the scenario. The invariant `unfinished` holds if the scenario is never completed.
 
-    With a property that it is `watching`, an invariant or one that asks for a state, the model remembers whether it was
-    violated, or reached, anywhere on the way; `unseen` is an invariant if that is so in no run that takes all steps.
-    `behind` has properties of states and steps that ask the same as those that are `asked`, once all steps are taken.
+    Given a `watched` invariant or reachability property, the model records whether it was ever violated or reached; the
+    invariant `unseen` holds if that happens in no execution that completes the scenario. `end_checks` evaluate the
+    state and step properties in `at_end` once the scenario is complete.
     """
 
     def __init__(
-        self, model: Model, text: str, watching: Property | None = None, asked: Sequence[Property] = ()
+        self, model: Model, text: str, watched: Property | None = None, at_end: Sequence[Property] = ()
     ) -> None:
-        self.original, self.watching = model, watching
-        self.text, self.steps = " ".join(text.split()), _steps(text)
-        self.variable = _unused(model)
-        scenario = ScenarioModel(model, self.steps.calls, self.steps.gaps, self.variable, watching)
-        made = scenario.build(asked)
-        scope, self.place = scenario.module.names, scenario.module.path
-        self.model = made(**model.parameters_in_use)
-        self.taken = [
-            Property("reachable", scope[f"{self.variable}_taken_{k}"]) for k in range(1, len(self.steps.texts) + 1)
+        self.original, self.watched = model, watched
+        self.text, self.pattern = " ".join(text.split()), _parse_scenario(text)
+        self.prefix = _unused_prefix(model)
+        builder = ScenarioModelBuilder(model, self.pattern.calls, self.pattern.gaps, self.prefix, watched)
+        cls = builder.build(at_end)
+        scope, self.source_path = builder.module.names, builder.module.path
+        self.model = cls(**model.parameters_in_use)
+        self.goals = [
+            Property("reachable", scope[f"{self.prefix}_taken_{k}"]) for k in range(1, len(self.pattern.labels) + 1)
         ]
-        self.unfinished = Property("invariant", scope[f"{self.variable}_unfinished"])
-        self.unseen = Property("invariant", scope[f"{self.variable}_unseen"]) if watching is not None else None
-        self.behind = [Property(prop.kind, scope[f"{self.variable}_behind_{k}"]) for k, prop in enumerate(asked)]
-        self.asked = {behind.name: prop for behind, prop in zip(self.behind, asked, strict=True)}
-        # so that they can be asked for by name
-        made.properties = [*type(model).model_properties(), *self.taken, *([self.unseen] if self.unseen else [])]
+        self.unfinished = Property("invariant", scope[f"{self.prefix}_unfinished"])
+        self.unseen = Property("invariant", scope[f"{self.prefix}_unseen"]) if watched is not None else None
+        self.end_checks = [Property(prop.kind, scope[f"{self.prefix}_behind_{k}"]) for k, prop in enumerate(at_end)]
+        self.originals = {check.name: prop for check, prop in zip(self.end_checks, at_end, strict=True)}
+        # Register the generated properties so that a check can select them by name.
+        cls.properties = [*type(model).model_properties(), *self.goals, *([self.unseen] if self.unseen else [])]
 
-    def told(
-        self, result: CheckResult, settled: Mapping[str, PropertyResult] | None = None, names: Sequence[str] = ()
+    def translate_result(
+        self, result: CheckResult, rechecked: Mapping[str, PropertyResult] | None = None, names: Sequence[str] = ()
     ) -> CheckResult:
-        """The result of a check of `model`, with the properties in `taken`, as one of the model that it was made of.
-        What is `settled` was found otherwise, and takes its place among the `names` that were asked about."""
-        ours = [item for item in result.properties if item.name in {prop.name for prop in self.taken}]
-        missed = next((number for number, item in enumerate(ours) if item.witness is None), None)
-        found = {item.name: self._item(item) for item in result.properties if item not in ours}
-        found |= {name: self._bounded(item) for name, item in (settled or {}).items()}
-        others = [found[name] for name in dict.fromkeys((*(name for name in names if name in found), *found))]
-        # the verdict of the search is that of a violation that is settled now, or says how far it came
-        whole = [] if isinstance(result.verdict, Violated) else [self._verdict(result.verdict)]
-        verdict = worst((*(item.verdict for item in others), *whole))
+        """Convert the result of checking `model` and its `goals` into a result for the original model. Entries in
+        `rechecked` override those in `result`, and `names` orders the properties."""
+        goal_results = [item for item in result.properties if item.name in {prop.name for prop in self.goals}]
+        missed = next((index for index, item in enumerate(goal_results) if item.witness is None), None)
+        by_name = {item.name: self._translate_property(item) for item in result.properties if item not in goal_results}
+        by_name |= {name: self._mark_bounded(item) for name, item in (rechecked or {}).items()}
+        reported = [by_name[name] for name in dict.fromkeys((*(name for name in names if name in by_name), *by_name))]
+        # A violation counts only through its property's result. Any other verdict describes the search as a whole.
+        overall = [] if isinstance(result.verdict, Violated) else [self._translate_verdict(result.verdict)]
+        verdict = worst_verdict((*(item.verdict for item in reported), *overall))
         if missed is not None and not isinstance(verdict, Violated):
-            step = missed + 1, self.steps.texts[missed]
+            step = missed + 1, self.pattern.labels[missed]
             if isinstance(verdict, Inconclusive):
-                verdict = Inconclusive(StepNotSeen(verdict.why, *step))
+                verdict = Inconclusive(ScenarioUnfinished(verdict.why, *step))
             else:
-                verdict = Vacuous(StepImpossible(*step))
+                verdict = Vacuous(ScenarioStepImpossible(*step))
         return replace(
             result,
             verdict=verdict,
-            properties=PropertyResults(others),
-            cuts=self._cuts(result.cuts),
-            coverage=tuple(point for point in result.coverage if point.span.path != self.place),
-            growth=tuple(growth for growth in result.growth if growth.variable != self.variable),
-            unchanged=tuple(name for name in result.unchanged if name != self.variable),
+            properties=PropertyResults(reported),
+            cuts=self._translate_cuts(result.cuts),
+            coverage=tuple(point for point in result.coverage if point.span.path != self.source_path),
+            growth=tuple(growth for growth in result.growth if growth.variable != self.prefix),
+            unchanged=tuple(name for name in result.unchanged if name != self.prefix),
             suspicions=(),
-            symmetry=None if result.symmetry is None else replace(result.symmetry, why_not=KeptToSequence()),
+            symmetry=None if result.symmetry is None else replace(result.symmetry, why_not=ScenarioMayNameNodes()),
             along=self.text,
         )
 
-    def _cuts(self, cuts: Sequence[Cut]) -> tuple[Cut, ...]:
-        """The bounds that limited the search; that it was kept to the sequence is always one."""
-        off = sum(cut.count for cut in cuts if cut.span is not None and cut.span.path == self.place)
-        others = (cut for cut in cuts if cut.span is None or cut.span.path != self.place)
-        return Cut(self.text, off), *others
+    def _translate_cuts(self, cuts: Sequence[Cut]) -> tuple[Cut, ...]:
+        """Return the bounds that pruned the search, starting with the scenario itself, which always counts as one."""
+        pruned = sum(cut.count for cut in cuts if cut.span is not None and cut.span.path == self.source_path)
+        others = (cut for cut in cuts if cut.span is None or cut.span.path != self.source_path)
+        return Cut(self.text, pruned), *others
 
-    def _item(self, item: PropertyResult) -> PropertyResult:
-        prop = self.asked.get(item.name)
+    def _translate_property(self, item: PropertyResult) -> PropertyResult:
+        prop = self.originals.get(item.name)
         verdict, witness = item.verdict, item.witness
         if prop is not None:
             item = replace(item, name=prop.name, doc=prop.doc)
             if isinstance(verdict, Violated) and verdict.trace.fault is None:
-                shown = self.up_to(verdict.trace, prop)
-                return replace(item, verdict=Violated(shown))
+                trace = self.truncate_trace(verdict.trace, prop)
+                return replace(item, verdict=Violated(trace))
             if witness is not None:
-                return replace(item, witness=self.up_to(witness, prop))
+                return replace(item, witness=self.truncate_trace(witness, prop))
         return replace(
             item,
-            verdict=self._verdict(verdict) if item.kind != "reachable" else verdict,
-            witness=None if witness is None else self.trace(witness),
+            verdict=self._translate_verdict(verdict) if item.kind != "reachable" else verdict,
+            witness=None if witness is None else self.strip_trace(witness),
         )
 
-    def _bounded(self, item: PropertyResult) -> PropertyResult:
-        """A result as one of the runs that take all steps."""
+    def _mark_bounded(self, item: PropertyResult) -> PropertyResult:
+        """Weaken `Holds` to `HoldsWithinBounds`, since only executions that complete the scenario were checked."""
         holds = isinstance(item.verdict, Holds) and item.kind != "reachable"
-        return replace(item, verdict=HoldsWithinBounds(self._cuts(()))) if holds else item
+        return replace(item, verdict=HoldsWithinBounds(self._translate_cuts(()))) if holds else item
 
-    def _verdict(self, verdict: Verdict) -> Verdict:
+    def _translate_verdict(self, verdict: Verdict) -> Verdict:
         match verdict:
             case Holds():
-                return HoldsWithinBounds(self._cuts(()))
+                return HoldsWithinBounds(self._translate_cuts(()))
             case HoldsWithinBounds(cuts):
-                return HoldsWithinBounds(self._cuts(cuts))
+                return HoldsWithinBounds(self._translate_cuts(cuts))
             case Violated(trace):
-                return Violated(self.trace(trace))
+                return Violated(self.strip_trace(trace))
         return verdict
 
-    def trace(self, trace: Trace) -> Trace:
-        """The trace without the variables that the model does not have."""
-        ours = (self.variable, f"{self.variable}_met")
+    def strip_trace(self, trace: Trace) -> Trace:
+        """Return the trace without the generated bookkeeping variables."""
+        generated = (self.prefix, f"{self.prefix}_met")
         steps = (
-            replace(step, state={name: value for name, value in step.state.items() if name not in ours})
+            replace(step, state={name: value for name, value in step.state.items() if name not in generated})
             for step in trace.steps
         )
         return replace(trace, steps=tuple(steps))
 
-    def up_to(self, trace: Trace, prop: Property) -> Trace:
-        """What a trace of `model` shows of a property: it ends where that fails, or comes true."""
-        told, model = self.trace(trace), self.original
-        views = [model.at(model.state_from_data(step.state)) for step in told.steps]
+    def truncate_trace(self, trace: Trace, prop: Property) -> Trace:
+        """Return the prefix of a trace of `model` that ends where `prop` is violated or, for a goal, reached."""
+        full, model = self.strip_trace(trace), self.original
+        views = [model.at(model.state_from_data(step.state)) for step in full.steps]
         if prop.kind == "step_invariant":
             last, deciding = len(views) - 1, views[-2:]
         else:
             wanted = prop.kind == "reachable"
-            last = next(number for number, view in enumerate(views) if bool(prop(view)) == wanted)
+            last = next(index for index, view in enumerate(views) if bool(prop(view)) == wanted)
             deciding = [views[last]]
         reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
-        shown = replace(told, kind=prop.kind, property=prop.name, steps=told.steps[: last + 1], decided_by=())
-        shown = with_claim(because(shown, reason), model)
-        return shown if last + 1 == len(told) else replace(shown, reasons=(*shown.reasons, in_words(RestCanFollow())))
+        short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1], decided_by=())
+        short = with_property_info(with_explanation(short, reason), model)
+        return (
+            short
+            if last + 1 == len(full)
+            else replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))
+        )
 
-    def is_early(self, trace: Trace) -> bool:
-        """True if the sequence is not complete at the end of a trace of `model`: perhaps it never will be."""
-        return bool(trace.steps[-1].state[self.variable] < 2 ** len(self.steps.texts))
+    def is_incomplete(self, trace: Trace) -> bool:
+        """Return True if a trace of `model` ends before the scenario is complete, which it may never be."""
+        return bool(trace.steps[-1].state[self.prefix] < 2 ** len(self.pattern.labels))
 
 
-def _unused(model: Model) -> str:
-    """`along`, or a name like it, with which no name of the model begins: not even that of an argument."""
+def _unused_prefix(model: Model) -> str:
+    """Return `along`, with underscores appended until it is a prefix of no name in the model, including arguments."""
     taken = {*dir(type(model)), *model.variables, *(prop.name for prop in model.model_properties())}
     taken.update(name for action in model.actions for name in action.body.__code__.co_varnames)
     name = "along"
-    while any(one.startswith(name) for one in taken):
+    while any(other.startswith(name) for other in taken):
         name += "_"
     return name

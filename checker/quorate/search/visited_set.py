@@ -1,4 +1,4 @@
-"""The states found so far: one growing array that is visited set, queue and trace at once."""
+"""The visited set: an append-only array of states with a hash index. It also serves as BFS queue and search tree."""
 
 from __future__ import annotations
 
@@ -8,193 +8,191 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, Protocol, Self
 
-from quorate.codegen.kernel import emitter_digest
-from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.codegen.kernel import codegen_digest
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.data.errors import QuorateError
-from quorate.host.memory import HUGE_PAGE, Memory, reservable_memory
+from quorate.host.memory import HUGE_PAGE, ReservedMemory, reservable_memory
 
-# An id takes 32 bits, and so does the position in the index, of which a quarter stays empty.
+# State IDs and slot positions are 32 bits wide, and a quarter of the slots stay empty.
 MAX_STATES = 3 * 2**30
 
-# The share of the index's slots that may be taken before it doubles.
+# The load factor at which the hash index grows.
 _LOAD_NUMERATOR, _LOAD_DENOMINATOR = 3, 4
-_SLOT = 4  # bytes
+_SLOT_BYTES = 4
 _INITIAL_SHIFT = 18  # 2**14 slots, 64 KiB
 _LARGE_SHIFT = 32 - 23
-"""Beyond 2**23 slots the index doubles. Before that it grows fourfold, and is made anew half as often."""
-_LEAST_CAPACITY = 1 << 16  # states; below it there is no point in trying
-ENTERED = 1 << 18
-"""How many states a thread enters into a new index at a time."""
-_FIRST_PAGES = 1 << 18
-"""The bytes of states that get no huge page: to clear one takes longer than a small search."""
+"""The index doubles once it exceeds 2**23 slots. Until then it quadruples, which halves the number of rehashes."""
+_MIN_CAPACITY = 1 << 16  # in states; a smaller reservation is not worth trying
+REHASH_CHUNK = 1 << 18
+"""The number of states that a thread inserts into a new index per task."""
+_SMALL_PAGE_BYTES = 1 << 18
+"""The length of the array prefix that avoids huge pages, since zeroing one takes longer than a small search."""
 
 _I64 = ctypes.c_int64
 _ADDRESS = ctypes.c_void_p
-SIFT_ARGUMENTS = [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _ADDRESS]
-_ABSORB_ARGUMENTS = [*[_ADDRESS] * 3, _I64, _ADDRESS, _I64, *[_ADDRESS] * 3, _I64]
+FILTER_ARGTYPES = [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _ADDRESS]
+_INSERT_ARGTYPES = [*[_ADDRESS] * 3, _I64, _ADDRESS, _I64, *[_ADDRESS] * 3, _I64]
 
 
-class Code(Protocol):
-    """Compiled code that holds the functions of `quorate.search.visited_set_codegen` for the words of the store."""
+class VisitedSetCode(Protocol):
+    """A compiled module with the functions of `visited_set_codegen` for one state width."""
 
     def function(self, name: str, result: type | None, arguments: Sequence[type]) -> Callable[..., Any]:
-        """The exported function `name` as a callable with ctypes `result` and `arguments`."""
+        """Return the exported function `name` as a callable with the given ctypes signature."""
         ...
 
 
-class VisitedStates:
-    """Packed states in the order in which they were found, each with the id of its parent, and an index over them.
+class VisitedSet:
+    """Packed states in order of discovery, each with its parent's ID, and a hash index over them.
 
-    An id is a state's position, 0 .. count - 1. States and parents never move, so their addresses stay valid until
-    `close`; the index moves when it grows. States are `words` u64 each, parents u32.
+    A state's ID is its position, 0 .. count - 1. A state is `words` u64 and a parent is a u32. Neither ever moves, so
+    their addresses stay valid until `close`. The index moves when it grows.
     """
 
-    def __init__(self, code: Code, words: int, *, capacity: int | None = None) -> None:
-        """An empty store for states of `words` u64.
+    def __init__(self, code: VisitedSetCode, words: int, *, capacity: int | None = None) -> None:
+        """Create an empty set for states of `words` u64.
 
-        `capacity` in states is address space only; by default what the machine's memory could hold. Raises MemoryError
-        when the system gives no address space at all.
+        `capacity`, in states, only reserves address space, and defaults to what physical memory could hold. Raises
+        MemoryError if no address space can be reserved.
         """
         self.words = words
-        self._sift = code.function("sift", _I64, SIFT_ARGUMENTS)
-        self._absorb = code.function("absorb", _I64, _ABSORB_ARGUMENTS)
-        self._enter = code.function("enter", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
+        self._filter = code.function("sift", _I64, FILTER_ARGTYPES)
+        self._insert = code.function("absorb", _I64, _INSERT_ARGTYPES)
+        self._rehash = code.function("enter", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
         self._lookup = code.function("lookup", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
-        self._variation = code.function("variation", None, [_ADDRESS, _I64, _ADDRESS])
+        self._varying_bits = code.function("variation", None, [_ADDRESS, _I64, _ADDRESS])
         self._count = ctypes.c_int64(0)
         self._shift = _INITIAL_SHIFT
         self._index = _new_index(self._shift)
         self.capacity, self._states, self._parents = _reserve(words, capacity or reservable_memory() // (8 * words + 4))
-        self._state_words = self._states.words("Q")
-        self._parent_words = self._parents.words("I")
+        self._state_words = self._states.view("Q")
+        self._parent_words = self._parents.view("I")
 
     @property
     def count(self) -> int:
-        """The number of states."""
         return self._count.value
 
     @property
     def states_address(self) -> int:
-        """The address of state 0; state i lies `8 * words * i` bytes further."""
+        """The address of state 0. State i is at byte offset `8 * words * i`."""
         return self._states.address
 
-    def address(self, number: int) -> int:
-        """The address of state `number`."""
-        return self._states.address + 8 * self.words * number
+    def address(self, state_id: int) -> int:
+        return self._states.address + 8 * self.words * state_id
 
     @property
     def parents_address(self) -> int:
-        """The address of the u32 parent of state 0."""
+        """The address of the u32 array of parent IDs."""
         return self._parents.address
 
     @property
-    def index(self) -> tuple[int, int]:
-        """The address of the index, and its shift, until the next `grow`."""
+    def hash_index(self) -> tuple[int, int]:
+        """The address and shift of the hash index, valid until the next `grow`."""
         return self._index.address, self._shift
 
     @property
     def memory_bytes(self) -> int:
-        """The memory taken by states, parents and index, whole pages counted."""
-        return self._bytes_of_states() + self._index.size
+        """The memory used by the states, parents and index, rounded up to whole pages."""
+        return self._array_bytes() + self._index.size
 
-    def bytes_if_index_grows(self) -> int:
-        """The peak of `memory_bytes` during the next `grow`."""
-        return self._bytes_of_states() + (_SLOT << (32 - self._next_shift))
+    def bytes_after_grow(self) -> int:
+        """Return the peak of `memory_bytes` during the next `grow`."""
+        return self._array_bytes() + (_SLOT_BYTES << (32 - self._next_shift))
 
     @property
     def _next_shift(self) -> int:
         return self._shift - (2 if self._shift >= _LARGE_SHIFT else 1)
 
-    def sift(self, successors: int, origins: int, filled: int, tags: int, recent: int) -> int:
-        """Prepare `filled` states at address `successors` for `absorb`; on any thread, for it looks at nothing else.
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
+        """Drop most duplicates among `count` states at `successors`, in place, and return how many remain.
 
-        Most of those that repeat one before are taken out, with their `origins` (see `absorb`), and at address `tags`
-        a u32 is written for each that is left. Returns how many those are. `recent` is the address of a `RecentStates`.
+        `origins` is compacted likewise, and `hashes` receives a u32 per remaining state, ready for `insert`. `recent`
+        is the address of a `RecentStateCache`. Any thread may call this, since it does not access the set.
         """
-        kept: int = self._sift(successors, origins, filled, tags, recent)
-        return kept
+        remaining: int = self._filter(successors, origins, count, hashes, recent)
+        return remaining
 
-    def absorb(self, successors: int, origins: int, tags: int, pending: int) -> int:
-        """Add those of the `pending` states at address `successors` that are new, in their order.
+    def insert(self, successors: int, origins: int, hashes: int, count: int) -> int:
+        """Append the new states among `count` states at address `successors`, in order.
 
-        `origins` is the address of one u64 for each: the parent's id, and from bit 32 the number of the action; `tags`
-        is what `sift` wrote. Returns how many were dealt with: less than `pending` when there is no room for the next;
-        then `grow`, and call again for the rest. Raises MemoryError if the system cannot commit memory for them.
+        `origins` points to a u64 per state: the parent's ID, with the action index from bit 32. `hashes` comes from
+        `filter_duplicates`. Return the number of states processed. If that is less than `count`, the set is full: call
+        `grow` and insert the rest. Raises MemoryError if memory cannot be committed.
         """
-        # one spare state, for vector loads that read past the last
-        needed = self._count.value + pending + 1
+        # Commit one spare state, because vector loads read past the last one.
+        needed = self._count.value + count + 1
         self._states.commit(8 * self.words * needed)
         self._parents.commit(4 * needed)
-        consumed: int = self._absorb(
+        consumed: int = self._insert(
             self._states.address,
             self._parents.address,
             self._index.address,
             self._shift,
             ctypes.byref(self._count),
-            self._limit(),
+            self._max_count(),
             successors,
             origins,
-            tags,
-            pending,
+            hashes,
+            count,
         )
         return consumed
 
     def grow(self, threads: int = 1) -> None:
-        """Enlarge the index, with some `threads` if it is large. Raises MemoryError when memory or address space is
-        out, QuorateError at `MAX_STATES`."""
+        """Enlarge the hash index and rehash all states, in parallel if there are many. Raises MemoryError if memory or
+        address space runs out, and QuorateError at `MAX_STATES`."""
         if self.count >= MAX_STATES:
             raise QuorateError(f"one search keeps at most {MAX_STATES:,} states", hint="lower a parameter or a bound")
         if self.count >= self.capacity:
             raise MemoryError(f"the states do not fit into the {self._states.size:,} bytes the system gave for them")
         larger = _new_index(self._next_shift)
-        # the states say all that the new index needs
+        # The new index is rebuilt from the states alone, so the old one can be freed first.
         self._index.close()
         self._index, self._shift = larger, self._next_shift
 
-        def enter(first: int) -> None:
-            self._enter(self._states.address, first, min(first + ENTERED, self.count), larger.address, self._shift)
+        def rehash_chunk(i: int) -> None:
+            self._rehash(self._states.address, i, min(i + REHASH_CHUNK, self.count), larger.address, self._shift)
 
-        firsts = range(0, self.count, ENTERED)
-        if threads == 1 or len(firsts) == 1:
-            for first in firsts:
-                enter(first)
+        starts = range(0, self.count, REHASH_CHUNK)
+        if threads == 1 or len(starts) == 1:
+            for first in starts:
+                rehash_chunk(first)
             return
-        # a small check ought not to wait for its import
+        # Imported lazily to keep small checks fast.
         from concurrent.futures import ThreadPoolExecutor
 
         with ThreadPoolExecutor(threads, "quorate-index") as pool:
-            list(pool.map(enter, firsts))
+            list(pool.map(rehash_chunk, starts))
 
     def find(self, state: Sequence[int]) -> int:
-        """The id of a state given as its words, or -1 when it has not been seen."""
-        wanted = (ctypes.c_uint64 * self.words)(*state)
-        found: int = self._lookup(self._states.address, self._index.address, self._shift, wanted)
-        return found
+        """Return the ID of a packed state, or -1 if it is not in the set."""
+        key = (ctypes.c_uint64 * self.words)(*state)
+        state_id: int = self._lookup(self._states.address, self._index.address, self._shift, key)
+        return state_id
 
-    def variation(self, most: int | None = None) -> tuple[int, ...]:
-        """The words of a state with each bit set that is not the same in all states, or in the first `most`."""
+    def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
+        """Return a mask, as state words, of the bits that differ among all states, or among the first `limit`."""
         bits = (ctypes.c_uint64 * self.words)()
         if self.count:
-            self._variation(self._states.address, min(self.count, most or self.count), bits)
+            self._varying_bits(self._states.address, min(self.count, limit or self.count), bits)
         return tuple(bits)
 
-    def state(self, number: int) -> tuple[int, ...]:
-        """The words of the state with id `number`. Raises IndexError when there is none."""
-        start = self._checked(number) * self.words
+    def state(self, state_id: int) -> tuple[int, ...]:
+        """Return the packed state with this ID. Raises IndexError if there is none."""
+        start = self._validate_id(state_id) * self.words
         return tuple(self._state_words[start : start + self.words])
 
-    def parent(self, number: int) -> int:
-        """The id of the state from which state `number` was first reached; an initial state has what it was given."""
-        return self._parent_words[self._checked(number)]
+    def parent(self, state_id: int) -> int:
+        """Return the ID of the state's BFS parent. For an initial state, return the marker it was inserted with."""
+        return self._parent_words[self._validate_id(state_id)]
 
-    def go_along(self) -> None:
-        """Have copies of this process see the states, too, as they are when it is copied."""
+    def inherit_on_fork(self) -> None:
+        """Let forked child processes inherit the set, as it is at the time of the fork."""
         for memory in (self._states, self._parents, self._index):
-            memory.go_along()
+            memory.inherit_on_fork()
 
     def close(self) -> None:
-        """Give all memory back; the store cannot be used any more."""
+        """Free all memory. The set cannot be used afterwards."""
         self._state_words.release()
         self._parent_words.release()
         for memory in (self._states, self._parents, self._index):
@@ -206,59 +204,59 @@ class VisitedStates:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _limit(self) -> int:
-        return min(self._index.size // _SLOT * _LOAD_NUMERATOR // _LOAD_DENOMINATOR, self.capacity)
+    def _max_count(self) -> int:
+        return min(self._index.size // _SLOT_BYTES * _LOAD_NUMERATOR // _LOAD_DENOMINATOR, self.capacity)
 
-    def _bytes_of_states(self) -> int:
+    def _array_bytes(self) -> int:
         return sum(-(-used // HUGE_PAGE) * HUGE_PAGE for used in (8 * self.words * self.count, 4 * self.count))
 
-    def _checked(self, number: int) -> int:
-        if not 0 <= number < self.count:
-            raise IndexError(f"no state {number}; there are {self.count}")
-        return number
+    def _validate_id(self, state_id: int) -> int:
+        if not 0 <= state_id < self.count:
+            raise IndexError(f"no state {state_id}; there are {self.count}")
+        return state_id
 
 
-def memory_for(words: int, count: int) -> int:
-    """The most memory that a store takes while it gets `count` states of `words` words."""
+def estimate_memory(words: int, count: int) -> int:
+    """Estimate the peak memory, in bytes, of a visited set with `count` states of `words` words."""
     slots = 1 << (32 - _INITIAL_SHIFT)
     while slots * _LOAD_NUMERATOR // _LOAD_DENOMINATOR <= count:
         slots *= 2
-    return (8 * words + 4) * count + _SLOT * slots + 2 * HUGE_PAGE
+    return (8 * words + 4) * count + _SLOT_BYTES * slots + 2 * HUGE_PAGE
 
 
-def _new_index(shift: int) -> Memory:
-    index = Memory(_SLOT << (32 - shift))
+def _new_index(shift: int) -> ReservedMemory:
+    index = ReservedMemory(_SLOT_BYTES << (32 - shift))
     index.commit(index.size)
     return index
 
 
-def _reserve(words: int, capacity: int) -> tuple[int, Memory, Memory]:
-    """Address space for states and parents: for `capacity` states, or less where the system limits it."""
+def _reserve(words: int, capacity: int) -> tuple[int, ReservedMemory, ReservedMemory]:
+    """Reserve address space for `capacity` states and parents, halving the capacity until the system grants it."""
     capacity = min(capacity, MAX_STATES)
     while True:
         try:
-            states = Memory(8 * words * capacity, _FIRST_PAGES)
+            states = ReservedMemory(8 * words * capacity, _SMALL_PAGE_BYTES)
             try:
-                return capacity, states, Memory(4 * capacity, _FIRST_PAGES)
+                return capacity, states, ReservedMemory(4 * capacity, _SMALL_PAGE_BYTES)
             except MemoryError:
                 states.close()
                 raise
         except MemoryError:
-            if capacity <= _LEAST_CAPACITY:
+            if capacity <= _MIN_CAPACITY:
                 raise
-            capacity = max(_LEAST_CAPACITY, capacity // 2)
+            capacity = max(_MIN_CAPACITY, capacity // 2)
 
 
 @functools.cache
-def build_search(words: int, cache_dir: Path | None) -> Compiled:
-    """The functions of the module `visited_code` for states of `words` words, or load them from the cache. All models
-    of that width share them, so they are always optimised."""
+def compile_visited_set(words: int, cache_dir: Path | None) -> CompiledModule:
+    """Compile the visited set's functions for states of `words` words, or load them from the cache. All models of that
+    width share the code, so it is always optimized."""
 
     def emit() -> Module:
-        from quorate.search.visited_set_codegen import emit_search
+        from quorate.search.visited_set_codegen import emit_visited_set
 
         module = Module()
-        emit_search(module, words)
+        emit_visited_set(module, words)
         return module
 
-    return compile_module(emit, f"{emitter_digest('search')}\nsearch {words}", cache_dir)
+    return compile_module(emit, f"{codegen_digest('search')}\nsearch {words}", cache_dir)

@@ -1,185 +1,180 @@
-"""The inner loops of the search, emitted as LLVM for states of a fixed number of 64-bit words.
+"""LLVM code generation for the visited set's hash function and hash table, specialized to a state width.
 
-The visited set is an open-addressing index over the state store. The upper k bits of a state's hash (its *tag*) say
-which of the 2**k slots is its home. A slot is one u32: the lower k bits hold the state's id plus one, the others the
-rest of its tag; zero is an empty slot. Where the home is taken, the other slots of the same cache line come next, and
-then the next line. A tag that matches proves nothing: the full states are compared, always.
+The index is an open-addressing table over the state array. The top k bits of a state's 32-bit hash select its home
+among 2**k slots. A slot is a u32: the low k bits hold the state's ID plus one, the high bits hold the rest of the hash,
+and zero means empty. Probing tries the other slots of the home's cache line, then the next line. Full states are always
+compared, so a hash collision cannot lose a state.
 """
 
 from __future__ import annotations
 
-from quorate.codegen.llvm.builder import Builder, MutableLocal, begin_function
+from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, Module, Value, boolean, i64
-from quorate.codegen.llvm.vectors import copy_twice
-from quorate.codegen.property_memo import cell_of, multiplier
-from quorate.search.recent_state_cache import recent_states
+from quorate.codegen.llvm.vectors import copy_and_compare
+from quorate.codegen.property_memo import emit_table_hash, hash_multiplier
+from quorate.search.recent_state_cache import recent_cache_slots
 
-# How many successors ahead a line of the index is asked for, and how many ahead the state it points to.
+# Prefetch distances, in successors, for an index cache line and for the state that it points to.
 INDEX_AHEAD = 32
 STATE_AHEAD = 12
-# The same for states that all go into a new index; a power of two.
-ENTER_AHEAD = 128
-# Slots in a cache line of the index.
-LINE = 16
+# The prefetch distance while rehashing. It must be a power of two.
+REHASH_AHEAD = 128
+SLOTS_PER_CACHE_LINE = 16
 
 
-def emit_search(module: Module, words: int) -> None:
-    """Add `sift`, `absorb`, `enter`, `lookup` and `variation`, for states of `words` 64-bit words, to a module.
+def emit_visited_set(module: Module, words: int) -> None:
+    """Add the visited set's five functions to a module, for states of `words` 64-bit words.
 
-    Arrays are plain memory: states are `words` u64 each, parents u32, the index u32 slots. The index has
-    2**(32 - shift) slots and must always keep one empty.
+    States are arrays of `words` u64; parents, hashes (`tags`) and index slots are u32. The index has 2**(32 - shift)
+    slots, at least one of which must stay empty.
 
-    `sift(successors, origins, filled, tags, recent) -> kept`
-        takes most of those out of `filled` states at `successors`, with their origins, that repeat one before, in this
-        call or in earlier ones with the same `recent`, and writes the tags, u32, of those that are left. `recent` is an
-        array of `recent_states(words)` states, all zero at first.
+    `sift(successors, origins, filled, tags, recent) -> remaining`
+        Drops most duplicates among `filled` successors, with their origins, and writes the hashes of the rest. `recent`
+        caches `recent_cache_slots(words)` states across calls, and starts zeroed.
     `absorb(store, parents, index, shift, count, limit, successors, origins, tags, pending) -> consumed`
-        adds those of `pending` states at `successors` that are new, in order. An origin is a u64 with the parent's id
-        in its lower half. `count` points to the number of states, `limit` is what it may reach; it stops early there.
+        Inserts the new states among `pending` successors, in order. An origin is a u64 with the parent's ID in its low
+        half. `count` points to the number of states; insertion stops early when that reaches `limit`.
     `enter(store, first, end, index, shift)`
-        enters the states `first` .. `end` - 1 into an index that has none of them; other threads may enter others.
+        Rehashes the states `first` .. `end` - 1 into an index that lacks them. Disjoint ranges may run concurrently.
     `lookup(store, index, shift, state) -> id`
-        the id of a state, or -1.
+        Returns the ID of a state, or -1.
     `variation(store, count, bits)`
-        sets in `bits`, a state's words, each bit that is not the same in all of `count` states.
+        Writes to `bits` a mask of the state bits that differ among the first `count` states.
     """
-    _emit_sift(module, words)
-    _emit_absorb(module, words)
-    _emit_enter(module, words)
+    _emit_duplicate_filter(module, words)
+    _emit_insert(module, words)
+    _emit_rehash(module, words)
     _emit_lookup(module, words)
-    _emit_variation(module, words)
+    _emit_varying_bits(module, words)
 
 
-def tag_of(b: Builder, state: list[Value]) -> Value:
-    """The hash of a state, 32 bits in an i64. A bit of any word reaches every bit of it. No word waits for another, so
-    that LLVM can make vector instructions of a loop over many states."""
+def emit_state_hash(b: LLVMBuilder, state: list[Value]) -> Value:
+    """Emit the 32-bit hash of a state, as an i64. Every input bit can affect every output bit, and words are mixed
+    independently so that LLVM can vectorize a loop over states."""
     total = i64(0)
-    for number, word in enumerate(state):
-        # the shift carries high bits down, so that the multiplication spreads them too
-        total = b.add(total, b.mul(b.xor(word, b.lshr(word, i64(31))), multiplier(number)))
-    return b.lshr(b.mul(b.xor(total, b.lshr(total, i64(32))), multiplier(len(state))), i64(32))
+    for i, word in enumerate(state):
+        # The xorshift folds the high bits down, so that the multiplication spreads them too.
+        total = b.add(total, b.mul(b.xor(word, b.lshr(word, i64(31))), hash_multiplier(i)))
+    return b.lshr(b.mul(b.xor(total, b.lshr(total, i64(32))), hash_multiplier(len(state))), i64(32))
 
 
-def load_state(b: Builder, base: Value, position: Value, words: int) -> list[Value]:
-    """Emit the reading of the state at a position of an array: its words."""
-    start = b.at(base, b.mul(position, i64(words)))
+def load_state(b: LLVMBuilder, base: Value, position: Value, words: int) -> list[Value]:
+    start = b.gep(base, b.mul(position, i64(words)))
     return [b.load_at(start, word) for word in range(words)]
 
 
-def store_state(b: Builder, base: Value, position: Value, state: list[Value]) -> None:
-    """Emit the writing of a state to a position of an array."""
-    start = b.at(base, b.mul(position, i64(len(state))))
+def store_state(b: LLVMBuilder, base: Value, position: Value, state: list[Value]) -> None:
+    start = b.gep(base, b.mul(position, i64(len(state))))
     for word, value in enumerate(state):
         b.store_at(start, word, value)
 
 
-def equal_states(b: Builder, left: list[Value], right: list[Value]) -> Value:
-    """Emit the comparison of two states."""
-    different = i64(0)
-    for one, other in zip(left, right, strict=True):
-        different = b.or_(different, b.xor(one, other))
-    return b.icmp_unsigned("==", different, i64(0))
+def emit_states_equal(b: LLVMBuilder, left: list[Value], right: list[Value]) -> Value:
+    difference = i64(0)
+    for x, y in zip(left, right, strict=True):
+        difference = b.or_(difference, b.xor(x, y))
+    return b.icmp_unsigned("==", difference, i64(0))
 
 
-class IndexEmitter:
-    """Emits the access to an index."""
+class HashIndexEmitter:
+    """An emitter of slot addressing, encoding and decoding for the visited set's hash index."""
 
-    def __init__(self, b: Builder, address: Value, shift: Value) -> None:
+    def __init__(self, b: LLVMBuilder, address: Value, shift: Value) -> None:
         self.b, self.address, self.shift = b, address, shift
         self.bits = b.sub(i64(32), shift)
         self.mask = b.sub(b.shl(i64(1), self.bits), i64(1))
 
-    def home(self, tag: Value) -> Value:
-        """The address of the slot in which a tag is at home."""
-        return self.b.at(self.address, self.b.lshr(tag, self.shift), I32)
+    def home_address(self, state_hash: Value) -> Value:
+        return self.b.gep(self.address, self.b.lshr(state_hash, self.shift), I32)
 
-    def slot(self, position: Value) -> Value:
-        """The content of a slot."""
+    def load_slot(self, position: Value) -> Value:
         return self.b.zext(self.b.load_at(self.address, position, I32), I64)
 
-    def content(self, tag: Value, number: Value) -> Value:
-        """The content of the slot of a state with this tag; `number` is its id plus one."""
-        return self.b.trunc(self.b.or_(self._rest(tag), number), I32)
+    def encode_slot(self, state_hash: Value, entry: Value) -> Value:
+        """Emit the slot value for a state, where `entry` is its ID plus one."""
+        return self.b.trunc(self.b.or_(self._stored_hash_bits(state_hash), entry), I32)
 
-    def number(self, slot: Value, tag: Value) -> tuple[Value, Value]:
-        """The id plus one in the content of a slot, and whether that has this tag."""
-        number = self.b.xor(slot, self._rest(tag))
-        return number, self.b.icmp_unsigned("<=", number, self.mask)
+    def decode_slot(self, slot: Value, state_hash: Value) -> tuple[Value, Value]:
+        """Emit a slot's entry (state ID plus one), and a flag that is true if its hash bits match `state_hash`."""
+        entry = self.b.xor(slot, self._stored_hash_bits(state_hash))
+        return entry, self.b.icmp_unsigned("<=", entry, self.mask)
 
-    def _rest(self, tag: Value) -> Value:
-        """The bits of a tag that a slot holds, in their place."""
-        return self.b.and_(self.b.shl(tag, self.bits), i64(0xFFFF_FFFF))
+    def _stored_hash_bits(self, state_hash: Value) -> Value:
+        """Emit the low bits of a hash, shifted to their position in a slot."""
+        return self.b.and_(self.b.shl(state_hash, self.bits), i64(0xFFFF_FFFF))
 
 
-class _Probe:
-    """Emits the way through the index from the home of a tag: `position` is the slot that it has come to."""
+class _ProbeSequence:
+    """An emitter of the probe sequence for a hash. `position` is the current slot."""
 
-    def __init__(self, index: IndexEmitter, tag: Value) -> None:
+    def __init__(self, index: HashIndexEmitter, state_hash: Value) -> None:
         b = index.b
-        self.b, self.mask, self.home = b, index.mask, b.lshr(tag, index.shift)
-        self.position, self.passed = b.variable(I64, self.home), b.variable(I64, i64(0))
+        self.b, self.mask, self.home = b, index.mask, b.lshr(state_hash, index.shift)
+        self.position, self.probes = b.variable(I64, self.home), b.variable(I64, i64(0))
 
-    def go_on(self) -> None:
-        """Go to the next slot: all of a line in turn, so that a search mostly waits for memory once."""
+    def advance(self) -> None:
+        """Emit the move to the next slot. A cache line is exhausted first, so most lookups miss the cache only once."""
         b = self.b
-        self.passed.add(i64(1))
-        inside = b.and_(self.passed.get(), i64(LINE - 1))
-        line = b.add(self.home, b.sub(self.passed.get(), inside))
-        self.position.set(b.and_(b.xor(line, inside), self.mask))
+        self.probes.add(i64(1))
+        offset = b.and_(self.probes.get(), i64(SLOTS_PER_CACHE_LINE - 1))
+        line = b.add(self.home, b.sub(self.probes.get(), offset))
+        self.position.set(b.and_(b.xor(line, offset), self.mask))
 
 
-def prefetch_state(index: IndexEmitter, store: Value, tag: Value, words: int) -> None:
-    """Emit the request for the state that a tag most likely belongs to: the one in its home, if that has this tag."""
+def prefetch_state(index: HashIndexEmitter, store: Value, state_hash: Value, words: int) -> None:
+    """Emit a prefetch of the state in a hash's home slot, if the slot's hash bits match."""
     b = index.b
-    number, is_same = index.number(index.slot(b.lshr(tag, index.shift)), tag)
-    state = b.at(store, b.mul(b.sub(number, i64(1)), i64(words)), inside=False)
-    b.prefetch(b.select(is_same, state, index.home(tag)))
+    entry, matches = index.decode_slot(index.load_slot(b.lshr(state_hash, index.shift)), state_hash)
+    state = b.gep(store, b.mul(b.sub(entry, i64(1)), i64(words)), inbounds=False)
+    b.prefetch(b.select(matches, state, index.home_address(state_hash)))
 
 
-def emit_probe(index: IndexEmitter, store: Value, tag: Value, state: list[Value]) -> tuple[MutableLocal, MutableLocal]:
-    """Emit the search for a state. Returns where it ended, and the state's id plus one, which is 0 if it is new."""
-    b, probe = index.b, _Probe(index, tag)
-    found_number = b.variable(I64)
-    with b.region("found") as found:
-        again = b.append_basic_block("probe")
-        b.branch(again)
-        b.position_at_end(again)
-        slot = index.slot(probe.position.get())
-        found_number.set(i64(0))
-        b.if_leave(b.icmp_unsigned("==", slot, i64(0)), found)
-        number, is_same = index.number(slot, tag)
-        found_number.set(number)
-        with b.if_(is_same):
-            known = load_state(b, store, b.sub(number, i64(1)), len(state))
-            b.if_leave(equal_states(b, state, known), found)
-        probe.go_on()
-        b.branch(again)
-    return probe.position, found_number
+def emit_probe(
+    index: HashIndexEmitter, store: Value, hash32: Value, state: list[Value]
+) -> tuple[MutableLocal, MutableLocal]:
+    """Emit a hash table lookup. Return the final slot position and the state's ID plus one, or 0 if it is absent."""
+    b, probe = index.b, _ProbeSequence(index, hash32)
+    result = b.variable(I64)
+    with b.region("found") as done:
+        loop = b.append_basic_block("probe")
+        b.branch(loop)
+        b.position_at_end(loop)
+        slot = index.load_slot(probe.position.get())
+        result.set(i64(0))
+        b.branch_if(b.icmp_unsigned("==", slot, i64(0)), done)
+        entry, matches = index.decode_slot(slot, hash32)
+        result.set(entry)
+        with b.if_(matches):
+            stored = load_state(b, store, b.sub(entry, i64(1)), len(state))
+            b.branch_if(emit_states_equal(b, state, stored), done)
+        probe.advance()
+        b.branch(loop)
+    return probe.position, result
 
 
-def _emit_sift(module: Module, words: int) -> None:
-    """Neighbouring states share most of their successors, so the larger part goes here, without a miss or a jump."""
-    b, (successors, origins, filled, tags, recent) = begin_function(
+def _emit_duplicate_filter(module: Module, words: int) -> None:
+    """Emit the branch-free duplicate filter. It drops most successors, because neighboring states share them."""
+    b, (successors, origins, count, hashes, recent) = begin_function(
         module, "sift", I64, successors=POINTER, origins=POINTER, filled=I64, tags=POINTER, recent=POINTER
     )
-    kept, zeros = b.variable(I64, i64(0)), [i64(0)] * words
-    # The state that is all zeros seems to be in its cell if that was never written. This one belongs into another.
-    with b.if_(equal_states(b, load_state(b, recent, i64(0), words), zeros)):
+    remaining, zeros = b.variable(I64, i64(0)), [i64(0)] * words
+    # The all-zero state maps to cell 0 and would look cached from the start. Put a state there that maps elsewhere.
+    with b.if_(emit_states_equal(b, load_state(b, recent, i64(0), words), zeros)):
         store_state(b, recent, i64(0), [i64(1), *zeros[1:]])
-    with b.for_range(0, filled) as place:
-        state, origin, to = load_state(b, successors, place, words), b.load_at(origins, place), kept.get()
-        cell = cell_of(b, state, recent_states(words).bit_length() - 1)
-        arrays = (successors, place), (recent, cell), (successors, to)
-        source, noted, target = (b.at(array, b.mul(position, i64(words))) for array, position in arrays)
-        kept.add(b.zext(copy_twice(b, source, noted, target, words), I64))
-        b.store_at(origins, to, origin)
-    with b.for_range(0, kept.get()) as place:
-        b.store_at(tags, place, b.trunc(tag_of(b, load_state(b, successors, place, words)), I32))
-    b.ret(kept.get())
+    with b.for_range(0, count) as i:
+        state, origin, write_index = load_state(b, successors, i, words), b.load_at(origins, i), remaining.get()
+        cell = emit_table_hash(b, state, recent_cache_slots(words).bit_length() - 1)
+        arrays = (successors, i), (recent, cell), (successors, write_index)
+        source, cached, target = (b.gep(array, b.mul(position, i64(words))) for array, position in arrays)
+        remaining.add(b.zext(copy_and_compare(b, source, cached, target, words), I64))
+        b.store_at(origins, write_index, origin)
+    with b.for_range(0, remaining.get()) as i:
+        b.store_at(hashes, i, b.trunc(emit_state_hash(b, load_state(b, successors, i, words)), I32))
+    b.ret(remaining.get())
 
 
-def _emit_absorb(module: Module, words: int) -> None:
-    b, (store, parents, index, shift, count, limit, successors, origins, tags, pending) = begin_function(
+def _emit_insert(module: Module, words: int) -> None:
+    b, (store, parents, index, shift, count, limit, successors, origins, hashes, pending) = begin_function(
         module,
         "absorb",
         I64,
@@ -194,55 +189,54 @@ def _emit_absorb(module: Module, words: int) -> None:
         tags=POINTER,
         pending=I64,
     )
-    total, slots = b.variable(I64, b.load(count)), IndexEmitter(b, index, shift)
+    total, slots = b.variable(I64, b.load(count)), HashIndexEmitter(b, index, shift)
 
-    def tag_at(place: Value) -> Value:
-        return b.load_wide(tags, place, I32)
+    def hash_at(i: Value) -> Value:
+        return b.load_zext(hashes, i, I32)
 
-    # One loop, three stages at different distances, so that a successor's two cache misses overlap with the work on
-    # others.
+    # A three-stage software pipeline overlaps each successor's two cache misses with the work on other successors.
     with b.for_range(0, b.add(pending, i64(INDEX_AHEAD))) as ahead:
         with b.if_(b.icmp_signed("<", ahead, pending)):
-            b.prefetch(slots.home(tag_at(ahead)))
-        peeked = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
-        with b.if_(b.icmp_unsigned("<", peeked, pending)):
-            prefetch_state(slots, store, tag_at(peeked), words)
-        place = b.sub(ahead, i64(INDEX_AHEAD))
-        with b.if_(b.icmp_signed(">=", place, i64(0))):
-            tag, state = tag_at(place), load_state(b, successors, place, words)
-            position, number = emit_probe(slots, store, tag, state)
-            with b.if_(b.icmp_unsigned("==", number.get(), i64(0))):
-                new = total.get()
-                with b.if_(b.icmp_unsigned(">=", new, limit), likely=False):
-                    b.store(new, count)
-                    b.ret(place)
-                store_state(b, store, new, state)
-                b.store_at(parents, new, b.trunc(b.load_at(origins, place), I32))
+            b.prefetch(slots.home_address(hash_at(ahead)))
+        prefetched = b.sub(ahead, i64(INDEX_AHEAD - STATE_AHEAD))
+        with b.if_(b.icmp_unsigned("<", prefetched, pending)):
+            prefetch_state(slots, store, hash_at(prefetched), words)
+        i = b.sub(ahead, i64(INDEX_AHEAD))
+        with b.if_(b.icmp_signed(">=", i, i64(0))):
+            state_hash, state = hash_at(i), load_state(b, successors, i, words)
+            position, entry = emit_probe(slots, store, state_hash, state)
+            with b.if_(b.icmp_unsigned("==", entry.get(), i64(0))):
+                new_id = total.get()
+                with b.if_(b.icmp_unsigned(">=", new_id, limit), likely=False):
+                    b.store(new_id, count)
+                    b.ret(i)
+                store_state(b, store, new_id, state)
+                b.store_at(parents, new_id, b.trunc(b.load_at(origins, i), I32))
                 total.add(i64(1))
-                b.store_at(index, position.get(), slots.content(tag, total.get()))
+                b.store_at(index, position.get(), slots.encode_slot(state_hash, total.get()))
     b.store(total.get(), count)
     b.ret(pending)
 
 
-def _emit_enter(module: Module, words: int) -> None:
+def _emit_rehash(module: Module, words: int) -> None:
     b, (store, first, end, index, shift) = begin_function(
         module, "enter", VOID, store=POINTER, first=I64, end=I64, index=POINTER, shift=I64
     )
-    slots = IndexEmitter(b, index, shift)
-    tags = b.stack_array(I64, ENTER_AHEAD)
-    with b.for_range(first, b.add(end, i64(ENTER_AHEAD))) as ahead:
-        tag_at = b.at(tags, b.and_(ahead, i64(ENTER_AHEAD - 1)))
-        with b.if_(b.icmp_signed(">=", b.sub(ahead, first), i64(ENTER_AHEAD))):
-            tag = b.load(tag_at)
-            probe, content = _Probe(slots, tag), slots.content(tag, b.sub(ahead, i64(ENTER_AHEAD - 1)))
-            with b.region("entered") as entered, b.while_(lambda: boolean(True)):
-                with b.if_(b.icmp_unsigned("==", slots.slot(probe.position.get()), i64(0))):
-                    b.if_leave(b.claim(b.at(index, probe.position.get(), I32), content), entered)
-                probe.go_on()
+    slots = HashIndexEmitter(b, index, shift)
+    hashes = b.stack_array(I64, REHASH_AHEAD)
+    with b.for_range(first, b.add(end, i64(REHASH_AHEAD))) as ahead:
+        hash_address = b.gep(hashes, b.and_(ahead, i64(REHASH_AHEAD - 1)))
+        with b.if_(b.icmp_signed(">=", b.sub(ahead, first), i64(REHASH_AHEAD))):
+            hash32 = b.load(hash_address)
+            probe, slot = _ProbeSequence(slots, hash32), slots.encode_slot(hash32, b.sub(ahead, i64(REHASH_AHEAD - 1)))
+            with b.region("entered") as done, b.while_(lambda: boolean(True)):
+                with b.if_(b.icmp_unsigned("==", slots.load_slot(probe.position.get()), i64(0))):
+                    b.branch_if(b.store_if_zero(b.gep(index, probe.position.get(), I32), slot), done)
+                probe.advance()
         with b.if_(b.icmp_signed("<", ahead, end)):
-            tag = tag_of(b, load_state(b, store, ahead, words))
-            b.store(tag, tag_at)
-            b.prefetch(slots.home(tag))
+            hash32 = emit_state_hash(b, load_state(b, store, ahead, words))
+            b.store(hash32, hash_address)
+            b.prefetch(slots.home_address(hash32))
     b.ret_void()
 
 
@@ -250,18 +244,18 @@ def _emit_lookup(module: Module, words: int) -> None:
     b, (store, index, shift, state) = begin_function(
         module, "lookup", I64, store=POINTER, index=POINTER, shift=I64, state=POINTER
     )
-    wanted = load_state(b, state, i64(0), words)
-    _, number = emit_probe(IndexEmitter(b, index, shift), store, tag_of(b, wanted), wanted)
-    b.ret(b.sub(number.get(), i64(1)))
+    key = load_state(b, state, i64(0), words)
+    _, entry = emit_probe(HashIndexEmitter(b, index, shift), store, emit_state_hash(b, key), key)
+    b.ret(b.sub(entry.get(), i64(1)))
 
 
-def _emit_variation(module: Module, words: int) -> None:
+def _emit_varying_bits(module: Module, words: int) -> None:
     b, (store, count, bits) = begin_function(module, "variation", VOID, store=POINTER, count=I64, bits=POINTER)
     first = load_state(b, store, i64(0), words)
-    different = [b.variable(I64, i64(0)) for _ in range(words)]
+    masks = [b.variable(I64, i64(0)) for _ in range(words)]
     with b.for_range(1, count) as position:
         for word, value in enumerate(load_state(b, store, position, words)):
-            different[word].set(b.or_(different[word].get(), b.xor(value, first[word])))
-    for word, found in enumerate(different):
-        b.store_at(bits, word, found.get())
+            masks[word].set(b.or_(masks[word].get(), b.xor(value, first[word])))
+    for word, mask in enumerate(masks):
+        b.store_at(bits, word, mask.get())
     b.ret_void()

@@ -1,4 +1,4 @@
-"""What is done with sets, bags and sequences whose parts are z3 terms."""
+"""Operations on symbolic sets, bags, sequences and maps of bounded size."""
 
 from __future__ import annotations
 
@@ -7,307 +7,325 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TypeAlias
 
 from quorate.language.types import BagType, MapType, MessageType, RecordType, SeqType, SetType, Type, UnionType
-from quorate.smt.terms import Number, Truth, and_, bits, if_, less, narrowed, not_, operate, or_, pick, same
-from quorate.smt.type_encodings import literals, terms_of
-from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, Tagged, Value, merge
+from quorate.smt.terms import (
+    BoolTerm,
+    IntTerm,
+    and_,
+    apply_operator,
+    bool_ite,
+    fit_width,
+    int_eq,
+    int_ite,
+    int_lt,
+    not_,
+    or_,
+    signed_width,
+)
+from quorate.smt.type_encodings import all_values, encoder_for
+from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, TaggedUnion, Value, merge
 
-AtRank: TypeAlias = Callable[[int, int], Truth]
+RankTest: TypeAlias = Callable[[int, int], BoolTerm]
 
 
-def plus(x: Number, y: Number, most: int) -> Number:
-    """The sum of two counts that is `most` at most."""
-    return narrowed(operate("add", [x, y], 0, most), bits(0, most))
+def add_counts(x: IntTerm, y: IntTerm, max_sum: int) -> IntTerm:
+    """Add two non-negative counts whose sum is known to be at most `max_sum`."""
+    return fit_width(apply_operator("add", [x, y], 0, max_sum), signed_width(0, max_sum))
 
 
-def count(conditions: list[Truth]) -> Number:
-    """How many of the conditions are true."""
-    total: Number = 0
-    for number, condition in enumerate(conditions, 1):
-        total = plus(total, pick(condition, 1, 0), number)
+def count_true(conditions: list[BoolTerm]) -> IntTerm:
+    total: IntTerm = 0
+    for max_sum, condition in enumerate(conditions, 1):
+        total = add_counts(total, int_ite(condition, 1, 0), max_sum)
     return total
 
 
-# -- elements
-
-
-def elements(kind: Type, whole: Value, option: int | None = None) -> Iterator[tuple[Truth, Value]]:
-    """The elements a collection may have, in order, each with the condition that it is there. With `option`, of a
-    network's contents, only the messages of that position in its union."""
+def iter_elements(kind: Type, coll: Value, option: int | None = None) -> Iterator[tuple[BoolTerm, Value]]:
+    """Yield (presence condition, element) for each possible element of a collection, in order. For a network, `option`
+    selects the messages of the type at that position in its union."""
     match kind:
         case MapType():
-            for queue in whole:
-                yield from elements(kind.value_type, queue, option)
+            for queue in coll:
+                yield from iter_elements(kind.value_type, queue, option)
         case SeqType():
-            for place, item in enumerate(whole.items):
-                yield from _of_option(kind.element, less(place, whole.length), item, option)
+            for index, item in enumerate(coll.items):
+                yield from _filter_by_tag(kind.element, int_lt(index, coll.length), item, option)
         case SetType(capacity=None):
-            yield from _members(kind.element, whole, option)
+            yield from _bitset_elements(kind.element, coll, option)
         case SetType() | BagType():
-            for slot in whole:
-                yield from _of_option(kind.element, slot.present, slot.value, option)
+            for slot in coll:
+                yield from _filter_by_tag(kind.element, slot.present, slot.value, option)
         case _:
             raise CannotEncode(f"unsupported iteration over {kind.describe()}")
 
 
-def _of_option(kind: Type, there: Truth, item: Value, option: int | None) -> Iterator[tuple[Truth, Value]]:
-    if there is False or item is None:
+def _filter_by_tag(kind: Type, present: BoolTerm, item: Value, option: int | None) -> Iterator[tuple[BoolTerm, Value]]:
+    if present is False or item is None:
         return
     if option is None:
-        yield there, item
+        yield present, item
     elif item.options[option] is not None:
-        there = and_(there, same(item.tag, option))
-        if there is not False:
-            yield there, item.options[option]
+        present = and_(present, int_eq(item.tag, option))
+        if present is not False:
+            yield present, item.options[option]
 
 
-def _members(kind: Type, whole: Value, option: int | None) -> Iterator[tuple[Truth, Value]]:
+def _bitset_elements(kind: Type, bitset: Value, option: int | None) -> Iterator[tuple[BoolTerm, Value]]:
     if option is None:
-        candidates = zip(whole, literals(kind), strict=True)
+        candidates = zip(bitset, all_values(kind), strict=True)
     else:
         assert isinstance(kind, UnionType)
         message = kind.options[option]
-        first = kind.offsets[message.name]
-        candidates = zip(whole[first : first + message.cardinality], literals(message), strict=True)
-    yield from ((inside, value) for inside, value in candidates if inside is not False)
+        offset = kind.offsets[message.name]
+        candidates = zip(bitset[offset : offset + message.cardinality], all_values(message), strict=True)
+    yield from ((present, value) for present, value in candidates if present is not False)
 
 
-def heads(kind: MapType, whole: Value, option: int) -> Iterator[tuple[Truth, Value, int]]:
-    """The first messages of one kind in the queues of an ordered network, each with its queue's position."""
+def queue_heads(kind: MapType, queues: Value, option: int) -> Iterator[tuple[BoolTerm, Value, int]]:
+    """Yield (condition, message, queue index) for each message of type `option` that may head a FIFO queue."""
     assert isinstance(kind.value_type, SeqType)
-    for link, queue in enumerate(whole):
+    for link, queue in enumerate(queues):
         if queue.items:
-            first = elements(
-                kind.value_type, BoundedSequence(pick(less(0, queue.length), 1, 0), queue.items[:1]), option
+            head = iter_elements(
+                kind.value_type, BoundedSequence(int_ite(int_lt(0, queue.length), 1, 0), queue.items[:1]), option
             )
-            for there, message in first:
-                yield there, message, link
+            for present, message in head:
+                yield present, message, link
 
 
-# -- membership in sets of truth values
+# -- bitsets: one Boolean per possible element
 
 
-def at_rank(kind: Type, value: Value, rank: int) -> Truth:
-    """Whether a value of a type is the one with this rank."""
-    return terms_of(kind).equal(value, literals(kind)[rank])
+def has_rank(kind: Type, value: Value, rank: int) -> BoolTerm:
+    """Return the condition that `value` is the value at position `rank` in its type's order."""
+    return encoder_for(kind).equal(value, all_values(kind)[rank])
 
 
-def member(kind: Type, whole: tuple[Truth, ...], item: Value) -> Truth:
-    """Whether an item is in a set, field by field where it has fields: the terms for one field are shared."""
+def in_bitset(kind: Type, bitset: tuple[BoolTerm, ...], item: Value) -> BoolTerm:
+    """Encode membership in a bitset. Records are compared field by field, so that the comparisons are shared."""
     match kind:
         case RecordType():
-            return _member_fields(_sizes(kind), _fields_at(kind, item), whole)
+            return _contains_record(_field_sizes(kind), _rank_test(kind, item), bitset)
         case UnionType():
             return or_(
-                *(and_(here, member(option, part, fields)) for here, option, part, fields in _parts(kind, whole, item))
+                *(
+                    and_(is_tag, in_bitset(option, bits, fields))
+                    for is_tag, option, bits, fields in _split_by_tag(kind, bitset, item)
+                )
             )
-    return or_(*(and_(inside, at_rank(kind, item, rank)) for rank, inside in enumerate(whole) if inside is not False))
+    return or_(*(and_(bit, has_rank(kind, item, rank)) for rank, bit in enumerate(bitset) if bit is not False))
 
 
-def _parts(
-    kind: UnionType, whole: tuple[Truth, ...], item: Tagged
-) -> Iterator[tuple[Truth, MessageType, tuple[Truth, ...], Value]]:
-    """For each kind of message the item may be: whether it is, and the stretch of the set for that kind."""
-    for place, option in enumerate(kind.options):
-        here = same(item.tag, place)
-        if item.options[place] is not None and here is not False:
-            first = kind.offsets[option.name]
-            yield here, option, whole[first : first + option.cardinality], item.options[place]
+def _split_by_tag(
+    kind: UnionType, bitset: tuple[BoolTerm, ...], item: TaggedUnion
+) -> Iterator[tuple[BoolTerm, MessageType, tuple[BoolTerm, ...], Value]]:
+    """Yield (tag condition, message type, slice of the bitset, fields) for each type that `item` may have."""
+    for tag, option in enumerate(kind.options):
+        has_tag = int_eq(item.tag, tag)
+        if item.options[tag] is not None and has_tag is not False:
+            offset = kind.offsets[option.name]
+            yield has_tag, option, bitset[offset : offset + option.cardinality], item.options[tag]
 
 
-def _sizes(kind: RecordType) -> list[int]:
+def _field_sizes(kind: RecordType) -> list[int]:
     return [field.cardinality for field in kind.fields.values()]
 
 
-def _fields_at(kind: RecordType, item: Value) -> AtRank:
-    """For a field, by its position, and a rank: whether that field of an item has it. Each is asked once, for each rank
-    of the fields before it asks again."""
+def _rank_test(kind: RecordType, item: Value) -> RankTest:
+    """Return a memoized test of whether field `index` of `item` has a given rank; callers repeat each test often."""
     fields = list(zip(kind.fields.values(), item, strict=True))
-    return functools.cache(lambda place, rank: at_rank(*fields[place], rank))
+    return functools.cache(lambda index, rank: has_rank(*fields[index], rank))
 
 
-def _member_fields(sizes: Sequence[int], here: AtRank, whole: tuple[Truth, ...], place: int = 0) -> Truth:
-    """Whether the item is in the stretch of a set for the fields before `place`. `sizes` are those of the fields."""
-    if place == len(sizes):
-        return whole[0]
-    step = len(whole) // sizes[place]
-    found = []
-    for rank in range(sizes[place]):
-        part = whole[rank * step : (rank + 1) * step]
-        if here(place, rank) is not False and any(inside is not False for inside in part):
-            found.append(and_(here(place, rank), _member_fields(sizes, here, part, place + 1)))
-    return or_(*found)
+def _contains_record(sizes: Sequence[int], matches: RankTest, bitset: tuple[BoolTerm, ...], index: int = 0) -> BoolTerm:
+    """Encode membership in the slice of a bitset that the fields before `index` select."""
+    if index == len(sizes):
+        return bitset[0]
+    stride = len(bitset) // sizes[index]
+    cases = []
+    for rank in range(sizes[index]):
+        bits = bitset[rank * stride : (rank + 1) * stride]
+        if matches(index, rank) is not False and any(present is not False for present in bits):
+            cases.append(and_(matches(index, rank), _contains_record(sizes, matches, bits, index + 1)))
+    return or_(*cases)
 
 
-def with_member(kind: Type, whole: tuple[Truth, ...], item: Value, condition: Truth, inside: bool) -> tuple[Truth, ...]:
-    """The set in which, if the condition holds, the item is (or, with `inside` False, is not)."""
+def set_bit(
+    kind: Type, bitset: tuple[BoolTerm, ...], item: Value, condition: BoolTerm, present: bool
+) -> tuple[BoolTerm, ...]:
+    """Return the bitset with the bit of `item` set to `present` when `condition` holds."""
     if condition is False:
-        return whole
+        return bitset
     match kind:
         case RecordType():
-            return _with_fields(_sizes(kind), _fields_at(kind, item), whole, condition, inside)
+            return _set_record_bit(_field_sizes(kind), _rank_test(kind, item), bitset, condition, present)
         case UnionType():
-            result = list(whole)
-            for here, option, part, fields in _parts(kind, whole, item):
-                first = kind.offsets[option.name]
-                changed = with_member(option, part, fields, and_(condition, here), inside)
-                result[first : first + option.cardinality] = changed
+            result = list(bitset)
+            for has_tag, option, bits, fields in _split_by_tag(kind, bitset, item):
+                offset = kind.offsets[option.name]
+                changed = set_bit(option, bits, fields, and_(condition, has_tag), present)
+                result[offset : offset + option.cardinality] = changed
             return tuple(result)
-    return tuple(if_(and_(condition, at_rank(kind, item, rank)), inside, before) for rank, before in enumerate(whole))
+    return tuple(bool_ite(and_(condition, has_rank(kind, item, rank)), present, old) for rank, old in enumerate(bitset))
 
 
-def _with_fields(
-    sizes: Sequence[int], here: AtRank, whole: tuple[Truth, ...], condition: Truth, inside: bool, place: int = 0
-) -> tuple[Truth, ...]:
+def _set_record_bit(
+    sizes: Sequence[int],
+    matches: RankTest,
+    bitset: tuple[BoolTerm, ...],
+    condition: BoolTerm,
+    present: bool,
+    index: int = 0,
+) -> tuple[BoolTerm, ...]:
     if condition is False:
-        return whole
-    if place == len(sizes):
-        return (if_(condition, inside, whole[0]),)
-    step = len(whole) // sizes[place]
-    result: list[Truth] = []
-    for rank in range(sizes[place]):
-        part = whole[rank * step : (rank + 1) * step]
-        result += _with_fields(sizes, here, part, and_(condition, here(place, rank)), inside, place + 1)
+        return bitset
+    if index == len(sizes):
+        return (bool_ite(condition, present, bitset[0]),)
+    stride = len(bitset) // sizes[index]
+    result: list[BoolTerm] = []
+    for rank in range(sizes[index]):
+        bits = bitset[rank * stride : (rank + 1) * stride]
+        result += _set_record_bit(sizes, matches, bits, and_(condition, matches(index, rank)), present, index + 1)
     return tuple(result)
 
 
-# -- asking
+# -- queries
 
 
-def contains(kind: Type, whole: Value, item: Value) -> Truth:
-    """Whether an element is in a set, bag or network."""
+def contains(kind: Type, coll: Value, item: Value) -> BoolTerm:
+    """Return the condition that `item` is in a set, bag or network."""
     if isinstance(kind, SetType) and kind.has_bits:
-        return member(kind.element, whole, item)
+        return in_bitset(kind.element, coll, item)
     element = element_type(kind)
-    return or_(*(and_(there, terms_of(element).equal(other, item)) for there, other in elements(kind, whole)))
+    return or_(*(and_(guard, encoder_for(element).equal(other, item)) for guard, other in iter_elements(kind, coll)))
 
 
 def element_type(kind: Type) -> Type:
-    """What a collection, or the queues of an ordered network, are made of."""
+    """Return the element type of a collection, or of the queues of an ordered network."""
     inner = kind.value_type if isinstance(kind, MapType) else kind
     return inner.element  # type: ignore[attr-defined, no-any-return]
 
 
-def occurrences(kind: Type, whole: Value, item: Value) -> Number:
-    """How often an element is in a collection."""
+def count_occurrences(kind: Type, coll: Value, item: Value) -> IntTerm:
     element = element_type(kind)
-    return count([and_(there, terms_of(element).equal(other, item)) for there, other in elements(kind, whole)])
+    return count_true(
+        [and_(guard, encoder_for(element).equal(other, item)) for guard, other in iter_elements(kind, coll)]
+    )
 
 
-def length(kind: Type, whole: Value) -> Number:
-    """How many elements a collection has."""
+def length(kind: Type, coll: Value) -> IntTerm:
+    """Return the number of elements in a collection, or in all queues of an ordered network."""
     match kind:
         case SeqType():
-            return whole.length
+            return coll.length
         case MapType():
-            total: Number = 0
-            most = 0
-            for queue in whole:
-                most += kind.value_type.max_len  # type: ignore[attr-defined]
-                total = plus(total, queue.length, most)
+            total: IntTerm = 0
+            max_total = 0
+            for queue in coll:
+                max_total += kind.value_type.max_len  # type: ignore[attr-defined]
+                total = add_counts(total, queue.length, max_total)
             return total
         case SetType(capacity=None):
-            return count(list(whole))
+            return count_true(list(coll))
         case SetType() | BagType():
             total = 0
-            for place, slot in enumerate(whole, 1):
-                # the occupied slots come first
-                total = pick(slot.present, place, total)
+            for size, slot in enumerate(coll, 1):
+                # Occupied slots precede empty ones.
+                total = int_ite(slot.present, size, total)
             return total
         case _:
             raise CannotEncode(f"unsupported len() of {kind.describe()}")
 
 
-def subset(kind: SetType, left: Value, right: Value) -> Truth:
-    """Whether every element of one set is in another of the same type."""
+def is_subset(kind: SetType, left: Value, right: Value) -> BoolTerm:
     if kind.has_bits:
         return and_(*(or_(not_(a), b) for a, b in zip(left, right, strict=True)))
-    return and_(*(or_(not_(there), contains(kind, right, item)) for there, item in elements(kind, left)))
+    return and_(*(or_(not_(present), contains(kind, right, item)) for present, item in iter_elements(kind, left)))
 
 
-# -- changing; what does not fit is for the caller to rule out
+# -- updates; the caller must handle capacity overflow
 
 
-def added(kind: SetType | BagType, whole: Value, item: Value) -> tuple[Value, Truth]:
-    """The collection with an element more, and whether there was no room for it."""
+def add_element(kind: SetType | BagType, coll: Value, item: Value) -> tuple[Value, BoolTerm]:
+    """Insert `item` in sorted order. Return the new set or bag and the condition that it overflows."""
     if kind.has_bits:
-        return with_member(kind.element, whole, item, True, True), False
-    known = contains(kind, whole, item) if isinstance(kind, SetType) else False
+        return set_bit(kind.element, coll, item, True, True), False
+    is_duplicate = contains(kind, coll, item) if isinstance(kind, SetType) else False
     element, slots = kind.element, []
-    before: Truth = True  # whether all slots so far hold elements that are not after the new one
+    prefix_stays: BoolTerm = True  # all slots so far hold elements <= item
     previous: Maybe | None = None
-    for slot in whole:
-        stays = before
+    for slot in coll:
+        stays = prefix_stays
         if slot.present is False:
             stays = False
         elif slot.present is not False:
-            stays = and_(before, slot.present, not_(terms_of(element).precedes(item, slot.value)))
-        moved = Maybe(True, item) if previous is None else _either(before, item, previous)
-        slots.append(_merged(stays, slot, moved))
-        before, previous = stays, slot
-    full = whole[-1].present if whole else True
-    if known is False:
+            stays = and_(prefix_stays, slot.present, not_(encoder_for(element).precedes(item, slot.value)))
+        shifted = Maybe(True, item) if previous is None else _item_or_slot(prefix_stays, item, previous)
+        slots.append(_merge_slots(stays, slot, shifted))
+        prefix_stays, previous = stays, slot
+    full = coll[-1].present if coll else True
+    if is_duplicate is False:
         return tuple(slots), full
-    kept = tuple(_merged(known, old, new) for old, new in zip(whole, slots, strict=True))
-    return kept, and_(full, not_(known))
+    result = tuple(_merge_slots(is_duplicate, old, new) for old, new in zip(coll, slots, strict=True))
+    return result, and_(full, not_(is_duplicate))
 
 
-def _either(condition: Truth, item: Value, otherwise: Maybe) -> Maybe:
-    return _merged(condition, Maybe(True, item), otherwise)
+def _item_or_slot(condition: BoolTerm, item: Value, otherwise: Maybe) -> Maybe:
+    return _merge_slots(condition, Maybe(True, item), otherwise)
 
 
-def _merged(condition: Truth, then: Maybe, otherwise: Maybe) -> Maybe:
+def _merge_slots(condition: BoolTerm, then: Maybe, otherwise: Maybe) -> Maybe:
     merged: Maybe = merge(condition, then, otherwise)
     return merged
 
 
-def discarded(kind: SetType | BagType, whole: Value, item: Value) -> Value:
-    """The collection without an element, taken out once if it is there."""
+def discard_element(kind: SetType | BagType, coll: Value, item: Value) -> Value:
+    """Return the set or bag with one occurrence of `item` removed, if it has any."""
     if kind.has_bits:
-        return with_member(kind.element, whole, item, True, False)
-    slots, found = [], False
-    for place, slot in enumerate(whole):
-        found = (
-            or_(found, and_(slot.present, terms_of(kind.element).equal(slot.value, item)))
+        return set_bit(kind.element, coll, item, True, False)
+    slots, removed = [], False
+    for index, slot in enumerate(coll):
+        removed = (
+            or_(removed, and_(slot.present, encoder_for(kind.element).equal(slot.value, item)))
             if slot.present is not False
-            else found
+            else removed
         )
-        following = whole[place + 1] if place + 1 < len(whole) else Maybe(False, None)
-        slots.append(_merged(found, following, slot))
+        next_slot = coll[index + 1] if index + 1 < len(coll) else Maybe(False, None)
+        slots.append(_merge_slots(removed, next_slot, slot))
     return tuple(slots)
 
 
-def appended(kind: SeqType, whole: BoundedSequence, item: Value) -> tuple[BoundedSequence, Truth]:
-    """The sequence with an item more, and whether there was no room for it."""
-    most = kind.max_len
+def append_item(kind: SeqType, seq: BoundedSequence, item: Value) -> tuple[BoundedSequence, BoolTerm]:
+    """Return the sequence with `item` appended, and the condition that it overflows."""
+    max_len = kind.max_len
     items = []
-    for place in range(most):
-        old = whole.items[place] if place < len(whole.items) else None
-        items.append(merge(same(whole.length, place), item, old))
-    return BoundedSequence(plus(whole.length, 1, most + 1), tuple(items)), not_(less(whole.length, most))
+    for index in range(max_len):
+        old = seq.items[index] if index < len(seq.items) else None
+        items.append(merge(int_eq(seq.length, index), item, old))
+    return BoundedSequence(add_counts(seq.length, 1, max_len + 1), tuple(items)), not_(int_lt(seq.length, max_len))
 
 
-def popped(whole: BoundedSequence, position: Number) -> BoundedSequence:
-    """The sequence without the item at a position, which must be one of it."""
+def remove_at(seq: BoundedSequence, position: IntTerm) -> BoundedSequence:
+    """Return the sequence without the item at `position`, which must be in range."""
     items = []
-    for place, item in enumerate(whole.items):
-        following = whole.items[place + 1] if place + 1 < len(whole.items) else None
-        items.append(merge(less(place, position), item, following))
-    shorter = narrowed(operate("sub", [whole.length, 1], -1, len(items)), bits(0, len(items)))
-    return BoundedSequence(shorter, tuple(items))
+    for index, item in enumerate(seq.items):
+        next_item = seq.items[index + 1] if index + 1 < len(seq.items) else None
+        items.append(merge(int_lt(index, position), item, next_item))
+    new_length = fit_width(apply_operator("sub", [seq.length, 1], -1, len(items)), signed_width(0, len(items)))
+    return BoundedSequence(new_length, tuple(items))
 
 
-def item_at(whole: BoundedSequence, position: Number) -> Value:
-    """The item of a sequence at a position from its start (anything if it has none there)."""
-    found: Value = None
-    for place, item in enumerate(whole.items):
-        here = same(position, place)
-        if here is not False:
-            found = merge(here, item, found)
-    return found
+def item_at(seq: BoundedSequence, position: IntTerm) -> Value:
+    """Return the item at a non-negative position. The result is unspecified if the position is out of range."""
+    result: Value = None
+    for index, item in enumerate(seq.items):
+        matches = int_eq(position, index)
+        if matches is not False:
+            result = merge(matches, item, result)
+    return result
 
 
-def combined(name: str, kind: SetType, left: Value, right: Value) -> tuple[Value, Truth]:
-    """Union, intersection, difference or symmetric difference of two sets of a type; whether there was no room."""
+def apply_set_operator(name: str, kind: SetType, left: Value, right: Value) -> tuple[Value, BoolTerm]:
+    """Encode a union, intersection or (symmetric) difference. Return the set and the condition that it overflows."""
     if kind.has_bits:
         pairs = zip(left, right, strict=True)
         match name:
@@ -317,46 +335,44 @@ def combined(name: str, kind: SetType, left: Value, right: Value) -> tuple[Value
                 return tuple(and_(a, b) for a, b in pairs), False
             case "difference":
                 return tuple(and_(a, not_(b)) for a, b in pairs), False
-        return tuple(if_(a, not_(b), b) for a, b in pairs), False
+        return tuple(bool_ite(a, not_(b), b) for a, b in pairs), False
     sources = [(left, right)]
     if name in ("union", "symmetric_difference"):
         sources.append((right, left))
     result: Value = (Maybe(False, None),) * kind.slots
-    full: Truth = False
+    overflows: BoolTerm = False
     for source, other in sources:
-        for there, item in elements(kind, source):
+        for present, item in iter_elements(kind, source):
             if name == "union":
-                wanted = there
+                included = present
             else:
-                inside = contains(kind, other, item)
-                wanted = and_(there, inside if name == "intersection" else not_(inside))
-            more, no_room = added(kind, result, item)
-            full = or_(full, and_(wanted, no_room))
-            result = merge(wanted, more, result)
-    return result, full
+                in_other = contains(kind, other, item)
+                included = and_(present, in_other if name == "intersection" else not_(in_other))
+            extended, is_full = add_element(kind, result, item)
+            overflows = or_(overflows, and_(included, is_full))
+            result = merge(included, extended, result)
+    return result, overflows
 
 
-def everything(kind: SetType) -> Value:
-    """The set of all values of a type."""
+def full_set(kind: SetType) -> Value:
     return (
-        (True,) * kind.element.cardinality if kind.has_bits else tuple(Maybe(True, v) for v in literals(kind.element))
+        (True,) * kind.element.cardinality if kind.has_bits else tuple(Maybe(True, v) for v in all_values(kind.element))
     )
 
 
-def mapped(kind: Type, cells: tuple[Value, ...], key: Value) -> Value:
-    """The value of a map at a key."""
-    found: Value = None
-    for rank in reversed(range(kind.cardinality)):
-        here = at_rank(kind, key, rank)
-        if here is True:
+def map_lookup(key_type: Type, cells: tuple[Value, ...], key: Value) -> Value:
+    result: Value = None
+    for rank in reversed(range(key_type.cardinality)):
+        matches = has_rank(key_type, key, rank)
+        if matches is True:
             return cells[rank]
-        if here is not False:
-            found = cells[rank] if found is None else merge(here, cells[rank], found)
-    return found
+        if matches is not False:
+            result = cells[rank] if result is None else merge(matches, cells[rank], result)
+    return result
 
 
-def _links(kind: Type) -> Iterator[tuple[int, RecordType]]:
-    """The types of the links that have queues, each with the rank of its first."""
+def _link_types(kind: Type) -> Iterator[tuple[int, RecordType]]:
+    """Yield the record type of each kind of link in an ordered network, after the index of its first queue."""
     match kind:
         case UnionType():
             yield from ((kind.offsets[link.name], link) for link in kind.options)
@@ -366,20 +382,20 @@ def _links(kind: Type) -> Iterator[tuple[int, RecordType]]:
             raise CannotEncode(f"unsupported link type {kind.describe()}")
 
 
-def link_rank(kind: MapType, message: Tagged, union: UnionType) -> Number:
-    """The position of the queue that a message waits in: of the pair of its sender and its receiver."""
-    found: Number = 0
-    for place, option in enumerate(union.options):
-        fields = message.options[place]
+def queue_index(kind: MapType, message: TaggedUnion, union: UnionType) -> IntTerm:
+    """Return the index of the queue for the sender and receiver of a message."""
+    result: IntTerm = 0
+    for tag, option in enumerate(union.options):
+        fields = message.options[tag]
         if fields is None:
             continue
-        parts = dict(zip(option.fields, fields, strict=True))
-        ends = [(option.fields[end], parts[end]) for end in ("src", "dst")]
-        rank: Number = 0
-        for first, link in _links(kind.key_type):
-            if [*link.fields.values()] == [kind_of_end for kind_of_end, _ in ends]:
-                for number, literal_key in enumerate(literals(link), first):
-                    here = and_(*(terms_of(k).equal(v, one) for (k, v), one in zip(ends, literal_key, strict=True)))
-                    rank = pick(here, number, rank)
-        found = pick(same(message.tag, place), rank, found)
-    return found
+        values = dict(zip(option.fields, fields, strict=True))
+        ends = [(option.fields[end], values[end]) for end in ("src", "dst")]
+        rank: IntTerm = 0
+        for offset, link in _link_types(kind.key_type):
+            if [*link.fields.values()] == [end_type for end_type, _ in ends]:
+                for index, key in enumerate(all_values(link), offset):
+                    matches = and_(*(encoder_for(k).equal(v, n) for (k, v), n in zip(ends, key, strict=True)))
+                    rank = int_ite(matches, index, rank)
+        result = int_ite(int_eq(message.tag, tag), rank, result)
+    return result

@@ -1,4 +1,4 @@
-"""IR expressions → z3: what they mean in a symbolic state, and when they fail."""
+"""Symbolic evaluation of IR expressions to z3 terms, with the conditions under which they fail."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from typing import Any, assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.ops import OPERATORS
-from quorate.host.deadline import go_on
+from quorate.host.deadline import check_deadline
 from quorate.language.types import (
-    WIDE,
+    WIDE_INT,
     BoolType,
     EnumType,
     IntType,
@@ -26,65 +26,68 @@ from quorate.language.types import (
     UnionType,
 )
 from quorate.smt import collections as coll
-from quorate.smt.terms import Number, Truth, and_, less, not_, operate, or_, pick, same
-from quorate.smt.type_encodings import MOST_ELEMENTS, beyond, ends, fitted, inject, literals, terms_of
+from quorate.smt.terms import BoolTerm, IntTerm, and_, apply_operator, int_eq, int_ite, int_lt, not_, or_
+from quorate.smt.type_encodings import (
+    MAX_ELEMENTS,
+    all_values,
+    encoder_for,
+    fit_to_type,
+    inject,
+    int_bounds,
+    out_of_range,
+)
 from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, Value, merge
 
 
-class Going:
-    """A condition on a path that changes while the path is followed."""
+class MutableCondition:
+    """A conjunct of the path condition that is strengthened during evaluation, to model short-circuiting."""
 
     def __init__(self) -> None:
-        self.condition: Truth = True
+        self.condition: BoolTerm = True
 
 
-class Evaluator:
-    """Evaluates expressions over symbolic states.
+class SymbolicEvaluator:
+    """An evaluator of IR expressions over symbolic states.
 
-    `states` are those that a `Variable` may ask for: the current one first. What fails is noted in `faults`: a site and
-    the condition under which it is reached and fails. `path` holds the conditions under which the present piece of
-    text runs; they matter only to what is noted.
+    `states` holds the states that an `ir.Variable` can read, the current one first. `faults` collects a (site,
+    condition) pair for each possible runtime error. `path` holds the conjuncts of the path condition, which affects the
+    recorded faults but not the value of an expression.
     """
 
     def __init__(self, system: ir.System, states: Sequence[list[Value]]) -> None:
         self.system, self.states = system, list(states)
         self.locals: dict[int, Value] = {}
-        self.path: list[Truth | Going] = []
-        self.sound: Truth = True  # nothing has failed so far
-        self.faults: list[tuple[int, Truth]] = []
+        self.path: list[BoolTerm | MutableCondition] = []
+        self.running: BoolTerm = True  # no fault or false guard has ended execution so far
+        self.faults: list[tuple[int, BoolTerm]] = []
 
-    # -- what fails
-
-    def live(self) -> Truth:
-        """Whether the present piece of text runs."""
-        return and_(*(part.condition if isinstance(part, Going) else part for part in self.path))
+    def path_condition(self) -> BoolTerm:
+        return and_(*(part.condition if isinstance(part, MutableCondition) else part for part in self.path))
 
     @contextmanager
-    def under(self, *conditions: Truth) -> Iterator[None]:
-        """Has everything inside happen only if the conditions hold."""
+    def assuming(self, *conditions: BoolTerm) -> Iterator[None]:
+        """Add `conditions` to the path condition for the duration of the block."""
         depth = len(self.path)
         self.path.extend(conditions)
         yield
         del self.path[depth:]
 
-    def fail_if(self, condition: Truth, site: int) -> None:
-        """The text fails at a site when it gets there and the condition holds."""
+    def fail_if(self, condition: BoolTerm, site: int) -> None:
+        """Record a fault at `site` that occurs if execution reaches this point and `condition` holds."""
         if condition is False:
             return
-        here = and_(self.live(), condition)
-        reached = and_(self.sound, here)
-        if reached is not False:
-            self.faults.append((site, reached))
-            self.sound = and_(self.sound, not_(here))
+        fails = and_(self.path_condition(), condition)
+        fails_first = and_(self.running, fails)
+        if fails_first is not False:
+            self.faults.append((site, fails_first))
+            self.running = and_(self.running, not_(fails))
 
-    # -- expressions
-
-    def value(self, node: ir.Expr) -> Value:
-        go_on()
+    def evaluate(self, node: ir.Expr) -> Value:
+        check_deadline()
         try:
             match node:
                 case ir.Const():
-                    return self.constant(node)
+                    return self.eval_const(node)
                 case ir.Local(_, slot):
                     return self.locals[slot]
                 case ir.Variable(_, index, state):
@@ -92,40 +95,40 @@ class Evaluator:
                 case ir.Field(_, record, name):
                     kind = record.type
                     assert isinstance(kind, RecordType)
-                    return self.value(record)[kind.positions[name]]
+                    return self.evaluate(record)[kind.positions[name]]
                 case ir.Index():
-                    return self.index(node)
+                    return self.eval_index(node)
                 case ir.Operate():
-                    return self.operate(node)
+                    return self.eval_operator(node)
                 case ir.Lazy(_, operator, arguments):
-                    return self.lazy(operator, arguments)
+                    return self.eval_short_circuit(operator, arguments)
                 case ir.Choose(_, condition, then, otherwise):
-                    return self.choose(condition, then, otherwise)
+                    return self.eval_conditional(condition, then, otherwise)
                 case ir.Convert(kind, value, site):
-                    return self.convert(self.value(value), value.type, kind, site)
+                    return self.convert(self.evaluate(value), value.type, kind, site)
                 case ir.Make(_, fields):
-                    return tuple(self.value(field) for field in fields)
+                    return tuple(self.evaluate(field) for field in fields)
                 case ir.Display():
-                    return self.display(node)
+                    return self.eval_display(node)
                 case ir.Slice():
-                    return self.slice(node)
+                    return self.eval_slice(node)
                 case ir.Fold():
-                    return self.fold(node)
+                    return self.eval_fold(node)
                 case ir.Do(_, body, result):
-                    self.run(body)
-                    return self.value(result)
+                    self.exec_block(body)
+                    return self.evaluate(result)
                 case _:
                     assert_never(node)
-        except CannotEncode as refusal:
-            if refusal.site is None:
-                refusal.site = getattr(node, "site", None)
+        except CannotEncode as error:
+            if error.site is None:
+                error.site = getattr(node, "site", None)
             raise
 
-    def run(self, body: tuple[ir.Statement, ...]) -> None:
-        """Execute statements (in `quorate.smt.statements`)."""
+    def exec_block(self, body: tuple[ir.Statement, ...]) -> None:
+        """Execute statements. The subclass in `quorate.smt.statements` implements this."""
         raise NotImplementedError
 
-    def constant(self, node: ir.Const) -> Value:
+    def eval_const(self, node: ir.Const) -> Value:
         match node.type, node.value:
             case OptionType(), None:
                 return Maybe(False, None)
@@ -138,51 +141,49 @@ class Evaluator:
             case _:
                 raise CannotEncode(f"unsupported constant of {node.type.describe()}")
 
-    def lazy(self, operator: str, arguments: tuple[ir.Expr, ...]) -> Truth:
+    def eval_short_circuit(self, operator: str, arguments: tuple[ir.Expr, ...]) -> BoolTerm:
         if operator not in ("and", "or"):
             raise CannotEncode(f"unsupported operator `{operator}`")
-        parts: list[Truth] = []
+        operands: list[BoolTerm] = []
         depth = len(self.path)
         for argument in arguments:
-            part = self.value(argument)
-            parts.append(part)
-            if part is (operator == "or"):
+            operand = self.evaluate(argument)
+            operands.append(operand)
+            if operand is (operator == "or"):
                 break
-            self.path.append(not_(part) if operator == "or" else part)
+            self.path.append(not_(operand) if operator == "or" else operand)
         del self.path[depth:]
-        return or_(*parts) if operator == "or" else and_(*parts)
+        return or_(*operands) if operator == "or" else and_(*operands)
 
-    def choose(self, condition: ir.Expr, then: ir.Expr, otherwise: ir.Expr) -> Value:
-        decided = self.value(condition)
-        if isinstance(decided, bool):
-            return self.value(then if decided else otherwise)
-        with self.under(decided):
-            first = self.value(then)
-        with self.under(not_(decided)):
-            second = self.value(otherwise)
-        return merge(decided, first, second)
+    def eval_conditional(self, condition: ir.Expr, then: ir.Expr, otherwise: ir.Expr) -> Value:
+        test = self.evaluate(condition)
+        if isinstance(test, bool):
+            return self.evaluate(then if test else otherwise)
+        with self.assuming(test):
+            then_value = self.evaluate(then)
+        with self.assuming(not_(test)):
+            else_value = self.evaluate(otherwise)
+        return merge(test, then_value, else_value)
 
-    def index(self, node: ir.Index) -> Value:
-        whole, key = self.value(node.container), self.value(node.index)
+    def eval_index(self, node: ir.Index) -> Value:
+        container, key = self.evaluate(node.container), self.evaluate(node.index)
         if isinstance(node.container.type, MapType):
-            return coll.mapped(node.container.type.key_type, whole, key)
-        found = coll.item_at(whole, self.position(whole, key, node.site))
-        return terms_of(node.type).zero() if found is None and node.type.cardinality else found
+            return coll.map_lookup(node.container.type.key_type, container, key)
+        item = coll.item_at(container, self.normalize_index(container, key, node.site))
+        return encoder_for(node.type).zero() if item is None and node.type.cardinality else item
 
-    def position(self, whole: BoundedSequence, index: Number, site: int) -> Number:
-        """A Python index as a position from the start; a fault at the site when there is none."""
-        most = len(whole.items)
-        start = operate("add", [index, whole.length], -MOST_ELEMENTS, 2 * MOST_ELEMENTS)
-        position = pick(less(index, 0), start, index)
-        self.fail_if(or_(less(position, 0), not_(less(position, whole.length))), site)
-        return position if most else 0
+    def normalize_index(self, sequence: BoundedSequence, index: IntTerm, site: int) -> IntTerm:
+        """Convert a possibly negative index to a position, and record a fault if it is out of range."""
+        capacity = len(sequence.items)
+        from_end = apply_operator("add", [index, sequence.length], -MAX_ELEMENTS, 2 * MAX_ELEMENTS)
+        position = int_ite(int_lt(index, 0), from_end, index)
+        self.fail_if(or_(int_lt(position, 0), not_(int_lt(position, sequence.length))), site)
+        return position if capacity else 0
 
-    # -- operators
-
-    def operate(self, node: ir.Operate) -> Value:
+    def eval_operator(self, node: ir.Operate) -> Value:
         if node.operator in OPERATORS:
-            return self.arithmetic(node)
-        values = [self.value(argument) for argument in node.arguments]
+            return self.eval_arithmetic(node)
+        values = [self.evaluate(argument) for argument in node.arguments]
         kind: Any = node.arguments[0].type if node.arguments else node.type
         match node.operator:
             case "rank" if isinstance(kind, NodeType | EnumType):
@@ -190,81 +191,79 @@ class Evaluator:
             case "tag":
                 return values[0].tag
             case "eq":
-                return terms_of(kind).equal(*values)
+                return encoder_for(kind).equal(*values)
             case "contains":
                 return coll.contains(kind, *values)
             case "count":
-                return coll.occurrences(kind, *values)
+                return coll.count_occurrences(kind, *values)
             case "len":
                 return coll.length(kind, values[0])
             case "subset":
-                return coll.subset(kind, *values)
+                return coll.is_subset(kind, *values)
             case "full":
-                return coll.everything(kind)
+                return coll.full_set(kind)
             case "concat":
-                return self.concatenated(node, *values)
+                return self.concatenate(node, *values)
             case "union" | "intersection" | "difference" | "symmetric_difference" if isinstance(kind, SetType):
-                result, full = coll.combined(node.operator, kind, *values)
-                self.fail_if(full, node.site or 0)
+                result, overflows = coll.apply_set_operator(node.operator, kind, *values)
+                self.fail_if(overflows, node.site or 0)
                 return result
             case _:
                 raise CannotEncode(f"unsupported operator `{node.operator}` on {kind.describe()}")
 
-    def arithmetic(self, node: ir.Operate) -> Value:
+    def eval_arithmetic(self, node: ir.Operate) -> Value:
         row = OPERATORS[node.operator]
-        values = [self.value(argument) for argument in node.arguments]
-        if row.partial is not None:
-            undefined = less(values[1], 0) if row.partial == "shift" else same(values[1], 0)
+        values = [self.evaluate(argument) for argument in node.arguments]
+        if row.fault_kind is not None:
+            undefined = int_lt(values[1], 0) if row.fault_kind == "shift" else int_eq(values[1], 0)
             self.fail_if(undefined, node.site or 0)
             if undefined is True:
                 return 0
         if isinstance(node.type, BoolType):
-            return operate(node.operator, values, 0, 1)
-        result = operate(node.operator, values, *ends(node.type))
-        if node.type == WIDE and node.operator in ("add", "sub", "mul", "lshift"):
-            self.within_wide(result, node.overflow or 0)
-        return result if node.type == WIDE else fitted(node.type, result)
+            return apply_operator(node.operator, values, 0, 1)
+        result = apply_operator(node.operator, values, *int_bounds(node.type))
+        if node.type == WIDE_INT and node.operator in ("add", "sub", "mul", "lshift"):
+            self.check_overflow(result, node.overflow or 0)
+        return result if node.type == WIDE_INT else fit_to_type(node.type, result)
 
-    def within_wide(self, value: Number, site: int) -> None:
-        """The kernel holds no number beyond `WIDE`."""
-        self.fail_if(or_(less(value, WIDE.lo), less(WIDE.hi, value)), site)
+    def check_overflow(self, value: IntTerm, site: int) -> None:
+        """Record a fault if `value` is outside `WIDE_INT`, the range of the kernel's integers."""
+        self.fail_if(or_(int_lt(value, WIDE_INT.lo), int_lt(WIDE_INT.hi, value)), site)
 
-    def concatenated(self, node: ir.Operate, left: BoundedSequence, right: BoundedSequence) -> BoundedSequence:
+    def concatenate(self, node: ir.Operate, left: BoundedSequence, right: BoundedSequence) -> BoundedSequence:
         kind = node.type
         assert isinstance(kind, SeqType)
         result = left
-        for there, item in coll.elements(kind, right):
-            more, _ = coll.appended(kind, result, item)
-            result = merge(there, more, result)
+        for present, item in coll.iter_elements(kind, right):
+            extended, _ = coll.append_item(kind, result, item)
+            result = merge(present, extended, result)
         return result
 
-    # -- conversions
-
     def convert(self, value: Value, source: Type, target: Type, site: int) -> Value:
-        """A value in another type; a fault at the site when it does not fit."""
+        """Convert a value to the `target` type, and record a fault at `site` if it does not fit."""
         if source == target:
             return value
         if isinstance(source, NothingType):
-            return terms_of(target).zero()
+            return encoder_for(target).zero()
         if isinstance(target, OptionType):
             return self._to_option(value, source, target, site)
         if isinstance(source, OptionType):
             self.fail_if(not_(value.present), site)
             if value.value is None:
-                return terms_of(target).zero()
+                return encoder_for(target).zero()
             return self.convert(value.value, source.of, target, site)
         match source, target:
             case IntType(), IntType():
-                outside = beyond(value, source, target)
-                self.fail_if(outside, site)
-                return fitted(target, value) if outside is not True else ends(target)[0]
+                out_of_bounds = out_of_range(value, source, target)
+                self.fail_if(out_of_bounds, site)
+                return fit_to_type(target, value) if out_of_bounds is not True else int_bounds(target)[0]
             case RecordType(), UnionType():
                 return inject(target, source, value)
             case UnionType(), MessageType():
-                position = source.position(target.name)
-                self.fail_if(not_(same(value.tag, position)), site)
-                found = value.options[position]
-                return terms_of(target).zero() if found is None else found
+                position = source.variant_index(target.name)
+                self.fail_if(not_(int_eq(value.tag, position)), site)
+                fields = value.options[position]
+                return encoder_for(target).zero() if fields is None else fields
         raise CannotEncode(f"unsupported conversion of {source.describe()} to {target.describe()}")
 
     def _to_option(self, value: Value, source: Type, target: OptionType, site: int) -> Maybe:
@@ -272,185 +271,189 @@ class Evaluator:
             return Maybe(True, self.convert(value, source, target.of, site))
         if value.present is False or isinstance(source.of, NothingType):
             return Maybe(False, None)
-        with self.under(value.present):
+        with self.assuming(value.present):
             return Maybe(value.present, self.convert(value.value, source.of, target.of, site))
 
-    # -- values with parts
-
-    def display(self, node: ir.Display) -> Value:
+    def eval_display(self, node: ir.Display) -> Value:
         kind: Any = node.type
-        values = [self.value(element) for element in node.elements]
-        result = terms_of(kind).zero()
+        values = [self.evaluate(element) for element in node.elements]
+        result = encoder_for(kind).zero()
         for value in values:
-            result = self.collected(kind, result, value, node.site)
+            result = self.add_checked(kind, result, value, node.site)
         return result
 
-    def collected(self, kind: Any, whole: Value, value: Value, site: int) -> Value:
-        """A set or sequence with an element more; a fault at the site if there is no room."""
-        more, full = coll.appended(kind, whole, value) if isinstance(kind, SeqType) else coll.added(kind, whole, value)
+    def add_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
+        """Return the collection with `value` added, and record a fault at `site` if it is full."""
+        grown, full = (
+            coll.append_item(kind, items, value) if isinstance(kind, SeqType) else coll.add_element(kind, items, value)
+        )
         self.fail_if(full, site)
-        return more
+        return grown
 
-    def slice(self, node: ir.Slice) -> BoundedSequence:
-        source: BoundedSequence = self.value(node.sequence)
+    def eval_slice(self, node: ir.Slice) -> BoundedSequence:
+        source: BoundedSequence = self.evaluate(node.sequence)
         kind = node.type
         assert isinstance(kind, SeqType)
 
-        def clamped(bound: ir.Expr) -> Number:
-            value = self.value(bound)
-            from_end = operate("add", [value, source.length], -MOST_ELEMENTS, 2 * MOST_ELEMENTS)
-            value = pick(less(value, 0), from_end, value)
-            value = pick(less(value, 0), 0, value)
-            return pick(less(source.length, value), source.length, value)
+        def clamp(bound: ir.Expr) -> IntTerm:
+            value = self.evaluate(bound)
+            from_end = apply_operator("add", [value, source.length], -MAX_ELEMENTS, 2 * MAX_ELEMENTS)
+            value = int_ite(int_lt(value, 0), from_end, value)
+            value = int_ite(int_lt(value, 0), 0, value)
+            return int_ite(int_lt(source.length, value), source.length, value)
 
-        start = 0 if node.start is None else clamped(node.start)
-        stop = source.length if node.stop is None else clamped(node.stop)
-        result: BoundedSequence = terms_of(kind).zero()
-        for place, item in enumerate(source.items):
-            inside = and_(not_(less(place, start)), less(place, stop))
-            if inside is not False:
-                more, _ = coll.appended(kind, result, item)
-                result = merge(inside, more, result)
+        start = 0 if node.start is None else clamp(node.start)
+        stop = source.length if node.stop is None else clamp(node.stop)
+        result: BoundedSequence = encoder_for(kind).zero()
+        for index, item in enumerate(source.items):
+            in_slice = and_(not_(int_lt(index, start)), int_lt(index, stop))
+            if in_slice is not False:
+                extended, _ = coll.append_item(kind, result, item)
+                result = merge(in_slice, extended, result)
         return result
 
     # -- comprehensions
 
-    def each(self, domain: ir.Domain) -> Iterator[tuple[Truth, Value]]:
-        """The values of a domain in order, each with the condition that it belongs to it."""
+    def iter_domain(self, domain: ir.Domain) -> Iterator[tuple[BoolTerm, Value]]:
+        """Yield (membership condition, value) for each possible value of a loop domain, in order."""
         match domain:
             case ir.AllOf(kind):
-                return ((True, value) for value in literals(kind))
+                return ((True, value) for value in all_values(kind))
             case ir.Range(_, start, stop):
-                return self._range(start, stop)
+                return self._iter_range(start, stop)
             case ir.Elements(_, container, option):
-                return coll.elements(container.type, self.value(container), option)
+                return coll.iter_elements(container.type, self.evaluate(container), option)
             case _:
                 assert_never(domain)
 
-    def _range(self, start: ir.Expr, stop: ir.Expr) -> Iterator[tuple[Truth, Value]]:
-        first, last = self.value(start), self.value(stop)
-        low, high = ends(start.type)[0], ends(stop.type)[1]
-        if high - low > MOST_ELEMENTS:
+    def _iter_range(self, start: ir.Expr, stop: ir.Expr) -> Iterator[tuple[BoolTerm, Value]]:
+        start_term, stop_term = self.evaluate(start), self.evaluate(stop)
+        low, high = int_bounds(start.type)[0], int_bounds(stop.type)[1]
+        if high - low > MAX_ELEMENTS:
             raise CannotEncode("a loop over a range of numbers without a small end")
         for number in range(low, high):
-            inside = and_(not_(less(number, first)), less(number, last))
-            if inside is not False:
-                yield inside, number
+            included = and_(not_(int_lt(number, start_term)), int_lt(number, stop_term))
+            if included is not False:
+                yield included, number
 
-    def nested(self, loops: tuple[ir.Loop, ...], body: Callable[[Truth], None], outer: Truth = True) -> None:
-        """Run `body` for each turn of the loops, given the condition that there is such a turn."""
+    def unroll_loops(
+        self, loops: tuple[ir.Loop, ...], body: Callable[[BoolTerm], None], outer: BoolTerm = True
+    ) -> None:
+        """Call `body` for each iteration of nested loops, passing the condition that the iteration occurs."""
         if not loops:
             body(outer)
             return
         loop = loops[0]
-        for there, item in self.each(loop.domain):
+        for present, item in self.iter_domain(loop.domain):
             depth = len(self.path)
-            self.path.append(there)
+            self.path.append(present)
             self.locals[loop.slot] = item
             for let in loop.lets:
-                self.locals[let.slot] = self.value(let.value)
-            wanted = [there]
+                self.locals[let.slot] = self.evaluate(let.value)
+            guards = [present]
             for condition in loop.conditions:
-                wanted.append(self.value(condition))
-                self.path.append(wanted[-1])
-                if wanted[-1] is False:
+                guards.append(self.evaluate(condition))
+                self.path.append(guards[-1])
+                if guards[-1] is False:
                     break
-            turn = and_(outer, *wanted)
-            if turn is not False:
-                self.nested(loops[1:], body, turn)
+            guard = and_(outer, *guards)
+            if guard is not False:
+                self.unroll_loops(loops[1:], body, guard)
             del self.path[depth:]
 
-    def fold(self, node: ir.Fold) -> Value:
+    def eval_fold(self, node: ir.Fold) -> Value:
         match node.kind:
             case "any" | "all":
-                return self.quantifier(node)
+                return self.eval_quantifier(node)
             case "sum":
-                return self.total(node)
+                return self.eval_sum(node)
             case "min" | "max":
-                return self.extreme(node)
+                return self.eval_min_max(node)
             case "set" | "seq":
-                return self.comprehension(node)
+                return self.eval_comprehension(node)
             case "map":
-                return self.map_comprehension(node)
+                return self.eval_map_comprehension(node)
             case _:
                 raise CannotEncode(f"unsupported comprehension `{node.kind}`")
 
-    def quantifier(self, node: ir.Fold) -> Truth:
-        parts: list[Truth] = []
-        some = node.kind == "any"
-        # a later turn is not evaluated, and cannot fail, once one decides
-        going = Going()
+    def eval_quantifier(self, node: ir.Fold) -> BoolTerm:
+        deciding: list[BoolTerm] = []
+        is_any = node.kind == "any"
+        # Once an element decides the result, later elements are not evaluated and cannot fail.
+        undecided = MutableCondition()
 
-        def turn(there: Truth) -> None:
-            value = self.value(node.element)
-            ends_here = and_(there, value if some else not_(value))
-            if ends_here is not False:
-                parts.append(ends_here)
-                going.condition = and_(going.condition, not_(ends_here))
+        def visit(guard: BoolTerm) -> None:
+            value = self.evaluate(node.element)
+            decides = and_(guard, value if is_any else not_(value))
+            if decides is not False:
+                deciding.append(decides)
+                undecided.condition = and_(undecided.condition, not_(decides))
 
-        with self.under(going):
-            self.nested(node.loops, turn)
-        return or_(*parts) if some else not_(or_(*parts))
+        with self.assuming(undecided):
+            self.unroll_loops(node.loops, visit)
+        return or_(*deciding) if is_any else not_(or_(*deciding))
 
-    def total(self, node: ir.Fold) -> Number:
-        result: list[Number] = [0]
+    def eval_sum(self, node: ir.Fold) -> IntTerm:
+        result: list[IntTerm] = [0]
         kind = node.type
 
-        def turn(there: Truth) -> None:
-            value = pick(there, self.value(node.element), 0)
-            lo, hi = ends(kind)
-            result[0] = operate("add", [result[0], value], 2 * min(lo, 0), 2 * max(hi, 0))
-            if kind == WIDE:
-                self.within_wide(result[0], node.site)
+        def accumulate(guard: BoolTerm) -> None:
+            value = int_ite(guard, self.evaluate(node.element), 0)
+            lo, hi = int_bounds(kind)
+            result[0] = apply_operator("add", [result[0], value], 2 * min(lo, 0), 2 * max(hi, 0))
+            if kind == WIDE_INT:
+                self.check_overflow(result[0], node.site)
             else:
-                result[0] = fitted(IntType(min(lo, 0), max(hi, 0)), result[0])
+                result[0] = fit_to_type(IntType(min(lo, 0), max(hi, 0)), result[0])
 
-        self.nested(node.loops, turn)
+        self.unroll_loops(node.loops, accumulate)
         return result[0]
 
-    def extreme(self, node: ir.Fold) -> Value:
+    def eval_min_max(self, node: ir.Fold) -> Value:
         best: list[Any] = [None, False]
-        is_optional = isinstance(node.type, OptionType)  # with a default that may be None
+        is_optional = isinstance(node.type, OptionType)  # the default may be None
 
-        def turn(there: Truth) -> None:
-            value, (least, found) = self.value(node.element), best
-            value, better = value.value if is_optional else value, there
-            if least is not None:
-                order = less(value, least) if node.kind == "min" else less(least, value)
-                better = and_(there, or_(not_(found), order))
-            best[:] = merge(better, value, least), or_(found, there)
+        def update_best(guard: BoolTerm) -> None:
+            value, (current, seen) = self.evaluate(node.element), best
+            value, better = value.value if is_optional else value, guard
+            if current is not None:
+                improves = int_lt(value, current) if node.kind == "min" else int_lt(current, value)
+                better = and_(guard, or_(not_(seen), improves))
+            best[:] = merge(better, value, current), or_(seen, guard)
 
-        self.nested(node.loops, turn)
-        value, found = best
+        self.unroll_loops(node.loops, update_best)
+        value, seen = best
         if node.default is None:
-            self.fail_if(not_(found), node.site)
-            return terms_of(node.type).zero() if value is None else fitted(node.type, value)
-        with self.under(not_(found)):
-            default = self.value(node.default)
+            self.fail_if(not_(seen), node.site)
+            return encoder_for(node.type).zero() if value is None else fit_to_type(node.type, value)
+        with self.assuming(not_(seen)):
+            default = self.evaluate(node.default)
         if value is None:
             return default
         return (
-            merge(found, Maybe(True, value), default) if is_optional else fitted(node.type, pick(found, value, default))
+            merge(seen, Maybe(True, value), default)
+            if is_optional
+            else fit_to_type(node.type, int_ite(seen, value, default))
         )
 
-    def map_comprehension(self, node: ir.Fold) -> Value:
+    def eval_map_comprehension(self, node: ir.Fold) -> Value:
         match node.type, node.loops:
             case MapType() as kind, [ir.Loop(_, ir.AllOf(keys), _, [])] if (
                 keys.cardinality == kind.key_type.cardinality
             ):
                 cells = []
-                self.nested(node.loops, lambda _: cells.append(self.value(node.element)))
+                self.unroll_loops(node.loops, lambda _: cells.append(self.evaluate(node.element)))
                 return tuple(cells)
             case _:
                 raise CannotEncode("a map comprehension must have one loop over all keys, and no condition")
 
-    def comprehension(self, node: ir.Fold) -> Value:
+    def eval_comprehension(self, node: ir.Fold) -> Value:
         kind: Any = node.type
-        result = [terms_of(kind).zero()]
+        result = [encoder_for(kind).zero()]
 
-        def turn(there: Truth) -> None:
-            more = self.collected(kind, result[0], self.value(node.element), node.site)
-            result[0] = merge(there, more, result[0])
+        def collect(guard: BoolTerm) -> None:
+            extended = self.add_checked(kind, result[0], self.evaluate(node.element), node.site)
+            result[0] = merge(guard, extended, result[0])
 
-        self.nested(node.loops, turn)
+        self.unroll_loops(node.loops, collect)
         return result[0]

@@ -1,4 +1,4 @@
-"""z3 asked by somebody with `Patience`."""
+"""Calls to z3 that respect a deadline and Ctrl-C."""
 
 from __future__ import annotations
 
@@ -7,30 +7,29 @@ from typing import Any
 
 import z3
 
-from quorate.host.deadline import Patience
+from quorate.host.deadline import Deadline
 
-LEAST_SECONDS = 0.05
-"""The least time that z3 gets for a question."""
+MIN_QUERY_SECONDS = 0.05
 
 
-def answer_of(solver: Any, patience: Patience, *assumptions: Any, most: float | None = None) -> Any:
-    """The answer of z3 in so many seconds at `most`, `z3.unknown` if it has none. Raises as `Patience.check` does.
+def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: float | None = None) -> Any:
+    """Run `solver.check` for at most `max_time` seconds. Raises the same exceptions as `deadline.check`.
 
-    z3 has no other clock than the wall's. Where the patience is for processor time, it is asked again until that is up.
+    z3 measures only wall-clock time, so with a CPU-time deadline the query is retried until that time is used up.
     """
-    until = None if most is None else patience.clock() + most
+    stop_at = None if max_time is None else deadline.clock() + max_time
     while True:
-        limits = (patience.left, None if until is None else until - patience.clock())
-        seconds = min((one for one in limits if one is not None), default=None)
+        limits = (deadline.remaining, None if stop_at is None else stop_at - deadline.clock())
+        seconds = min((limit for limit in limits if limit is not None), default=None)
         if seconds is not None:
-            solver.set("timeout", int(1000 * max(LEAST_SECONDS, seconds)))
-        found = solver.check(*assumptions)
-        if found != z3.unknown:
-            return found
+            solver.set("timeout", int(1000 * max(MIN_QUERY_SECONDS, seconds)))
+        status = solver.check(*assumptions)
+        if status != z3.unknown:
+            return status
         reason = solver.reason_unknown()
         if reason == "interrupted from keyboard":
-            # z3 has taken the signal for itself
+            # z3 swallowed the SIGINT, so raise it again.
             signal.raise_signal(signal.SIGINT)
-        patience.check()
-        if reason not in ("timeout", "canceled") or (until is not None and patience.clock() >= until):
-            return found
+        deadline.check()
+        if reason not in ("timeout", "canceled") or (stop_at is not None and deadline.clock() >= stop_at):
+            return status

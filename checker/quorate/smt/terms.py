@@ -1,10 +1,10 @@
-"""Booleans and integers that are either Python constants or z3 terms; what is constant is computed, not built.
+"""Boolean and integer term constructors with constant folding.
 
-A truth value is a `bool` or a z3 Boolean. A number is an `int`, a signed z3 bit-vector as wide as its values need, or a
-z3 integer where its type has no upper end. Every operation widens its operands first, so that none ever wraps.
+A `BoolTerm` is a `bool` or a z3 Boolean. An `IntTerm` is an `int`, a signed z3 bit-vector just wide enough for its
+range, or a z3 integer if its type is unbounded. Every operation widens its operands first, so none wraps around.
 
-What most formulas consist of is made by z3's functions for C. Those for Python look at the sorts of all parts again,
-which took most of the time of a proof.
+The most frequent terms are built with z3's C API, because the Python wrappers recheck the sort of every operand, which
+dominated proof time.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from typing import Any, TypeAlias
 import z3
 
 from quorate.compiler.ops import OPERATORS
-from quorate.host.deadline import go_on
-from quorate.language.types import WIDE
+from quorate.host.deadline import check_deadline
+from quorate.language.types import WIDE_INT
 
-Truth: TypeAlias = Any
-Number: TypeAlias = Any
+BoolTerm: TypeAlias = Any
+IntTerm: TypeAlias = Any
 
 
-def not_(x: Truth) -> Truth:
-    """Whether a truth value is false."""
+def not_(x: BoolTerm) -> BoolTerm:
+    """Negate a Boolean term, canceling a double negation."""
     if isinstance(x, bool):
         return not x
     context = x.ctx.ref()
@@ -32,56 +32,53 @@ def not_(x: Truth) -> Truth:
         function = z3.Z3_get_app_decl(context, x.ast)
         if z3.Z3_get_decl_kind(context, function) == z3.Z3_OP_NOT:
             return x.arg(0)
-    return _claim(z3.Z3_mk_not, x)
+    return _mk_bool(z3.Z3_mk_not, x)
 
 
-def _claim(make: Callable[..., Any], *parts: Any) -> Any:
-    """What one of z3's functions for C makes of some terms: a Boolean."""
-    context = parts[0].ctx
-    return z3.BoolRef(make(context.ref(), *(part.ast for part in parts)), context)
+def _mk_bool(constructor: Callable[..., Any], *args: Any) -> Any:
+    """Build a Boolean term with a fixed-arity constructor of z3's C API."""
+    context = args[0].ctx
+    return z3.BoolRef(constructor(context.ref(), *(arg.ast for arg in args)), context)
 
 
-def _joined(make: Callable[..., Any], parts: list[Any]) -> Any:
-    """What one of z3's functions for C makes of a list of Booleans."""
-    context = parts[0].ctx
-    listed = (z3.Ast * len(parts))(*(part.ast for part in parts))
-    return z3.BoolRef(make(context.ref(), len(parts), listed), context)
+def _mk_nary(constructor: Callable[..., Any], args: list[Any]) -> Any:
+    """Build a Boolean term with a constructor of z3's C API that takes an array of operands."""
+    context = args[0].ctx
+    array = (z3.Ast * len(args))(*(arg.ast for arg in args))
+    return z3.BoolRef(constructor(context.ref(), len(args), array), context)
 
 
-def and_(*parts: Truth) -> Truth:
-    """Whether all are true."""
-    kept = _without(parts, neutral=True)
-    if kept is None:
+def and_(*operands: BoolTerm) -> BoolTerm:
+    terms = _drop_neutral(operands, neutral=True)
+    if terms is None:
         return False
-    return True if not kept else kept[0] if len(kept) == 1 else _joined(z3.Z3_mk_and, kept)
+    return True if not terms else terms[0] if len(terms) == 1 else _mk_nary(z3.Z3_mk_and, terms)
 
 
-def or_(*parts: Truth) -> Truth:
-    """Whether any is true."""
-    kept = _without(parts, neutral=False)
-    if kept is None:
+def or_(*operands: BoolTerm) -> BoolTerm:
+    terms = _drop_neutral(operands, neutral=False)
+    if terms is None:
         return True
-    return False if not kept else kept[0] if len(kept) == 1 else _joined(z3.Z3_mk_or, kept)
+    return False if not terms else terms[0] if len(terms) == 1 else _mk_nary(z3.Z3_mk_or, terms)
 
 
-def _without(parts: tuple[Truth, ...], *, neutral: bool) -> list[Any] | None:
-    """The parts that matter to a conjunction or disjunction; None if one of them decides it."""
-    kept = []
-    for part in parts:
-        if not isinstance(part, bool):
-            kept.append(part)
-        elif part is not neutral:
+def _drop_neutral(operands: tuple[BoolTerm, ...], *, neutral: bool) -> list[Any] | None:
+    """Return the non-constant operands of an `and` or `or`, or None if a constant decides the result."""
+    terms = []
+    for operand in operands:
+        if not isinstance(operand, bool):
+            terms.append(operand)
+        elif operand is not neutral:
             return None
-    return kept
+    return terms
 
 
-def implies(x: Truth, y: Truth) -> Truth:
-    """Whether y is true wherever x is."""
+def implies(x: BoolTerm, y: BoolTerm) -> BoolTerm:
     return or_(not_(x), y)
 
 
-def if_(condition: Truth, x: Truth, y: Truth) -> Truth:
-    """A truth value by cases."""
+def bool_ite(condition: BoolTerm, x: BoolTerm, y: BoolTerm) -> BoolTerm:
+    """Return the Boolean term `x if condition else y`."""
     if isinstance(condition, bool):
         return x if condition else y
     if x is y:
@@ -90,132 +87,127 @@ def if_(condition: Truth, x: Truth, y: Truth) -> Truth:
         return or_(condition, y) if x else and_(not_(condition), y)
     if isinstance(y, bool):
         return or_(not_(condition), x) if y else and_(condition, x)
-    return _claim(z3.Z3_mk_ite, condition, x, y)
+    return _mk_bool(z3.Z3_mk_ite, condition, x, y)
 
 
-def truth(x: Truth) -> Any:
-    """A z3 Boolean."""
+def to_z3_bool(x: BoolTerm) -> Any:
     return z3.BoolVal(x) if isinstance(x, bool) else x
 
 
-# -- numbers
+# -- integers
 
 
-def bits(lo: int, hi: int) -> int:
-    """Bits of a signed bit-vector that holds lo..hi."""
+def signed_width(lo: int, hi: int) -> int:
+    """Return the width of the smallest signed bit-vector that holds lo..hi."""
     return max((lo if lo >= 0 else ~lo).bit_length(), (hi if hi >= 0 else ~hi).bit_length()) + 1
 
 
 @functools.lru_cache(maxsize=4096)
-def _constant(x: int, width: int) -> Any:
+def _bv_constant(x: int, width: int) -> Any:
     return z3.BitVecVal(x, width)
 
 
-def _width(x: Number) -> int:
-    """The bits of a bit-vector, or those that a constant needs."""
+def _bit_width(x: IntTerm) -> int:
+    """Return the width of a bit-vector, or the smallest signed width that holds a Python int."""
     if isinstance(x, int):
-        return bits(x, x)
+        return signed_width(x, x)
     context = x.ctx.ref()
     return int(z3.Z3_get_bv_sort_size(context, z3.Z3_get_sort(context, x.ast)))
 
 
-def widened(x: Number, width: int) -> Any:
-    """A number as a bit-vector of at least its own width."""
+def sign_extend(x: IntTerm, width: int) -> Any:
+    """Return `x` as a bit-vector of `width` bits, which must be at least its current width."""
     if isinstance(x, int):
-        return _constant(x, width)
-    own = _width(x)
-    return z3.SignExt(width - own, x) if own < width else x
+        return _bv_constant(x, width)
+    current = _bit_width(x)
+    return z3.SignExt(width - current, x) if current < width else x
 
 
-def narrowed(x: Number, width: int) -> Any:
-    """A number that is known to fit as a bit-vector of exactly this width, or a constant."""
-    if isinstance(x, int) or z3.is_int(x) or _width(x) == width:
+def fit_width(x: IntTerm, width: int) -> Any:
+    """Truncate or extend a bit-vector whose value is known to fit in `width` bits. Leave other terms unchanged."""
+    if isinstance(x, int) or z3.is_int(x) or _bit_width(x) == width:
         return x
-    return z3.Extract(width - 1, 0, x) if _width(x) > width else widened(x, width)
+    return z3.Extract(width - 1, 0, x) if _bit_width(x) > width else sign_extend(x, width)
 
 
-def integer(x: Number) -> Any:
-    """A number as a z3 integer."""
+def to_z3_int(x: IntTerm) -> Any:
     if isinstance(x, int):
         return z3.IntVal(x)
     return z3.BV2Int(x, is_signed=True) if z3.is_bv(x) else x
 
 
-def _same_width(x: Number, y: Number, width: int = 0) -> tuple[Any, Any]:
-    """Two numbers in one sort, at least `width` bits wide if bit-vectors."""
+def _to_common_sort(x: IntTerm, y: IntTerm, width: int = 0) -> tuple[Any, Any]:
+    """Convert both terms to z3 integers if either is one, and otherwise to bit-vectors of at least `width` bits."""
     if isinstance(x, z3.ArithRef) or isinstance(y, z3.ArithRef):
-        return integer(x), integer(y)
-    width = max(width, _width(x), _width(y))
-    return widened(x, width), widened(y, width)
+        return to_z3_int(x), to_z3_int(y)
+    width = max(width, _bit_width(x), _bit_width(y))
+    return sign_extend(x, width), sign_extend(y, width)
 
 
-def _is_constant(x: Any) -> bool:
-    """Whether a term is a constant. It stands first in a comparison, as Python would have it: z3 takes more steps for
-    some proofs if it does not."""
+def _is_numeral(x: Any) -> bool:
+    """Test for a z3 numeral. Comparisons put it first, as z3py does; otherwise some proofs take more solver steps."""
     return isinstance(x, z3.IntNumRef | z3.BitVecNumRef)
 
 
-def same(x: Number, y: Number) -> Truth:
-    """Whether two numbers are equal."""
+def int_eq(x: IntTerm, y: IntTerm) -> BoolTerm:
     if isinstance(x, int) and isinstance(y, int):
         return x == y
     if x is y:
         return True
-    left, right = _same_width(x, y)
-    return _claim(z3.Z3_mk_eq, right, left) if _is_constant(right) else _claim(z3.Z3_mk_eq, left, right)
+    left, right = _to_common_sort(x, y)
+    return _mk_bool(z3.Z3_mk_eq, right, left) if _is_numeral(right) else _mk_bool(z3.Z3_mk_eq, left, right)
 
 
-def less(x: Number, y: Number) -> Truth:
-    """Whether x < y."""
+def int_lt(x: IntTerm, y: IntTerm) -> BoolTerm:
     if isinstance(x, int) and isinstance(y, int):
         return x < y
-    left, right = _same_width(x, y)
+    left, right = _to_common_sort(x, y)
     is_integer = isinstance(left, z3.ArithRef)
-    if _is_constant(right):
-        return _claim(z3.Z3_mk_gt if is_integer else z3.Z3_mk_bvsgt, right, left)
-    return _claim(z3.Z3_mk_lt if is_integer else z3.Z3_mk_bvslt, left, right)
+    if _is_numeral(right):
+        return _mk_bool(z3.Z3_mk_gt if is_integer else z3.Z3_mk_bvsgt, right, left)
+    return _mk_bool(z3.Z3_mk_lt if is_integer else z3.Z3_mk_bvslt, left, right)
 
 
-def pick(condition: Truth, x: Number, y: Number) -> Number:
-    """A number by cases."""
+def int_ite(condition: BoolTerm, x: IntTerm, y: IntTerm) -> IntTerm:
+    """Return the integer term `x if condition else y`."""
     if isinstance(condition, bool):
         return x if condition else y
     if x is y or (isinstance(x, int) and isinstance(y, int) and x == y):
         return x
-    # large values are merged part by part
-    go_on()
-    return z3.If(condition, *_same_width(x, y))
+    # Merging a large value calls this once per scalar, so poll the deadline here.
+    check_deadline()
+    return z3.If(condition, *_to_common_sort(x, y))
 
 
-def between(x: Number, lo: Number, hi: Number) -> Truth:
-    """Whether lo <= x <= hi; both ends are dropped that the width of x rules out."""
+def in_range(x: IntTerm, lo: IntTerm, hi: IntTerm) -> BoolTerm:
+    """Return the condition lo <= x <= hi, omitting any bound that the width of `x` already implies."""
     if z3.is_bv(x) and isinstance(lo, int) and isinstance(hi, int):
-        half = 1 << (_width(x) - 1)
-        return and_(lo <= -half or not_(less(x, lo)), hi >= half - 1 or not_(less(hi, x)))
-    return and_(not_(less(x, lo)), not_(less(hi, x)))
+        half = 1 << (_bit_width(x) - 1)
+        return and_(lo <= -half or not_(int_lt(x, lo)), hi >= half - 1 or not_(int_lt(hi, x)))
+    return and_(not_(int_lt(x, lo)), not_(int_lt(hi, x)))
 
 
-def operate(name: str, operands: list[Any], lo: int, hi: int) -> Any:
-    """An operator of the table on numbers, or `not` and `int` on a truth value; its result lies in lo..hi."""
+def apply_operator(name: str, operands: list[Any], lo: int, hi: int) -> Any:
+    """Apply the operator `name` from `OPERATORS` to terms. The result must be within lo..hi."""
     row = OPERATORS[name]
     if all(isinstance(operand, int) for operand in operands):
         return row.python(*operands)
     if row.operands == ("bool",):
-        return row.z3(BitVectors(bits(lo, hi)), truth(operands[0]))
+        return row.z3(BitVectorOps(signed_width(lo, hi)), to_z3_bool(operands[0]))
     if any(isinstance(operand, z3.ArithRef) for operand in operands):
-        return row.z3(Integers(), *map(integer, operands))
-    width = max(bits(lo, hi), *map(_width, operands))
+        return row.z3(IntegerOps(), *map(to_z3_int, operands))
+    width = max(signed_width(lo, hi), *map(_bit_width, operands))
     if row.bitwise:
-        # the most places that a shift moves a number by, 63, must fit too
+        # The largest shift count, 63, must also fit.
         width = max(width, 8)
-    if (lo, hi) == (WIDE.lo, WIDE.hi) and name in ("mul", "lshift"):
-        # a product of two numbers within the range, and a shift by at most 63, before anyone looks whether it is beyond
+    if (lo, hi) == (WIDE_INT.lo, WIDE_INT.hi) and name in ("mul", "lshift"):
+        # Hold any product of in-range values, or a shift by up to 63, until the caller checks for overflow.
         width = 128
-    return row.z3(BitVectors(width), *(widened(operand, width) for operand in operands))
+    return row.z3(BitVectorOps(width), *(sign_extend(operand, width) for operand in operands))
 
 
-class BitVectors:
-    """What the operator table's z3 column is written with, over bit-vectors of one width that holds every result."""
+class BitVectorOps:
+    """The primitives used by the z3 column of `OPERATORS`, over bit-vectors wide enough for every result."""
 
     def __init__(self, width: int) -> None:
         self.width = width
@@ -224,11 +216,11 @@ class BitVectors:
         return z3.BitVecVal(value, self.width)
 
     def quotient(self, x: Any, y: Any) -> Any:
-        """The quotient rounded towards zero."""
+        """Divide, rounding toward zero."""
         return x / y
 
     def remainder(self, x: Any, y: Any) -> Any:
-        """The remainder of that, with the sign of x."""
+        """Return the remainder of truncating division, which has the sign of `x`."""
         return z3.SRem(x, y)
 
     def choose(self, condition: Any, x: Any, y: Any) -> Any:
@@ -241,8 +233,8 @@ class BitVectors:
         return z3.And(x, y)
 
 
-class Integers(BitVectors):
-    """The same over the unbounded integers, which have no bits."""
+class IntegerOps(BitVectorOps):
+    """The primitives used by the z3 column of `OPERATORS`, over unbounded integers."""
 
     def __init__(self) -> None:
         super().__init__(0)
@@ -251,9 +243,9 @@ class Integers(BitVectors):
         return z3.IntVal(value)
 
     def quotient(self, x: Any, y: Any) -> Any:
-        # z3's division leaves a remainder that is never negative
-        whole = z3.If(x >= 0, x, -x) / z3.If(y >= 0, y, -y)
-        return z3.If((x >= 0) == (y >= 0), whole, -whole)
+        # z3's division is Euclidean, so divide the magnitudes and restore the sign.
+        magnitude = z3.If(x >= 0, x, -x) / z3.If(y >= 0, y, -y)
+        return z3.If((x >= 0) == (y >= 0), magnitude, -magnitude)
 
     def remainder(self, x: Any, y: Any) -> Any:
         return x - y * self.quotient(x, y)

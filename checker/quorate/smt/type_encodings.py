@@ -1,15 +1,15 @@
-"""How the values of each kind are told in formulas: a class for each kind, which `terms_of` finds.
+"""The representation of each model type as z3 terms. `encoder_for` returns the encoder of a type.
 
-| type | structure |
+| type | representation |
 |---|---|
-| Bool | a truth value (`quorate.smt.terms`) |
-| Int, an enum, a node | a number; of an enum member or node its rank |
+| Bool | a Boolean term (`quorate.smt.terms`) |
+| Int, enum, node | an integer term; an enum member or node is represented by its rank |
 | Option | `Maybe` |
-| Record, Message | a tuple of its fields |
-| Union | `Tagged` |
-| Map | a tuple of its values in the order of the keys |
-| Set | a tuple of truth values, one for each possible element; with a capacity as a Bag |
-| Bag | a tuple of `Maybe`, as many as its capacity: those that are there first, in ascending order |
+| Record, Message | a tuple of the fields |
+| Union | `TaggedUnion` |
+| Map | a tuple of the values in key order |
+| Set | a tuple with one Boolean per possible element; a set with a capacity is encoded like a Bag |
+| Bag | one `Maybe` per slot of its capacity, occupied slots first and in ascending order |
 | Seq | `BoundedSequence` |
 """
 
@@ -42,440 +42,428 @@ from quorate.language.types import (
     SetValue,
     Type,
     UnionType,
-    versions_in,
+    version_types,
 )
 from quorate.smt.terms import (
-    Number,
-    Truth,
+    BoolTerm,
+    IntTerm,
     and_,
-    between,
-    bits,
-    if_,
+    bool_ite,
+    fit_width,
     implies,
-    less,
-    narrowed,
+    in_range,
+    int_eq,
+    int_lt,
     not_,
     or_,
-    same,
+    signed_width,
 )
-from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, Tagged, Value, decided, whole
+from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, TaggedUnion, Value, model_bool, model_int
 
-MOST_ELEMENTS = 4096
+MAX_ELEMENTS = 4096
 
 
-class Unknowns:
-    """Makes unknown values, and keeps what they must satisfy to be values of their types.
+class SymbolFactory:
+    """A factory of fresh z3 constants whose names start with `prefix`. It collects their type constraints."""
 
-    `name` begins the names of all.
-    """
-
-    def __init__(self, name: str) -> None:
-        self.name = name
-        self.constraints: list[Truth] = []
+    def __init__(self, prefix: str) -> None:
+        self.prefix = prefix
+        self.constraints: list[BoolTerm] = []
         self._count = 0
 
-    def value(self, kind: Type, label: str) -> Value:
-        """An unknown value of a type."""
-        return terms_of(kind).unknown(self, label)
+    def fresh_value(self, kind: Type, label: str) -> Value:
+        return encoder_for(kind).fresh(self, label)
 
-    def truth(self, label: str) -> Truth:
-        """An unknown truth value."""
+    def fresh_bool(self, label: str) -> BoolTerm:
         self._count += 1
-        return z3.Bool(f"{self.name}{self._count}.{label}")
+        return z3.Bool(f"{self.prefix}{self._count}.{label}")
 
-    def number(self, lo: int, hi: int, label: str) -> Number:
-        """An unknown number in lo..hi."""
+    def fresh_int(self, lo: int, hi: int, label: str) -> IntTerm:
+        """Return a fresh bit-vector constrained to lo..hi, or the constant `lo` if the range has one value."""
         if lo == hi:
             return lo
         self._count += 1
-        number = z3.BitVec(f"{self.name}{self._count}.{label}", bits(lo, hi))
-        self.constraints.append(between(number, lo, hi))
+        number = z3.BitVec(f"{self.prefix}{self._count}.{label}", signed_width(lo, hi))
+        self.constraints.append(in_range(number, lo, hi))
         return number
 
 
-class Terms:
-    """What is done with the terms that values of a type are told in.
+class TypeEncoder:
+    """The base class for encoding, decoding and comparing the values of one type.
 
-    A value that says nothing is None: it stands where none is, and is not looked at.
+    None is a "don't care" placeholder for a value that is never read.
     """
 
     def __init__(self, kind: Any) -> None:
         self.kind = kind
 
     def unsupported(self) -> CannotEncode:
-        """Return the error for an operation that has no formula on this type."""
         return CannotEncode(f"unsupported use of {self.kind.describe()}")
 
-    def literal(self, value: Any) -> Value:
-        """A native value."""
+    def encode(self, value: Any) -> Value:
+        """Return the constant symbolic value that represents a concrete value."""
         raise self.unsupported()
 
     def zero(self) -> Value:
-        """Some value: the least."""
+        """Return the smallest value of the type, for use as a default."""
         raise self.unsupported()
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        """An unknown value."""
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        """Return a value made of fresh z3 constants, and add its type constraints to `symbols`."""
         raise self.unsupported()
 
-    def native(self, value: Value, solution: Any) -> Any:
-        """The native value that a solver's model gives."""
+    def decode(self, value: Value, solution: Any) -> Any:
+        """Return the concrete value that a z3 model assigns to a symbolic value."""
         raise self.unsupported()
 
-    def equal(self, left: Value, right: Value) -> Truth:
-        """Whether two values are the same."""
+    def equal(self, left: Value, right: Value) -> BoolTerm:
+        """Return the condition that two values are equal. The placeholder None equals every value."""
         return True if left is right or left is None or right is None else self._equal(left, right)
 
-    def precedes(self, left: Value, right: Value) -> Truth:
-        """Whether one value comes before another in the order of the type (that of ranks)."""
+    def precedes(self, left: Value, right: Value) -> BoolTerm:
+        """Return the condition that `left` has a lower rank than `right`."""
         return False if left is None or right is None else self._precedes(left, right)
 
-    def _equal(self, left: Value, right: Value) -> Truth:
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
         raise self.unsupported()
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
         raise self.unsupported()
 
 
-class NothingTerms(Terms):
-    """There is no such value."""
+class NothingEncoder(TypeEncoder):
+    """The encoder of the empty type, whose only symbolic value is the placeholder None."""
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
         return None
 
-    def _equal(self, left: Value, right: Value) -> Truth:
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
         return True
 
 
-class BoolTerms(Terms):
-    """Truth values."""
-
-    def literal(self, value: Any) -> Value:
+class BoolEncoder(TypeEncoder):
+    def encode(self, value: Any) -> Value:
         return bool(value)
 
     def zero(self) -> Value:
         return False
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        return unknowns.truth(label)
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        return symbols.fresh_bool(label)
 
-    def native(self, value: Value, solution: Any) -> Any:
-        return decided(value, solution)
+    def decode(self, value: Value, solution: Any) -> Any:
+        return model_bool(value, solution)
 
-    def _equal(self, left: Value, right: Value) -> Truth:
-        return if_(left, right, not_(right))
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
+        return bool_ite(left, right, not_(right))
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
         return and_(not_(left), right)
 
 
-class NumberTerms(Terms):
-    """Integers, and the ranks of nodes and of the members of an enum."""
+class IntEncoder(TypeEncoder):
+    """The encoder of integers, and of nodes and enum members by their rank."""
 
-    def literal(self, value: Any) -> Value:
+    def encode(self, value: Any) -> Value:
         return int(value) if isinstance(self.kind, IntType) else self.kind.rank(value)
 
     def zero(self) -> Value:
-        return ends(self.kind)[0]
+        return int_bounds(self.kind)[0]
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        return unknowns.number(*ends(self.kind), label)
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        return symbols.fresh_int(*int_bounds(self.kind), label)
 
-    def native(self, value: Value, solution: Any) -> Any:
-        number = whole(value, solution)
+    def decode(self, value: Value, solution: Any) -> Any:
+        number = model_int(value, solution)
         return number if isinstance(self.kind, IntType) else self.kind.unrank(number)
 
-    def _equal(self, left: Value, right: Value) -> Truth:
-        return same(left, right)
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
+        return int_eq(left, right)
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
-        return less(left, right)
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
+        return int_lt(left, right)
 
 
-class OptionTerms(Terms):
-    """Values that may be absent."""
-
+class OptionEncoder(TypeEncoder):
     def __init__(self, kind: OptionType) -> None:
         super().__init__(kind)
-        self.inner = terms_of(kind.of)
+        self.inner = encoder_for(kind.of)
 
-    def literal(self, value: Any) -> Value:
-        return Maybe(False, None) if value is None else Maybe(True, self.inner.literal(value))
+    def encode(self, value: Any) -> Value:
+        return Maybe(False, None) if value is None else Maybe(True, self.inner.encode(value))
 
     def zero(self) -> Value:
         return Maybe(False, None)
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        return Maybe(unknowns.truth(f"{label}?"), self.inner.unknown(unknowns, label))
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        return Maybe(symbols.fresh_bool(f"{label}?"), self.inner.fresh(symbols, label))
 
-    def native(self, value: Value, solution: Any) -> Any:
-        return self.inner.native(value.value, solution) if decided(value.present, solution) else None
+    def decode(self, value: Value, solution: Any) -> Any:
+        return self.inner.decode(value.value, solution) if model_bool(value.present, solution) else None
 
-    def _equal(self, left: Value, right: Value) -> Truth:
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
         if left.present is False or right.present is False:
             return and_(not_(left.present), not_(right.present))
-        alike = self.inner.equal(left.value, right.value)
-        return and_(if_(left.present, right.present, not_(right.present)), or_(not_(left.present), alike))
+        values_equal = self.inner.equal(left.value, right.value)
+        return and_(bool_ite(left.present, right.present, not_(right.present)), or_(not_(left.present), values_equal))
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
         if left.value is None or right.value is None:
             return and_(not_(left.present), right.present)
         return and_(right.present, or_(not_(left.present), self.inner.precedes(left.value, right.value)))
 
 
-class TupleTerms(Terms):
-    """Values that are tuples of `parts`."""
+class TupleEncoder(TypeEncoder):
+    """The base class for types that are encoded as a fixed-length tuple, with one encoder per item in `parts`."""
 
-    parts: Sequence[Terms] = ()
+    parts: Sequence[TypeEncoder] = ()
 
-    def literal(self, value: Any) -> Value:
-        return tuple(part.literal(item) for part, item in zip(self.parts, value._items, strict=True))
+    def encode(self, value: Any) -> Value:
+        return tuple(part.encode(item) for part, item in zip(self.parts, value._items, strict=True))
 
     def zero(self) -> Value:
         return tuple(part.zero() for part in self.parts)
 
-    def _equal(self, left: Value, right: Value) -> Truth:
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
         return and_(*(part.equal(a, b) for part, a, b in zip(self.parts, left, right, strict=True)))
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
-        return self._lexical(zip(self.parts, left, right, strict=True))
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
+        return self._lexicographic_less(zip(self.parts, left, right, strict=True))
 
     @staticmethod
-    def _lexical(compared: Iterable[tuple[Terms, Value, Value]]) -> Truth:
-        before: Truth = False
-        for part, left, right in reversed(list(compared)):
-            before = or_(part.precedes(left, right), and_(part.equal(left, right), before))
-        return before
+    def _lexicographic_less(triples: Iterable[tuple[TypeEncoder, Value, Value]]) -> BoolTerm:
+        is_less: BoolTerm = False
+        for part, left, right in reversed(list(triples)):
+            is_less = or_(part.precedes(left, right), and_(part.equal(left, right), is_less))
+        return is_less
 
-    def _natives(self, value: Value, solution: Any) -> tuple[Any, ...]:
-        return tuple(part.native(item, solution) for part, item in zip(self.parts, value, strict=True))
+    def _decode_parts(self, value: Value, solution: Any) -> tuple[Any, ...]:
+        return tuple(part.decode(item, solution) for part, item in zip(self.parts, value, strict=True))
 
 
-class RecordTerms(TupleTerms):
-    """Records and messages."""
+class RecordEncoder(TupleEncoder):
+    """The encoder of records and messages, as a tuple of their fields."""
 
     def __init__(self, kind: RecordType) -> None:
         super().__init__(kind)
-        self.parts = list(map(terms_of, kind.fields.values()))
+        self.parts = list(map(encoder_for, kind.fields.values()))
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
         fields = zip(self.kind.fields, self.parts, strict=True)
-        return tuple(part.unknown(unknowns, f"{label}.{name}") for name, part in fields)
+        return tuple(part.fresh(symbols, f"{label}.{name}") for name, part in fields)
 
-    def native(self, value: Value, solution: Any) -> Any:
-        return RecordValue(self.kind, self._natives(value, solution))
+    def decode(self, value: Value, solution: Any) -> Any:
+        return RecordValue(self.kind, self._decode_parts(value, solution))
 
 
-class MapTerms(TupleTerms):
-    """Maps."""
+class MapEncoder(TupleEncoder):
+    """The encoder of maps, as a tuple of their values in key order."""
 
     def __init__(self, kind: MapType) -> None:
         super().__init__(kind)
-        self.parts = [terms_of(kind.value_type)] * kind.key_type.cardinality
+        self.parts = [encoder_for(kind.value_type)] * kind.key_type.cardinality
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        return tuple(part.unknown(unknowns, f"{label}[{key}]") for key, part in enumerate(self.parts))
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        return tuple(part.fresh(symbols, f"{label}[{key}]") for key, part in enumerate(self.parts))
 
-    def native(self, value: Value, solution: Any) -> Any:
-        return MapValue(self.kind, self._natives(value, solution))
+    def decode(self, value: Value, solution: Any) -> Any:
+        return MapValue(self.kind, self._decode_parts(value, solution))
 
 
-class BitSetTerms(TupleTerms):
-    """Sets with a truth value for each possible element."""
+class BitSetEncoder(TupleEncoder):
+    """The encoder of sets as one Boolean per possible element."""
 
     def __init__(self, kind: SetType) -> None:
         super().__init__(kind)
-        self.parts = [BoolTerms(BoolType())] * kind.element.cardinality
+        self.parts = [BoolEncoder(BoolType())] * kind.element.cardinality
 
-    def literal(self, value: Any) -> Value:
-        inside = {self.kind.element.rank(item) for item in value}
-        return tuple(rank in inside for rank in range(len(self.parts)))
+    def encode(self, value: Any) -> Value:
+        ranks = {self.kind.element.rank(item) for item in value}
+        return tuple(rank in ranks for rank in range(len(self.parts)))
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        if len(self.parts) > MOST_ELEMENTS:
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        if len(self.parts) > MAX_ELEMENTS:
             raise CannotEncode(f"the set {label} has too many possible elements")
-        return tuple(unknowns.truth(f"{label}{{{rank}}}") for rank in range(len(self.parts)))
+        return tuple(symbols.fresh_bool(f"{label}{{{rank}}}") for rank in range(len(self.parts)))
 
-    def native(self, value: Value, solution: Any) -> Any:
-        ranks = (rank for rank, inside in enumerate(value) if decided(inside, solution))
+    def decode(self, value: Value, solution: Any) -> Any:
+        ranks = (rank for rank, present in enumerate(value) if model_bool(present, solution))
         return SetValue(self.kind, frozenset(map(self.kind.element.unrank, ranks)))
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
-        # the greatest element in which they differ decides
-        return self._lexical(zip(self.parts, reversed(left), reversed(right), strict=True))
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
+        # The largest element in which the sets differ decides the order.
+        return self._lexicographic_less(zip(self.parts, reversed(left), reversed(right), strict=True))
 
 
-class SlotTerms(TupleTerms):
-    """Bags, and sets with a capacity."""
+class SortedSlotsEncoder(TupleEncoder):
+    """The encoder of bags and capacity-limited sets, as sorted slots with the occupied ones first."""
 
     def __init__(self, kind: SetType | BagType) -> None:
         super().__init__(kind)
-        self.element = terms_of(kind.element)
-        self.parts = [terms_of(OptionType(kind.element))] * kind.slots
+        self.element = encoder_for(kind.element)
+        self.parts = [encoder_for(OptionType(kind.element))] * kind.slots
 
-    def literal(self, value: Any) -> Value:
-        filled = [Maybe(True, self.element.literal(item)) for item in value]
+    def encode(self, value: Any) -> Value:
+        filled = [Maybe(True, self.element.encode(item)) for item in value]
         return (*filled, *[Maybe(False, None)] * (len(self.parts) - len(filled)))
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
         slots: list[Maybe] = []
-        for place in range(len(self.parts)):
-            here = Maybe(unknowns.truth(f"{label}[{place}]?"), self.element.unknown(unknowns, f"{label}[{place}]"))
+        for index in range(len(self.parts)):
+            slot = Maybe(symbols.fresh_bool(f"{label}[{index}]?"), self.element.fresh(symbols, f"{label}[{index}]"))
             if slots:
-                last = slots[-1]
-                unknowns.constraints.append(implies(here.present, last.present))
+                previous = slots[-1]
+                symbols.constraints.append(implies(slot.present, previous.present))
                 if isinstance(self.kind, SetType):
-                    ascending = self.element.precedes(last.value, here.value)
+                    ascending = self.element.precedes(previous.value, slot.value)
                 else:
-                    ascending = not_(self.element.precedes(here.value, last.value))
-                unknowns.constraints.append(implies(here.present, ascending))
-            slots.append(here)
+                    ascending = not_(self.element.precedes(slot.value, previous.value))
+                symbols.constraints.append(implies(slot.present, ascending))
+            slots.append(slot)
         return tuple(slots)
 
-    def native(self, value: Value, solution: Any) -> Any:
-        held = (self.element.native(slot.value, solution) for slot in value if decided(slot.present, solution))
+    def decode(self, value: Value, solution: Any) -> Any:
+        held = (self.element.decode(slot.value, solution) for slot in value if model_bool(slot.present, solution))
         return (
             SetValue(self.kind, frozenset(held)) if isinstance(self.kind, SetType) else BagValue(self.kind, tuple(held))
         )
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
         raise self.unsupported()
 
 
-class SequenceTerms(Terms):
-    """Sequences."""
-
+class SequenceEncoder(TypeEncoder):
     def __init__(self, kind: SeqType) -> None:
         super().__init__(kind)
-        self.element = terms_of(kind.element)
+        self.element = encoder_for(kind.element)
 
-    def literal(self, value: Any) -> Value:
-        return BoundedSequence(len(value), tuple(map(self.element.literal, value)))
+    def encode(self, value: Any) -> Value:
+        return BoundedSequence(len(value), tuple(map(self.element.encode, value)))
 
     def zero(self) -> Value:
         return BoundedSequence(0, ())
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        most = self.kind.max_len
-        items = tuple(self.element.unknown(unknowns, f"{label}[{place}]") for place in range(most))
-        return BoundedSequence(unknowns.number(0, most, f"len({label})"), items)
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        max_len = self.kind.max_len
+        items = tuple(self.element.fresh(symbols, f"{label}[{index}]") for index in range(max_len))
+        return BoundedSequence(symbols.fresh_int(0, max_len, f"len({label})"), items)
 
-    def native(self, value: Value, solution: Any) -> Any:
-        items = value.items[: whole(value.length, solution)]
-        return SeqValue(self.kind, tuple(self.element.native(item, solution) for item in items))
+    def decode(self, value: Value, solution: Any) -> Any:
+        items = value.items[: model_int(value.length, solution)]
+        return SeqValue(self.kind, tuple(self.element.decode(item, solution) for item in items))
 
-    def _equal(self, left: Value, right: Value) -> Truth:
-        alike = [same(left.length, right.length)]
-        for place, (a, b) in enumerate(zip(left.items, right.items, strict=False)):
-            alike.append(or_(not_(less(place, left.length)), self.element.equal(a, b)))
-        return and_(*alike)
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
+        conjuncts = [int_eq(left.length, right.length)]
+        for index, (a, b) in enumerate(zip(left.items, right.items, strict=False)):
+            conjuncts.append(or_(not_(int_lt(index, left.length)), self.element.equal(a, b)))
+        return and_(*conjuncts)
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
-        shorter = less(left.length, right.length)
-        before: Truth = False
-        for place, (a, b) in reversed(list(enumerate(zip(left.items, right.items, strict=False)))):
-            here = or_(self.element.precedes(a, b), and_(self.element.equal(a, b), before))
-            before = and_(less(place, left.length), here)
-        return or_(shorter, and_(same(left.length, right.length), before))
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
+        shorter = int_lt(left.length, right.length)
+        is_less: BoolTerm = False
+        for index, (a, b) in reversed(list(enumerate(zip(left.items, right.items, strict=False)))):
+            suffix_less = or_(self.element.precedes(a, b), and_(self.element.equal(a, b), is_less))
+            is_less = and_(int_lt(index, left.length), suffix_less)
+        return or_(shorter, and_(int_eq(left.length, right.length), is_less))
 
 
-class UnionTerms(Terms):
-    """Messages of one of several kinds."""
+class UnionEncoder(TypeEncoder):
+    """The encoder of message unions, as a tag and the fields of every message type."""
 
     def __init__(self, kind: UnionType) -> None:
         super().__init__(kind)
-        self.options = list(map(terms_of, kind.options))
+        self.options = list(map(encoder_for, kind.options))
 
-    def literal(self, value: Any) -> Value:
-        tag = self.kind.position(value._type.name)
-        return inject(self.kind, self.kind.options[tag], self.options[tag].literal(value))
+    def encode(self, value: Any) -> Value:
+        tag = self.kind.variant_index(value._type.name)
+        return inject(self.kind, self.kind.options[tag], self.options[tag].encode(value))
 
     def zero(self) -> Value:
         return inject(self.kind, self.kind.options[0], self.options[0].zero())
 
-    def unknown(self, unknowns: Unknowns, label: str) -> Value:
-        tag = unknowns.number(0, len(self.options) - 1, f"{label}#")
-        return Tagged(tag, tuple(one.unknown(unknowns, f"{label}.{one.kind.name}") for one in self.options))
+    def fresh(self, symbols: SymbolFactory, label: str) -> Value:
+        tag = symbols.fresh_int(0, len(self.options) - 1, f"{label}#")
+        return TaggedUnion(tag, tuple(option.fresh(symbols, f"{label}.{option.kind.name}") for option in self.options))
 
-    def native(self, value: Value, solution: Any) -> Any:
-        tag = whole(value.tag, solution)
-        return self.options[tag].native(value.options[tag], solution)
+    def decode(self, value: Value, solution: Any) -> Any:
+        tag = model_int(value.tag, solution)
+        return self.options[tag].decode(value.options[tag], solution)
 
-    def _equal(self, left: Value, right: Value) -> Truth:
-        alike = [same(left.tag, right.tag)]
-        for place, (option, a, b) in enumerate(zip(self.options, left.options, right.options, strict=True)):
+    def _equal(self, left: Value, right: Value) -> BoolTerm:
+        conjuncts = [int_eq(left.tag, right.tag)]
+        for tag, (option, a, b) in enumerate(zip(self.options, left.options, right.options, strict=True)):
             if a is not None and b is not None:
-                here = same(left.tag, place)
-                if here is not False:
-                    alike.append(implies(here, option.equal(a, b)))
-        return and_(*alike)
+                has_tag = int_eq(left.tag, tag)
+                if has_tag is not False:
+                    conjuncts.append(implies(has_tag, option.equal(a, b)))
+        return and_(*conjuncts)
 
-    def _precedes(self, left: Value, right: Value) -> Truth:
-        first = less(left.tag, right.tag)
-        for place, (option, a, b) in enumerate(zip(self.options, left.options, right.options, strict=True)):
+    def _precedes(self, left: Value, right: Value) -> BoolTerm:
+        is_less = int_lt(left.tag, right.tag)
+        for tag, (option, a, b) in enumerate(zip(self.options, left.options, right.options, strict=True)):
             if a is not None and b is not None:
-                first = or_(first, and_(same(left.tag, place), same(right.tag, place), option.precedes(a, b)))
-        return first
+                is_less = or_(is_less, and_(int_eq(left.tag, tag), int_eq(right.tag, tag), option.precedes(a, b)))
+        return is_less
 
 
-OF_KIND: dict[type[Type], Callable[[Any], Terms]] = {
-    NothingType: NothingTerms,
-    BoolType: BoolTerms,
-    IntType: NumberTerms,
-    EndlessType: NumberTerms,
-    EnumType: NumberTerms,
-    NodeType: NumberTerms,
-    OptionType: OptionTerms,
-    RecordType: RecordTerms,
-    MessageType: RecordTerms,
-    UnionType: UnionTerms,
-    MapType: MapTerms,
-    SetType: lambda kind: (BitSetTerms if kind.has_bits else SlotTerms)(kind),
-    BagType: SlotTerms,
-    SeqType: SequenceTerms,
+ENCODER_FACTORIES: dict[type[Type], Callable[[Any], TypeEncoder]] = {
+    NothingType: NothingEncoder,
+    BoolType: BoolEncoder,
+    IntType: IntEncoder,
+    EndlessType: IntEncoder,
+    EnumType: IntEncoder,
+    NodeType: IntEncoder,
+    OptionType: OptionEncoder,
+    RecordType: RecordEncoder,
+    MessageType: RecordEncoder,
+    UnionType: UnionEncoder,
+    MapType: MapEncoder,
+    SetType: lambda kind: (BitSetEncoder if kind.has_bits else SortedSlotsEncoder)(kind),
+    BagType: SortedSlotsEncoder,
+    SeqType: SequenceEncoder,
 }
 
 
 @functools.cache
-def terms_of(kind: Type) -> Terms:
-    """The terms that values of a type are told in."""
-    refuse_versions(kind)
-    if type(kind) not in OF_KIND:
+def encoder_for(kind: Type) -> TypeEncoder:
+    """Return the encoder of a type. Raises CannotEncode if the type is unsupported."""
+    reject_version_types(kind)
+    if type(kind) not in ENCODER_FACTORIES:
         raise CannotEncode(f"unsupported type {kind.describe()}")
-    return OF_KIND[type(kind)](kind)
+    return ENCODER_FACTORIES[type(kind)](kind)
 
 
-def refuse_versions(kind: Type) -> None:
-    """Refuse a type with versions. Raises CannotEncode."""
-    for version in versions_in(kind):
-        raise CannotEncode(f"there is no formula for {version.in_words()}: `quorate check` goes through all states")
+def reject_version_types(kind: Type) -> None:
+    """Raise CannotEncode if the type contains a `Version` counter, which has no SMT encoding."""
+    for version in version_types(kind):
+        raise CannotEncode(f"there is no formula for {version.noun_phrase()}: `quorate check` goes through all states")
 
 
-def inject(kind: UnionType, message: RecordType, fields: Value) -> Tagged:
-    """A message as one of several kinds."""
-    tag = kind.position(message.name)
-    return Tagged(tag, tuple(fields if place == tag else None for place in range(len(kind.options))))
+def inject(kind: UnionType, message: RecordType, fields: Value) -> TaggedUnion:
+    """Wrap the fields of a message as a value of the union type `kind`."""
+    tag = kind.variant_index(message.name)
+    return TaggedUnion(tag, tuple(fields if index == tag else None for index in range(len(kind.options))))
 
 
-def ends(kind: Type) -> tuple[int, int]:
-    """The least and greatest number of a type with one."""
+def int_bounds(kind: Type) -> tuple[int, int]:
+    """Return the inclusive range of the integers that encode an integer, enum or node type."""
     return (kind.lo, kind.hi) if isinstance(kind, IntType) else (0, kind.cardinality - 1)
 
 
-def beyond(value: Number, source: Type, target: Type) -> Truth:
-    """Whether a number of one type is not of another."""
-    (low, high), (least, most) = ends(source), ends(target)
-    return or_(False if low >= least else less(value, least), False if high <= most else less(most, value))
+def out_of_range(value: IntTerm, source: Type, target: Type) -> BoolTerm:
+    """Return the condition that an integer of type `source` is outside the range of `target`."""
+    (source_lo, source_hi), (lo, hi) = int_bounds(source), int_bounds(target)
+    return or_(False if source_lo >= lo else int_lt(value, lo), False if source_hi <= hi else int_lt(hi, value))
 
 
-def fitted(kind: Type, value: Number) -> Number:
-    """A number within a type's range, in the sort of the type."""
-    return narrowed(value, bits(*ends(kind)))
+def fit_to_type(kind: Type, value: IntTerm) -> IntTerm:
+    """Resize an integer term that is known to be in range to the bit width of `kind`."""
+    return fit_width(value, signed_width(*int_bounds(kind)))
 
 
 @functools.lru_cache(maxsize=64)
-def literals(kind: Type) -> tuple[Value, ...]:
-    """All values of a type, in order. `CannotEncode` if they are too many to go through."""
-    if kind.cardinality > MOST_ELEMENTS:
+def all_values(kind: Type) -> tuple[Value, ...]:
+    """Return every value of a type, encoded and in rank order. Raises CannotEncode above `MAX_ELEMENTS` values."""
+    if kind.cardinality > MAX_ELEMENTS:
         raise CannotEncode(f"{kind.describe()} has too many values to go through one by one")
-    return tuple(map(terms_of(kind).literal, kind.values()))
+    return tuple(map(encoder_for(kind).encode, kind.values()))

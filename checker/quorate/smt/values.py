@@ -1,4 +1,4 @@
-"""Values in formulas: Python structures with z3 terms at their leaves. What those of each type are says `kinds`."""
+"""Symbolic values: Python structures with z3 terms at the leaves. `type_encodings` lists the shape for each type."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Any
 import z3
 
 from quorate.data.errors import Exit, QuorateError
-from quorate.smt.terms import Number, Truth, if_, pick, truth
+from quorate.smt.terms import BoolTerm, IntTerm, bool_ite, int_ite, to_z3_bool
 
 Value = Any
 
 
-class CannotEncode(QuorateError):  # noqa: N818 - it says what is so
-    """A part of a model that has no formula. `site` is the smallest part of the text with a site that it is in."""
+class CannotEncode(QuorateError):  # noqa: N818 - reads well in `except`
+    """A construct with no SMT encoding. `site` identifies the innermost enclosing expression that has a site."""
 
     exit_code = Exit.LOAD
     site: int | None = None
@@ -22,30 +22,30 @@ class CannotEncode(QuorateError):  # noqa: N818 - it says what is so
 
 @dataclass(frozen=True)
 class Maybe:
-    """A value that may be absent; then `value` means nothing (None if it never is there)."""
+    """An optional value. `value` is meaningful only if `present` holds, and may be None if it never does."""
 
-    present: Truth
+    present: BoolTerm
     value: Value
 
 
 @dataclass(frozen=True)
-class Tagged:
-    """A message of one of several kinds: the position of its kind, and for each kind its fields (None if unknown)."""
+class TaggedUnion:
+    """A symbolic message: the index of its type, and the fields for each type (None for a type that it cannot have)."""
 
-    tag: Number
+    tag: IntTerm
     options: tuple[Value, ...]
 
 
 @dataclass(frozen=True)
 class BoundedSequence:
-    """A sequence: its length, and as many items as it ever has; those from the length on mean nothing."""
+    """A symbolic sequence: a length and enough slots for its longest value. Slots past the length are unspecified."""
 
-    length: Number
+    length: IntTerm
     items: tuple[Value, ...]
 
 
-def merge(condition: Truth, then: Value, otherwise: Value) -> Value:
-    """A value by cases. Where one side says nothing, the other's is taken."""
+def merge(condition: BoolTerm, then: Value, otherwise: Value) -> Value:
+    """Return `then if condition else otherwise` for structured values. If one side is None, use the other."""
     if isinstance(condition, bool):
         return then if condition else otherwise
     if then is otherwise or otherwise is None:
@@ -54,34 +54,34 @@ def merge(condition: Truth, then: Value, otherwise: Value) -> Value:
         return otherwise
     match then:
         case Maybe(present, value):
-            return Maybe(if_(condition, present, otherwise.present), merge(condition, value, otherwise.value))
-        case Tagged(tag, options):
+            return Maybe(bool_ite(condition, present, otherwise.present), merge(condition, value, otherwise.value))
+        case TaggedUnion(tag, options):
             pairs = zip(options, otherwise.options, strict=True)
-            return Tagged(pick(condition, tag, otherwise.tag), tuple(merge(condition, a, b) for a, b in pairs))
+            return TaggedUnion(int_ite(condition, tag, otherwise.tag), tuple(merge(condition, a, b) for a, b in pairs))
         case BoundedSequence(length, items):
-            most = max(len(items), len(otherwise.items))
-            first, second = _padded(items, most), _padded(otherwise.items, most)
-            merged = tuple(merge(condition, a, b) for a, b in zip(first, second, strict=True))
-            return BoundedSequence(pick(condition, length, otherwise.length), merged)
+            size = max(len(items), len(otherwise.items))
+            then_items, else_items = _pad(items, size), _pad(otherwise.items, size)
+            merged = tuple(merge(condition, a, b) for a, b in zip(then_items, else_items, strict=True))
+            return BoundedSequence(int_ite(condition, length, otherwise.length), merged)
         case tuple():
             return tuple(merge(condition, a, b) for a, b in zip(then, otherwise, strict=True))
     if isinstance(then, bool) or isinstance(otherwise, bool) or z3.is_bool(then):
-        return if_(condition, then, otherwise)
-    return pick(condition, then, otherwise)
+        return bool_ite(condition, then, otherwise)
+    return int_ite(condition, then, otherwise)
 
 
-def _padded(items: tuple[Value, ...], most: int) -> tuple[Value, ...]:
-    return (*items, *[None] * (most - len(items)))
+def _pad(items: tuple[Value, ...], size: int) -> tuple[Value, ...]:
+    return (*items, *[None] * (size - len(items)))
 
 
-def decided(value: Truth, model: Any) -> bool:
-    """The truth value that a solver's model gives."""
-    return value if isinstance(value, bool) else z3.is_true(model.eval(truth(value), model_completion=True))
+def model_bool(value: BoolTerm, model: Any) -> bool:
+    """Evaluate a Boolean term in a z3 model."""
+    return value if isinstance(value, bool) else z3.is_true(model.eval(to_z3_bool(value), model_completion=True))
 
 
-def whole(value: Number, model: Any) -> int:
-    """The number that a solver's model gives."""
+def model_int(value: IntTerm, model: Any) -> int:
+    """Evaluate an integer term in a z3 model."""
     if isinstance(value, int):
         return value
-    found = model.eval(value, model_completion=True)
-    return int(found.as_signed_long() if z3.is_bv(found) else found.as_long())
+    numeral = model.eval(value, model_completion=True)
+    return int(numeral.as_signed_long() if z3.is_bv(numeral) else numeral.as_long())

@@ -1,1 +1,4 @@
-"""Quorate in the hands of a coding agent: a server with tools, and a skill."""
+"""Integration with coding agents: a Model Context Protocol (MCP) server and an installable skill.
+
+Start with `server`, which defines the tools.
+"""

@@ -1,4 +1,4 @@
-"""The command `agent install`: put the skill into a project, where coding agents look for it."""
+"""The `agent install` command, which copies Quorate's skill to where coding agents look for it in a project."""
 
 from __future__ import annotations
 
@@ -8,46 +8,45 @@ from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
 from quorate_reports.cli.options import argument
-from quorate_reports.cli.save_trace import write_file
+from quorate_reports.cli.save_trace import write_atomically
 from quorate_reports.text.console import TextPage
 
-SKILL = Path(__file__).parent / "skill" / "SKILL.md"
-FOLDERS = (".claude/skills/quorate", ".agents/skills/quorate")
-"""Where agents look for the skills of a project: Claude Code, then Codex and others."""
-NOTES = "AGENTS.md"
-NOTE = """\
+SKILL_FILE = Path(__file__).parent / "skill" / "SKILL.md"
+SKILL_DIRS = (".claude/skills/quorate", ".agents/skills/quorate")
+"""The project directories that agents search for skills: Claude Code's, then the one for Codex and others."""
+AGENTS_FILE = "AGENTS.md"
+AGENTS_NOTE = """\
 * Before you change what has more than one moving part (workers, queues, retries, caches), model it with Quorate: see
   `.agents/skills/quorate/SKILL.md`, and `quorate help`.
 """
-"""What agents are told that read no skills."""
+"""The entry appended to AGENTS.md, for agents that do not load skills."""
 
 
 @dataclass(frozen=True)
 class AgentOptions:
-    """Put a skill into a project, which teaches coding agents to model a design with Quorate, and a line about it into
-    AGENTS.md. Done again, it brings the skill up to date.
-    """
+    """Install a skill that teaches coding agents to model a design with Quorate, and mention it in the project's
+    AGENTS.md. Run it again to update the skill."""
 
     what: str = argument("install", "Write the files.", choices=("install",))
-    folder: Path | None = argument("FOLDER", "The project folder.  [default: this one]", kind=Path, needed=False)
+    folder: Path | None = argument("FOLDER", "The project folder.  [default: this one]", type=Path, required=False)
 
 
 def run(options: AgentOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Write the skill and the line; the exit code."""
+    """Install the skill, add the note to AGENTS.md if it is missing, and return the exit code."""
     root = options.folder or Path()
     if not root.is_dir():
         raise UsageError(f"{root} is no folder", hint="name the project folder")
-    text, notes = SKILL.read_bytes(), root / NOTES
+    skill, agents_file = SKILL_FILE.read_bytes(), root / AGENTS_FILE
     try:
-        for folder in FOLDERS:
+        for folder in SKILL_DIRS:
             (root / folder).mkdir(parents=True, exist_ok=True)
-            page.line(f"Wrote {write_file(root / folder / SKILL.name, text)}")
-        before = notes.read_text(encoding="utf-8") if notes.exists() else ""
-        if SKILL.name not in before:
-            gap = "\n" if before and not before.endswith("\n") else ""
-            with notes.open("a", encoding="utf-8") as file:
-                file.write(f"{gap}{NOTE}")
-            page.line(f"Added a line to {notes}")
+            page.line(f"Wrote {write_atomically(root / folder / SKILL_FILE.name, skill)}")
+        existing = agents_file.read_text(encoding="utf-8") if agents_file.exists() else ""
+        if SKILL_FILE.name not in existing:
+            separator = "\n" if existing and not existing.endswith("\n") else ""
+            with agents_file.open("a", encoding="utf-8") as file:
+                file.write(f"{separator}{AGENTS_NOTE}")
+            page.line(f"Added a line to {agents_file}")
     except (OSError, UnicodeDecodeError) as error:
         raise UsageError(f"the skill cannot be written: {getattr(error, 'strerror', None) or error}") from None
     page.blank()

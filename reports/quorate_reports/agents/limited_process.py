@@ -1,5 +1,4 @@
-"""A command in a process of its own, within limits of time and memory. What a model prints cannot disturb the server,
-and what it does to its process neither."""
+"""Execution of a command in a time- and memory-limited subprocess, where a model cannot disturb the MCP server."""
 
 from __future__ import annotations
 
@@ -14,62 +13,61 @@ from pathlib import Path
 from quorate.data.errors import Exit
 from quorate.host.processes import ProcessTree
 
-LOOK = 0.1
-"""How often the memory is looked at, in seconds."""
-MOST_BYTES = 200_000
-"""The most of its output that is kept. The rest is read, and dropped."""
+MEMORY_POLL_SECONDS = 0.1
+MAX_OUTPUT_BYTES = 200_000
+"""Further output is read and discarded."""
 
 
 @dataclass(frozen=True)
 class ToolLimits:
-    """What a command may take: `seconds`, and `memory` in bytes for all its processes together."""
+    """The limits of one command: wall-clock `seconds`, and `memory` in bytes summed over all its processes."""
 
     seconds: float = 120.0
     memory: int = 4_000_000_000
 
 
 @dataclass(frozen=True)
-class Done:
-    """What a command came to: its exit code, and what it wrote."""
+class CommandOutcome:
+    """The exit code of a finished command, and its combined standard output and error."""
 
     code: int
-    text: str
+    output: str
 
 
-async def run(words: Sequence[str], folder: Path, limits: ToolLimits) -> Done:
-    """Run `quorate WORDS` in a folder. Whatever ends it, no process of it is left."""
-    program = [sys.executable, "-m", "quorate", *words]
+async def run(arguments: Sequence[str], folder: Path, limits: ToolLimits) -> CommandOutcome:
+    """Run `quorate ARGUMENTS` in `folder`. However the command ends, its whole process tree is killed."""
+    program = [sys.executable, "-m", "quorate", *arguments]
     environment = {**os.environ, "NO_COLOR": "1", "COLUMNS": "100", "PYTHONIOENCODING": "utf-8"}
     process = await asyncio.create_subprocess_exec(
         *program, cwd=folder, env=environment, stdin=DEVNULL, stdout=PIPE, stderr=STDOUT, start_new_session=True
     )
     assert process.stdout is not None
-    tree, kept, why = ProcessTree(process.pid), bytearray(), ""
+    tree, output, kill_reason = ProcessTree(process.pid), bytearray(), ""
 
-    async def watch() -> None:
-        nonlocal why
+    async def watch_memory() -> None:
+        nonlocal kill_reason
         while tree.memory() <= limits.memory:
-            await asyncio.sleep(LOOK)
-        why = f"it took more than {limits.memory // 1_000_000} MB of memory"
+            await asyncio.sleep(MEMORY_POLL_SECONDS)
+        kill_reason = f"it took more than {limits.memory // 1_000_000} MB of memory"
         tree.kill()
 
-    watching = asyncio.create_task(watch())
+    watchdog = asyncio.create_task(watch_memory())
     try:
         async with asyncio.timeout(limits.seconds):
-            while chunk := await process.stdout.read(MOST_BYTES):
-                kept += chunk[: max(0, MOST_BYTES - len(kept))]
+            while chunk := await process.stdout.read(MAX_OUTPUT_BYTES):
+                output += chunk[: max(0, MAX_OUTPUT_BYTES - len(output))]
             await process.wait()
     except TimeoutError:
-        why = f"it took longer than {limits.seconds:g} s"
+        kill_reason = f"it took longer than {limits.seconds:g} s"
     finally:
-        # also where the agent asks no longer
-        watching.cancel()
+        # This also runs when the agent cancels the request.
+        watchdog.cancel()
         tree.kill()
-    # its end is only told once all is read that it has written
-    while await process.stdout.read(MOST_BYTES):
+    # Drain the pipe, because asyncio reports the exit only after all output has been read.
+    while await process.stdout.read(MAX_OUTPUT_BYTES):
         pass
     await process.wait()
-    text = kept.decode("utf-8", errors="replace").replace("\r\n", "\n")
-    if why:
-        return Done(Exit.INCONCLUSIVE, f"{text}\nThe command was ended: {why}.".strip())
-    return Done(process.returncode or 0, text)
+    text = output.decode("utf-8", errors="replace").replace("\r\n", "\n")
+    if kill_reason:
+        return CommandOutcome(Exit.INCONCLUSIVE, f"{text}\nThe command was ended: {kill_reason}.".strip())
+    return CommandOutcome(process.returncode or 0, text)

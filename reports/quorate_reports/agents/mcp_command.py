@@ -1,4 +1,4 @@
-"""The command `mcp`: a server for coding agents."""
+"""The `mcp` command, which starts the Model Context Protocol server for coding agents."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from pathlib import Path
 
 from quorate.data.errors import Exit, UsageError
 from quorate.host import shell
-from quorate_reports.cli.options import LIMITS, argument, max_time, option
+from quorate_reports.cli.options import LIMITS, argument, max_time_option, option
 from quorate_reports.cli.quantities import parse_bytes, parse_seconds
 from quorate_reports.text.console import TextPage
 
 
 @dataclass(frozen=True)
 class McpOptions:
-    """Serve Quorate's tools to a coding agent, over standard input and output, as the Model Context Protocol has it.
+    """Serve Quorate's tools to a coding agent with the Model Context Protocol, over standard input and output.
 
-    Your agent starts it. Its tools take files of the project folder only. But a model is a Python program, and may do
-    whatever you may.
+    Your agent starts this server. Its tools accept only files in the project folder. However, a model is a Python
+    program and runs with all of your permissions.
     """
 
-    project: Path | None = argument("FOLDER", "The project folder.  [default: this one]", kind=Path, needed=False)
-    max_time: str | None = max_time("End a tool after TIME (90, 90s, 5m).  [default: 2m]")
+    project: Path | None = argument("FOLDER", "The project folder.  [default: this one]", type=Path, required=False)
+    max_time: str | None = max_time_option("End a tool after TIME (90, 90s, 5m).  [default: 2m]")
     max_memory: str | None = option("--max-memory", "End it at SIZE.  [default: 4GB]", metavar="SIZE", group=LIMITS)
 
 
 def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Serve until the agent hangs up. Raises UsageError if the SDK is not installed."""
+    """Serve until the agent disconnects. Raises UsageError if the MCP SDK is not installed."""
     from quorate_reports.agents.limited_process import ToolLimits
 
     folder = options.project or Path()
@@ -44,7 +44,7 @@ def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Call
             raise
         hint = f"pip install {shell.quote('mcp>=2')}, or install Quorate with its extra: quorate-checker[mcp]"
         raise UsageError("quorate mcp needs the package mcp, which is not installed", hint=hint) from None
-    # what a command prints goes to standard error, but for its page
+    # The CLI redirects `sys.stdout` to standard error during a command, but the protocol needs the real stream.
     with contextlib.redirect_stdout(sys.__stdout__):
         server(folder, ToolLimits(seconds, memory)).run("stdio")
     return int(Exit.HOLDS)

@@ -1,4 +1,4 @@
-"""The folder that an agent works in. What it names has to stand there."""
+"""Validation that every path an agent passes to a tool is inside the project folder."""
 
 from __future__ import annotations
 
@@ -6,40 +6,40 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.data.errors import UsageError, nearest
-from quorate.language.loading.finder import shipped_names, split_spec
+from quorate.data.errors import UsageError, did_you_mean
+from quorate.language.loading.finder import installed_model_names, split_spec
 
-OF_GIT = re.compile(r"[\w./@^~][\w./@^~-]*")
-"""A revision, which is no option."""
+GIT_REVISION = re.compile(r"[\w./@^~][\w./@^~-]*")
+"""A git revision. It cannot start with a dash, so git cannot mistake it for an option."""
 
 
 @dataclass(frozen=True)
-class Project:
-    """The folder, without links in its path."""
+class ProjectRoot:
+    """The folder that an agent may access. `root` must already have its symbolic links resolved."""
 
     root: Path
 
-    def file(self, name: str) -> str:
-        """A file as seen from the folder. Raises UsageError for one that is not in it."""
-        place = (self.root / name.partition("\0")[0]).resolve()
-        if not name.strip() or "\0" in name or not place.is_relative_to(self.root) or place == self.root:
+    def resolve_file(self, name: str) -> str:
+        """Return a file's path relative to the project folder. Raises UsageError if the file is outside it."""
+        path = (self.root / name.partition("\0")[0]).resolve()
+        if not name.strip() or "\0" in name or not path.is_relative_to(self.root) or path == self.root:
             raise UsageError(f"{name!r} is not in the project folder", hint="name a file in it, such as jobs.py")
-        # so that none is taken for an option
-        return f"./{place.relative_to(self.root).as_posix()}"
+        # The ./ prefix prevents a file name from being parsed as an option.
+        return f"./{path.relative_to(self.root).as_posix()}"
 
-    def model(self, spec: str) -> str:
-        """A model in a file of the folder, or one that comes with Quorate. Raises UsageError for any other."""
-        place, name = split_spec(spec)
-        if place in shipped_names():
+    def resolve_model(self, spec: str) -> str:
+        """Return the spec of a model in the project folder or bundled with Quorate. Raises UsageError for any other."""
+        path, name = split_spec(spec)
+        if path in installed_model_names():
             return spec
-        if not place.endswith(".py"):
-            hint = nearest(place, shipped_names()) or "name a file in the project folder, such as jobs.py"
+        if not path.endswith(".py"):
+            hint = did_you_mean(path, installed_model_names()) or "name a file in the project folder, such as jobs.py"
             raise UsageError(f"{spec!r} is no Python file, and no protocol that comes with Quorate", hint=hint)
-        return f"{self.file(place)}:{name}" if name else self.file(place)
+        return f"{self.resolve_file(path)}:{name}" if name else self.resolve_file(path)
 
-    def version(self, spec: str) -> str:
-        """The same, or a file as git has it: `HEAD~1:jobs.py`."""
+    def resolve_versioned_model(self, spec: str) -> str:
+        """Like `resolve_model`, but also accept a file at a git revision, such as `HEAD~1:jobs.py`."""
         revision, colon, rest = spec.partition(":")
-        if colon and ".py" in rest and not revision.endswith(".py") and OF_GIT.fullmatch(revision):
-            return f"{revision}:{self.model(rest).removeprefix('./')}"
-        return self.model(spec)
+        if colon and ".py" in rest and not revision.endswith(".py") and GIT_REVISION.fullmatch(revision):
+            return f"{revision}:{self.resolve_model(rest).removeprefix('./')}"
+        return self.resolve_model(spec)

@@ -1,4 +1,4 @@
-"""The tools of `quorate mcp`. Each is a command of Quorate, with an answer that an agent can use."""
+"""The tools of the MCP server. Each wraps a Quorate command and returns a short result with a suggested next step."""
 
 from __future__ import annotations
 
@@ -12,182 +12,183 @@ from mcp.server.mcpserver import MCPServer
 from quorate.data.errors import QuorateError
 from quorate_reports import cli
 from quorate_reports.agents.limited_process import ToolLimits, run
-from quorate_reports.agents.project_root import Project
-from quorate_reports.agents.tool_results import ToolAnswer, answer
+from quorate_reports.agents.project_root import ProjectRoot
+from quorate_reports.agents.tool_results import ToolAnswer, make_tool_answer
 
 INSTRUCTIONS = """\
 Quorate tries every order of events in a design, written as a small Python class, and shows the shortest way to break a
 promise. Begin with new_model and check. Mend what fails, ask with receipt whether the answer is worth something, and
 show the receipt to whoever reads your change. Each answer names the next step."""
-Topic: TypeAlias = Literal["example", "types", "messages", "rest"]
-"""The parts of the page on the language."""
-MENDED = "fix the model, by hand or with the tool mend if check suggests it, and check again"
+HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
+"""The sections of `language.md`, in order."""
+REPAIR_HINT = "fix the model, by hand or with the tool mend if check suggests it, and check again"
 
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:
-    """The server for a project folder."""
-    made = MCPServer("quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR")
-    for tool in Tools(Project(root.resolve()), limits).all():
-        made.add_tool(tool, structured_output=True)
-    return made
+    """Create the MCP server whose tools operate on the project folder `root`."""
+    mcp_server = MCPServer("quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR")
+    for tool in McpTools(ProjectRoot(root.resolve()), limits).all():
+        mcp_server.add_tool(tool, structured_output=True)
+    return mcp_server
 
 
-class Tools:
-    """The tools. Their names, arguments and docstrings are what an agent sees."""
+class McpTools:
+    """The MCP tools. Agents see the names, parameters and docstrings of these methods."""
 
-    def __init__(self, project: Project, limits: ToolLimits) -> None:
+    def __init__(self, project: ProjectRoot, limits: ToolLimits) -> None:
         self.project, self.limits = project, limits
 
     def all(self) -> list[Callable[..., Awaitable[ToolAnswer]]]:
-        """All of them, in the order in which they are needed."""
+        """Return the tools in the order of a typical workflow."""
         return [
             self.language_help, self.new_model, self.check, self.explain, self.mend, self.prove, self.mutate, self.diff,
             self.check_log, self.receipt,
         ]  # fmt: skip
 
-    async def _answer(self, words: list[str], **following: str) -> ToolAnswer:
-        done = await run(words, self.project.root, self.limits)
-        return answer(done, {name.replace("_", " "): text for name, text in following.items()})
+    async def _run(self, arguments: list[str], **next_steps: str) -> ToolAnswer:
+        outcome = await run(arguments, self.project.root, self.limits)
+        return make_tool_answer(outcome, {name.replace("_", " "): text for name, text in next_steps.items()})
 
-    async def language_help(self, topic: Topic = "example") -> ToolAnswer:
-        """How a model is written: a whole example first, then the types, messages between nodes, and all the rest."""
+    async def language_help(self, topic: HelpTopic = "example") -> ToolAnswer:
+        """Show how to write a model. Start with the topic example, a complete model; the other topics are types,
+        messages (between nodes) and rest (everything else)."""
         text = (Path(cli.__file__).parent / "language.md").read_text(encoding="utf-8")
-        # a part ends with its example, and the last has none
-        parts = dict(zip(get_args(Topic), text.split("\n```\n\n"), strict=True))
-        lines = [*parts[topic].splitlines(), *(["```"] if topic != "rest" else [])]
-        others = ", ".join(name for name in parts if name != topic)
+        # Every section except the last ends with a code block.
+        sections = dict(zip(get_args(HelpTopic), text.split("\n```\n\n"), strict=True))
+        lines = [*sections[topic].splitlines(), *(["```"] if topic != "rest" else [])]
+        others = ", ".join(name for name in sections if name != topic)
         return ToolAnswer(verdict="good", exit_code=0, says=lines, next=f"new_model writes one; other topics: {others}")
 
     async def new_model(self, file: str, text: str = "", like: str = "queue") -> ToolAnswer:
-        """Write a new model to a file such as jobs.py, and never over one that exists. Without a text it is a small
-        example with a bug in it: like is queue, messages, cache, lock or worker."""
-        with _Refusing() as refusing:
-            place = self.project.file(file)
+        """Write text to a new model file such as jobs.py; an existing file is never overwritten. Without text, write a
+        small example that contains a bug, chosen by like: queue, messages, cache, lock or worker."""
+        with _CatchToolError() as caught:
+            relative = self.project.resolve_file(file)
             if not text:
-                return await self._answer(["new", place, f"--like={like}"], good=f"check({file!r}) finds the bug")
-            path = self.project.root / place
+                return await self._run(["new", relative, f"--like={like}"], good=f"check({file!r}) finds the bug")
+            path = self.project.root / relative
             path.parent.mkdir(parents=True, exist_ok=True)
             with path.open("x", encoding="utf-8", newline="\n") as out:
                 out.write(text)
-            return await self._answer(["check", place, "--only-read"], good=f"check({file!r}) tries every order")
-        return refusing.answer
+            return await self._run(["check", relative, "--only-read"], good=f"check({file!r}) tries every order")
+        return caught.answer
 
     async def check(self, model: str, parameters: dict[str, str] | None = None) -> ToolAnswer:
-        """Try every order of events. The answer has the shortest way to break a promise, with what changes in each
-        step; or how many states keep them all. A model is a file, or file.py:Class."""
-        with _Refusing() as refusing:
+        """Model check a design by exploring every order of events. Returns a shortest counterexample with the changes
+        in each step, or the number of states in which all properties hold. model is a file, or file.py:Class."""
+        with _CatchToolError() as caught:
             limits = [f"--max-time={self.limits.seconds / 2:g}", f"--max-memory={self.limits.memory // 2}"]
-            return await self._answer(
-                ["check", self.project.model(model), *_given(parameters), *limits],
+            return await self._run(
+                ["check", self.project.resolve_model(model), *_parameter_flags(parameters), *limits],
                 good="ask receipt whether this answer is worth something",
                 doubtful="nothing was checked: let the actions happen, and say what must be true",
-                fails=f"{MENDED}; explain says why a step can or cannot be taken",
+                fails=f"{REPAIR_HINT}; explain says why a step can or cannot be taken",
                 not_known="make the model smaller: fewer nodes, lower bounds",
             )
-        return refusing.answer
+        return caught.answer
 
     async def explain(self, model: str, step: str = "", at: int = -1) -> ToolAnswer:
-        """Explain the last failure of a model as a diagram. With a step, such as take(w1): why it can or cannot be
-        taken after step number at of that failure."""
-        with _Refusing() as refusing:
-            asked = [f"--why={step}", *([f"--at={at}"] if at >= 0 else [])] if step else ["--as=sequence"]
-            return await self._answer(
-                ["show", f"--model={self.project.model(model)}", *asked],
-                good=MENDED, doubtful="it no longer happens: check again", fails=MENDED,
+        """Show the model's last counterexample as a sequence diagram. Given a step such as take(w1), explain instead
+        why that step is or is not enabled after step number `at` of the counterexample."""
+        with _CatchToolError() as caught:
+            flags = [f"--why={step}", *([f"--at={at}"] if at >= 0 else [])] if step else ["--as=sequence"]
+            return await self._run(
+                ["show", f"--model={self.project.resolve_model(model)}", *flags],
+                good=REPAIR_HINT, doubtful="it no longer happens: check again", fails=REPAIR_HINT,
             )  # fmt: skip
-        return refusing.answer
+        return caught.answer
 
     async def mend(self, model: str, apply: int = 0) -> ToolAnswer:
-        """Look for the smallest changes of a model after which it keeps every promise. With apply, the number of one,
-        it is written into the file."""
-        with _Refusing() as refusing:
-            made = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
-            return await self._answer(
-                ["mend", self.project.model(model), *made],
+        """Search for the smallest repairs that make the model satisfy all its properties. Set apply to the number of a
+        repair to write it into the file."""
+        with _CatchToolError() as caught:
+            flags = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
+            return await self._run(
+                ["mend", self.project.resolve_model(model), *flags],
                 good="check again" if apply else "choose a change that the real system can make, and apply it",
                 doubtful="mend it by hand: which step comes too early?",
                 not_known="mend it by hand: which step comes too early?",
             )
-        return refusing.answer
+        return caught.answer
 
     async def prove(self, model: str) -> ToolAnswer:
-        """Prove with z3 that the promises hold after any number of steps, with any number of nodes if it can be."""
-        with _Refusing() as refusing:
-            return await self._answer(
-                ["prove", self.project.model(model), f"--max-time={self.limits.seconds / 2:g}"],
+        """Prove with z3 that the properties hold after any number of steps and, if possible, any number of nodes."""
+        with _CatchToolError() as caught:
+            return await self._run(
+                ["prove", self.project.resolve_model(model), f"--max-time={self.limits.seconds / 2:g}"],
                 good="receipt says what else is known",
-                fails=MENDED,
+                fails=REPAIR_HINT,
                 not_known="a search of all states may be enough: check",
             )
-        return refusing.answer
+        return caught.answer
 
     async def mutate(self, model: str, at_most: int = 20) -> ToolAnswer:
-        """Make small mistakes in a model, and see whether its promises notice."""
-        with _Refusing() as refusing:
-            return await self._answer(
-                ["mutate", self.project.model(model), f"--at-most={at_most}"],
+        """Run mutation testing: inject small bugs into the model and report whether its properties detect them."""
+        with _CatchToolError() as caught:
+            return await self._run(
+                ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
                 good="a mistake that survived may do no harm; if it does, say which promise it breaks",
                 doubtful="say what must not happen, in words that a wrong step could break",
             )
-        return refusing.answer
+        return caught.answer
 
     async def diff(self, old: str, new: str) -> ToolAnswer:
-        """What an edit changes in behaviour. Each is a model, or one as git has it, such as HEAD:jobs.py."""
-        with _Refusing() as refusing:
-            return await self._answer(
-                ["diff", self.project.version(old), self.project.version(new)],
+        """Show how an edit changes behavior. old and new are models, optionally at a git revision: HEAD:jobs.py."""
+        with _CatchToolError() as caught:
+            return await self._run(
+                ["diff", self.project.resolve_versioned_model(old), self.project.resolve_versioned_model(new)],
                 good="both do the same",
                 doubtful="is what is gained and lost what you meant?",
-                fails=MENDED,
+                fails=REPAIR_HINT,
             )
-        return refusing.answer
+        return caught.answer
 
     async def check_log(self, adapter: str, log: str) -> ToolAnswer:
-        """Compare the log of a program, in any language, with a model. The adapter is a Python file that says what a
-        line of the log means."""
-        with _Refusing() as refusing:
-            return await self._answer(
-                ["check-log", self.project.model(adapter), self.project.file(log)],
+        """Check that the log of a program, written in any language, conforms to a model. adapter is a Python file that
+        translates each log line into a step of the model."""
+        with _CatchToolError() as caught:
+            return await self._run(
+                ["check-log", self.project.resolve_model(adapter), self.project.resolve_file(log)],
                 good="the program did what the design allows",
                 fails="the line that is shown is one that the design forbids: which of them is wrong?",
             )
-        return refusing.answer
+        return caught.answer
 
     async def receipt(self, model: str, tests: list[str] | None = None) -> ToolAnswer:
-        """What is known of a design, and what is not: for the description of your change. tests are files whose tests
-        hold the code to this model."""
-        with _Refusing() as refusing:
-            code = [f"--code={self.project.file(test)}" for test in tests or ()]
-            return await self._answer(
-                ["receipt", self.project.model(model), *code, f"--max-time={self.limits.seconds / 3:g}"],
+        """Report what has and has not been verified about a design, for the description of your change. tests lists the
+        test files that check the code against this model."""
+        with _CatchToolError() as caught:
+            code_flags = [f"--code={self.project.resolve_file(test)}" for test in tests or ()]
+            return await self._run(
+                ["receipt", self.project.resolve_model(model), *code_flags, f"--max-time={self.limits.seconds / 3:g}"],
                 good="put this into the description of your change, with what is not said",
                 doubtful="each ✗ is a way in which the answer is empty: do what its help says, and ask again",
-                fails=MENDED,
+                fails=REPAIR_HINT,
             )
-        return refusing.answer
+        return caught.answer
 
 
-class _Refusing:
-    """Turns an error into an answer: its message, and its cure as the next step."""
+class _CatchToolError:
+    """A context manager that turns a Quorate or file error into a tool result, with its hint as the next step."""
 
     answer: ToolAnswer
 
-    def __enter__(self) -> _Refusing:
+    def __enter__(self) -> _CatchToolError:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: object) -> bool:
         match error:
             case QuorateError():
-                said, cure = error.message, error.hint
+                message, hint = error.message, error.hint
             case FileExistsError():
-                said, cure = "the file exists already", "choose another name, or edit it"
+                message, hint = "the file exists already", "choose another name, or edit it"
             case OSError():
-                said, cure = f"the file cannot be written: {error.strerror}", None
+                message, hint = f"the file cannot be written: {error.strerror}", None
             case _:
                 return False
-        self.answer = ToolAnswer(verdict="error", exit_code=2, says=[said], next=cure or "name another file")
+        self.answer = ToolAnswer(verdict="error", exit_code=2, says=[message], next=hint or "name another file")
         return True
 
 
-def _given(parameters: dict[str, str] | None) -> list[str]:
+def _parameter_flags(parameters: dict[str, str] | None) -> list[str]:
     return [f"--parameter={name}={value}" for name, value in (parameters or {}).items()]

@@ -1,17 +1,17 @@
-"""Short answers: what a command said, in at most some 40 lines, and what to do next."""
+"""Compact tool results: a verdict, at most 40 lines of the command's output, and a suggested next step."""
 
 from __future__ import annotations
 
 from typing import TypedDict
 
 from quorate.data.errors import Exit
-from quorate_reports.agents.limited_process import Done
+from quorate_reports.agents.limited_process import CommandOutcome
 
-MOST_LINES = 40
-LAST_LINES = 15
-"""Of a longer text the middle is left out: the answer stands at its beginning, and the failure at its end."""
-WIDEST = 300
-VERDICTS = {
+MAX_LINES = 40
+TAIL_LINES = 15
+"""Long output loses its middle, because the verdict is at the start and the failure at the end."""
+MAX_LINE_CHARS = 300
+VERDICT_BY_EXIT_CODE = {
     Exit.HOLDS: "good",
     Exit.VACUOUS: "doubtful",
     Exit.DEADLOCK: "fails",
@@ -21,11 +21,11 @@ VERDICTS = {
     Exit.MODEL_FAULT: "fails",
     Exit.INCONCLUSIVE: "not known",
 }
-"""All others are errors."""
+"""Any other exit code has the verdict "error"."""
 
 
 class ToolAnswer(TypedDict):
-    """The answer of a tool. `verdict` is "good", "doubtful", "fails", "not known" or "error"."""
+    """The result of a tool. `verdict` is "good", "doubtful", "fails", "not known" or "error"."""
 
     verdict: str
     exit_code: int
@@ -33,20 +33,20 @@ class ToolAnswer(TypedDict):
     next: str
 
 
-def answer(done: Done, following: dict[str, str]) -> ToolAnswer:
-    """The answer of a command. `following` says what to do next, by the verdict."""
-    verdict = VERDICTS.get(Exit(done.code), "error") if done.code in [*Exit] else "error"
-    cure = "mend what is said, and try again; language_help shows how a model is written"
+def make_tool_answer(done: CommandOutcome, next_steps: dict[str, str]) -> ToolAnswer:
+    """Build the tool result for a finished command. `next_steps` maps each verdict to the suggested next step."""
+    verdict = VERDICT_BY_EXIT_CODE.get(Exit(done.code), "error") if done.code in [*Exit] else "error"
+    hint = "mend what is said, and try again; language_help shows how a model is written"
     return ToolAnswer(
-        verdict=verdict, exit_code=done.code, says=shortened(done.text), next=following.get(verdict, cure)
+        verdict=verdict, exit_code=done.code, says=truncate_output(done.output), next=next_steps.get(verdict, hint)
     )
 
 
-def shortened(text: str) -> list[str]:
-    """The lines of a text, without those in the middle if they are many."""
-    lines = [line[:WIDEST] for line in text.strip().splitlines()]
-    if len(lines) <= MOST_LINES:
+def truncate_output(text: str) -> list[str]:
+    """Split output into at most `MAX_LINES` lines, truncating long lines and omitting the middle if necessary."""
+    lines = [line[:MAX_LINE_CHARS] for line in text.strip().splitlines()]
+    if len(lines) <= MAX_LINES:
         return lines
-    first = MOST_LINES - LAST_LINES - 1
-    left = len(lines) - first - LAST_LINES
-    return [*lines[:first], f"… {left} lines are left out …", *lines[-LAST_LINES:]]
+    head = MAX_LINES - TAIL_LINES - 1
+    omitted = len(lines) - head - TAIL_LINES
+    return [*lines[:head], f"… {omitted} lines are left out …", *lines[-TAIL_LINES:]]

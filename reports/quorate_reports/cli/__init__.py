@@ -1,1 +1,1 @@
-"""The command line: how options are read, saved and told of, and the commands that ask nothing of a model."""
+"""The command-line framework: option parsing, dispatch, error reporting and shared helpers. Read `app` first."""

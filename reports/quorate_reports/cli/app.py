@@ -1,4 +1,4 @@
-"""The command line: from its words to the command that they mean."""
+"""Dispatch of a command line to the command that it names."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from unicodedata import normalize
 
-from quorate.data.errors import QuorateError, UsageError, nearest
+from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.console import use_utf8_when_redirected
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.deprecated_aliases import WHOLE, in_todays_words
-from quorate_reports.cli.error_handling import guarded
-from quorate_reports.cli.options import parse
+from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_deprecated
+from quorate_reports.cli.error_handling import run_reporting_errors
+from quorate_reports.cli.options import parse_options
 from quorate_reports.text.console import WARN, TextPage
 
-HELP = ("-h", "--help")
+HELP_FLAGS = ("-h", "--help")
 
 
 def run(
@@ -30,122 +30,122 @@ def run(
 ) -> int:
     """Run a command line on standard output and standard error, and return its exit code.
 
-    `before_user_code` is called when the command's module is imported and no model has been loaded yet.
+    `before_user_code` is called after the command's module is imported and before any model is loaded.
     """
-    words = [_composed(word) for word in words]
-    # known also where the words are no command: an error is told in that format, and its details go to that folder
-    form, out = _given(words, "--format"), _given(words, "--out")
-    use_utf8_when_redirected(is_for_programs=form not in (None, "", "text"))
-    page, errors = TextPage.on(sys.stdout), TextPage.on(sys.stderr)
-    return guarded(
-        lambda: _run(words, page, errors, interrupted, before_user_code),
+    words = [_normalize_unicode(arg) for arg in words]
+    # Read these before parsing, so that even a usage error has the requested format and output folder.
+    output_format, out = _flag_value(words, "--format"), _flag_value(words, "--out")
+    use_utf8_when_redirected(machine_readable=output_format not in (None, "", "text"))
+    page, errors = TextPage.for_stream(sys.stdout), TextPage.for_stream(sys.stderr)
+    return run_reporting_errors(
+        lambda: _dispatch(words, page, errors, interrupted, before_user_code),
         page=page,
         errors=errors,
-        is_json=form == "json",
+        is_json=output_format == "json",
         folder=Path(out) if out and words[0] != "show" else None,
-        told=_TOLD.get(form),
+        formatter=_ERROR_FORMATTERS.get(output_format),
     )
 
 
-def _composed(word: str) -> str:
-    """A word with each letter in one piece, as a model has its names; a file is called as it is."""
-    parts = word.split(":")
-    # any text may be asked for, also one too long for a file
-    return word if word.isascii() else ":".join(p if os.path.exists(p) else normalize("NFC", p) for p in parts)  # noqa: PTH110
+def _normalize_unicode(arg: str) -> str:
+    """Normalize an argument to NFC, as names in a model are. Paths of existing files stay unchanged."""
+    parts = arg.split(":")
+    # Unlike `Path.exists`, this does not raise for an argument that is too long to be a file name.
+    return arg if arg.isascii() else ":".join(p if os.path.exists(p) else normalize("NFC", p) for p in parts)  # noqa: PTH110
 
 
-def _run(
-    words: Sequence[str],
+def _dispatch(
+    argv: Sequence[str],
     page: TextPage,
     errors: TextPage,
     interrupted: Callable[[], bool] | None,
     before_user_code: Callable[[], None],
 ) -> int:
-    if words and words[0] == "--version":
+    if argv and argv[0] == "--version":
         from importlib.metadata import version
 
         page.line(f"quorate {version('quorate-checker')}")
         return 0
-    if not words or words[0] in HELP:
+    if not argv or argv[0] in HELP_FLAGS:
         from quorate_reports.cli.help import write_overview
 
         write_overview(page)
-        return 0 if words else int(UsageError.exit_code)
-    today = in_todays_words(words)
-    name, *rest = today
-    command = COMMANDS.get(name) or WHOLE.get(name)
-    if today != words or name in WHOLE:
-        shown = WHOLE[name].about if name in WHOLE else shell.join(["quorate", *today])
-        errors.line(("note: ", WARN), f"today this is `{shown}`", wraps=False)
+        return 0 if argv else int(UsageError.exit_code)
+    current = translate_deprecated(argv)
+    name, *rest = current
+    command = COMMANDS.get(name) or LEGACY_COMMANDS.get(name)
+    if current != argv or name in LEGACY_COMMANDS:
+        usage = LEGACY_COMMANDS[name].summary if name in LEGACY_COMMANDS else shell.join_command(["quorate", *current])
+        errors.line(("note: ", WARN), f"today this is `{usage}`", wraps=False)
     if command is None:
-        raise UsageError(f"there is no command {name}", hint=_meant(words))
-    if any(word in HELP for word in rest):
-        from quorate_reports.cli.help import write_help
+        raise UsageError(f"there is no command {name}", hint=_unknown_command_hint(argv))
+    if any(arg in HELP_FLAGS for arg in rest):
+        from quorate_reports.cli.help import write_command_help
 
-        write_help(page, name, command)
+        write_command_help(page, name, command)
         return 0
-    module, declared = command.load()
+    module, options_class = command.load()
     before_user_code()
-    asks_schema = _given(rest, "--format") == "schema"
-    # which says what any model gives, so that none has to be named
-    options = parse(declared, name, rest, whole=not asks_schema)
-    if asks_schema:
-        from quorate_reports.formats.schemas import schema
+    wants_schema = _flag_value(rest, "--format") == "schema"
+    # The schema is the same for every model, so the arguments are optional.
+    options = parse_options(options_class, name, rest, strict=not wants_schema)
+    if wants_schema:
+        from quorate_reports.formats.schemas import bundled_schema
 
-        page.verbatim(json.dumps(schema(name), indent=2))
+        page.verbatim(json.dumps(bundled_schema(name), indent=2))
         return 0
     folder = getattr(options, "folder", None)
     if folder is not None:
-        from quorate_reports.cli.save_trace import refuse_unwritable
+        from quorate_reports.cli.save_trace import require_writable
 
-        refuse_unwritable(folder, "--out")
-    _note_local_copies(options, errors)
+        require_writable(folder, "--out")
+    _warn_about_local_copies(options, errors)
     return int(module.run(options, page, errors, interrupted))
 
 
-def _note_local_copies(options: object, errors: TextPage) -> None:
-    """Warn where a name means a shipped protocol although the current folder has a module of that name."""
-    from quorate.language.loading.finder import local_module, shipped_names, split_spec
+def _warn_about_local_copies(options: object, errors: TextPage) -> None:
+    """Warn if a name resolves to a shipped protocol although the current folder has a module of that name."""
+    from quorate.language.loading.finder import find_local_module, installed_model_names, split_spec
 
     for spec in filter(None, [getattr(options, "model", None), *getattr(options, "suites", ())]):
         name = split_spec(spec)[0]
-        copy = local_module(name.replace("-", "_"))
-        if copy is not None and name in shipped_names() and not Path(name, "quorate.toml").is_file():
+        copy = find_local_module(name.replace("-", "_"))
+        if copy is not None and name in installed_model_names() and not Path(name, "quorate.toml").is_file():
             path = f"./{copy.parent}" if copy.name == "__init__.py" else copy
             errors.line(("note: ", WARN), f"{name} is the shipped protocol, not {path} in this folder", wraps=False)
 
 
-def _meant(words: Sequence[str]) -> str:
-    """What somebody meant who began with a word that is no command: perhaps a model, or a trace."""
-    from quorate.language.loading.finder import names_a_model
+def _unknown_command_hint(argv: Sequence[str]) -> str:
+    """Suggest a command when the first argument is a model, a trace file or a misspelled command."""
+    from quorate.language.loading.finder import is_model_spec
 
-    if words[0].endswith(".json") or names_a_model(words[0]):
-        command = "show" if words[0].endswith(".json") else "check"
-        return f"did you mean: {shell.join(['quorate', command, *words])}"
-    return nearest(words[0], COMMANDS) or "`quorate` lists the commands"
+    if argv[0].endswith(".json") or is_model_spec(argv[0]):
+        command = "show" if argv[0].endswith(".json") else "check"
+        return f"did you mean: {shell.join_command(['quorate', command, *argv])}"
+    return did_you_mean(argv[0], COMMANDS) or "`quorate` lists the commands"
 
 
-def _given(words: Sequence[str], flag: str) -> str:
-    """What stands behind a flag, or nothing."""
-    for word, following in itertools.zip_longest(words, words[1:], fillvalue=""):
-        if word == flag:
+def _flag_value(argv: Sequence[str], flag: str) -> str:
+    """Return the value of `flag` in an unparsed command line, or "" if the flag is absent."""
+    for arg, following in itertools.zip_longest(argv, argv[1:], fillvalue=""):
+        if arg == flag:
             return following
-        if word.startswith(f"{flag}="):
-            return word.removeprefix(f"{flag}=")
+        if arg.startswith(f"{flag}="):
+            return arg.removeprefix(f"{flag}=")
     return ""
 
 
-def _error_in_junit(error: QuorateError) -> str:
+def _format_junit_error(error: QuorateError) -> str:
     from quorate_reports.formats.junit import error_to_junit
 
     return error_to_junit(error)
 
 
-def _error_in_github(error: QuorateError) -> str:
+def _format_github_error(error: QuorateError) -> str:
     from quorate_reports.formats.github import error_annotations
 
     return "\n".join(error_annotations(error))
 
 
-# what stands in a report that is for a machine when the command fails
-_TOLD = {"junit": _error_in_junit, "github": _error_in_github}
+# A machine-readable report must also carry the error that ended the command.
+_ERROR_FORMATTERS = {"junit": _format_junit_error, "github": _format_github_error}

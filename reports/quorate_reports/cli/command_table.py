@@ -1,4 +1,4 @@
-"""The commands of `quorate`: which there are, and where each is."""
+"""The registry of subcommands, whose modules are imported on demand."""
 
 from __future__ import annotations
 
@@ -9,55 +9,56 @@ from typing import Any
 
 
 @dataclass(frozen=True)
-class Command:
-    """A command: a line about it, and the module with its `run` and the class of its options."""
+class Subcommand:
+    """A subcommand's one-line summary, the module that defines its `run`, and the name of its options class."""
 
-    about: str
+    summary: str
     module: str
-    options: str
+    options_class: str
 
     def load(self) -> tuple[ModuleType, type[Any]]:
-        """Its module, and the class of its options."""
         module = importlib.import_module(f"quorate_reports.{self.module}")
-        return module, getattr(module, self.options)
+        return module, getattr(module, self.options_class)
 
 
-JOBS = {
+COMMAND_GROUPS = {
     "Find": {
-        "new": Command("write a starter model, or copy a protocol", "commands.new.command", "NewOptions"),
-        "check": Command("search for a way to break a model", "commands.check.command", "CheckOptions"),
-        "simulate": Command(
+        "new": Subcommand("write a starter model, or copy a protocol", "commands.new.command", "NewOptions"),
+        "check": Subcommand("search for a way to break a model", "commands.check.command", "CheckOptions"),
+        "simulate": Subcommand(
             "take random walks where a model is too large", "commands.simulate.command", "SimulateOptions"
         ),
-        "mend": Command("the smallest changes that keep every promise", "commands.repair.command", "MendOptions"),
-        "examples": Command("the protocols that come with Quorate", "cli.examples", "ExamplesOptions"),
+        "mend": Subcommand("the smallest changes that keep every promise", "commands.repair.command", "MendOptions"),
+        "examples": Subcommand("the protocols that come with Quorate", "cli.examples", "ExamplesOptions"),
     },
     "Show": {
-        "show": Command("draw the last failure, or the states of a model", "commands.show.command", "ShowOptions"),
-        "explore": Command("walk through a model in the browser", "commands.explore.command", "ExploreOptions"),
+        "show": Subcommand("draw the last failure, or the states of a model", "commands.show.command", "ShowOptions"),
+        "explore": Subcommand("walk through a model in the browser", "commands.explore.command", "ExploreOptions"),
     },
     "Prove": {
-        "prove": Command("prove its properties for any number of steps", "commands.prove.command", "ProveOptions"),
-        "chance": Command(
+        "prove": Subcommand("prove its properties for any number of steps", "commands.prove.command", "ProveOptions"),
+        "chance": Subcommand(
             "how likely something is, and how long it takes", "commands.probabilistic.command", "ChanceOptions"
         ),
     },
     "Hold": {
-        "test": Command("run a project's or a protocol's checks", "commands.suite.command", "TestOptions"),
-        "check-log": Command("compare a program's log with a model", "commands.conformance.command", "CheckLogOptions"),
-        "diff": Command("what an edit changes in behaviour", "commands.diff.command", "DiffOptions"),
-        "mutate": Command("would the properties notice a mistake?", "commands.mutation.command", "MutateOptions"),
-        "receipt": Command("what is known of a design, on one page", "commands.receipt.command", "ReceiptOptions"),
+        "test": Subcommand("run a project's or a protocol's checks", "commands.suite.command", "TestOptions"),
+        "check-log": Subcommand(
+            "compare a program's log with a model", "commands.conformance.command", "CheckLogOptions"
+        ),
+        "diff": Subcommand("what an edit changes in behaviour", "commands.diff.command", "DiffOptions"),
+        "mutate": Subcommand("would the properties notice a mistake?", "commands.mutation.command", "MutateOptions"),
+        "receipt": Subcommand("what is known of a design, on one page", "commands.receipt.command", "ReceiptOptions"),
     },
     "Agents": {
-        "agent": Command("teach a coding agent to use Quorate", "agents.install", "AgentOptions"),
-        "mcp": Command("serve Quorate's tools to a coding agent", "agents.mcp_command", "McpOptions"),
+        "agent": Subcommand("teach a coding agent to use Quorate", "agents.install", "AgentOptions"),
+        "mcp": Subcommand("serve Quorate's tools to a coding agent", "agents.mcp_command", "McpOptions"),
     },
     "Help": {
-        "completion": Command("let Tab complete commands and models", "cli.completion", "CompletionOptions"),
-        "help": Command("a command's options; `help language`: how to write a model", "cli.help", "HelpOptions"),
+        "completion": Subcommand("let Tab complete commands and models", "cli.completion", "CompletionOptions"),
+        "help": Subcommand("a command's options; `help language`: how to write a model", "cli.help", "HelpOptions"),
     },
 }
-"""In the order in which people need them."""
+"""The commands under each help heading, in the order in which users typically need them."""
 
-COMMANDS = {name: command for commands in JOBS.values() for name, command in commands.items()}
+COMMANDS = {name: command for commands in COMMAND_GROUPS.values() for name, command in commands.items()}

@@ -1,4 +1,4 @@
-"""The command `completion`: what the shells ask when somebody presses Tab."""
+"""The `completion` command: Tab completion for bash, zsh and fish."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from dataclasses import Field, dataclass, fields
 from pathlib import Path
 from typing import Any
 
-from quorate.language.faults.injection import FAULTS
-from quorate.language.loading.finder import shipped_names
+from quorate.language.faults.injection import BUDGET_PARAMS
+from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.declared_names import declared, variants
+from quorate_reports.cli.declared_names import read_class_names, read_declared_names
 from quorate_reports.cli.options import argument
 from quorate_reports.cli.starter_models import STARTERS
 from quorate_reports.text.console import TextPage
@@ -21,7 +21,7 @@ SHELLS = ("bash", "zsh", "fish")
 
 @dataclass(frozen=True)
 class CompletionOptions:
-    """Print what makes a shell complete commands, options, models, their parameters and their properties.
+    """Print a shell script that completes commands, options, models, and their parameters and properties.
 
     bash: put  eval "$(quorate completion bash)"  into ~/.bashrc
 
@@ -31,111 +31,113 @@ class CompletionOptions:
     """
 
     shell: str = argument("SHELL", "bash, zsh or fish.", choices=SHELLS)
-    line: str | None = argument("LINE", "What was typed: what may come next is printed.", needed=False)
+    line: str | None = argument("LINE", "What was typed: what may come next is printed.", required=False)
 
 
-def candidates(line: str) -> list[tuple[str, str]]:
-    """What the last word of a command line may become, each with a few words about it. No model is run for that."""
-    *before, last = _split(line)
+def complete_line(line: str) -> list[tuple[str, str]]:
+    """Return (completion, description) pairs for the last word of a command line, without running any model."""
+    *before, prefix = _split_partial_line(line)
     if len(before) < 2:
-        found = {name: command.about for name, command in COMMANDS.items()}
+        candidates = {name: command.summary for name, command in COMMANDS.items()}
     elif before[1] in COMMANDS:
-        found = dict(_of_command(before[1], before[2:], last))
+        candidates = dict(_complete_arguments(before[1], before[2:], prefix))
     else:
-        found = {}
-    return [(word, about) for word, about in found.items() if word.startswith(last) and word != last]
+        candidates = {}
+    return [(word, summary) for word, summary in candidates.items() if word.startswith(prefix) and word != prefix]
 
 
-def _split(line: str) -> list[str]:
-    """The words of a command line; the last one is being typed, and may be empty or lack its closing quote."""
-    for closing in ("", "'", '"'):
+def _split_partial_line(line: str) -> list[str]:
+    """Split a command line whose last word is still being typed, and so may be empty or lack its closing quote."""
+    for quote in ("", "'", '"'):
         try:
-            words = shlex.split(line + closing)
+            words = shlex.split(line + quote)
         except ValueError:
             continue
         return words if words and not line[-1:].isspace() else [*words, ""]
     return [""]
 
 
-def _of_command(name: str, before: Sequence[str], last: str) -> Iterator[tuple[str, str]]:
-    """The options and arguments that may follow the words of a command."""
-    _, options = COMMANDS[name].load()
+def _complete_arguments(command: str, before: Sequence[str], prefix: str) -> Iterator[tuple[str, str]]:
+    """Yield the flags or values that may follow the arguments `before` of a command."""
+    _, options = COMMANDS[command].load()
     by_flag = {flag: field for field in fields(options) for flag in field.metadata.get("flags", ())}
     arguments = [field for field in fields(options) if "flags" not in field.metadata]
-    given: list[str] = []
-    waiting: Field[Any] | None = None
+    positionals: list[str] = []
+    pending: Field[Any] | None = None
     for word in before:
-        if waiting is not None:
-            waiting = None
+        if pending is not None:
+            pending = None
         elif word in by_flag:
-            waiting = by_flag[word] if by_flag[word].default is not False else None
+            pending = by_flag[word] if by_flag[word].default is not False else None
         elif not word.startswith("-"):
-            given.append(word)
-    if waiting is not None:
-        yield from _values(waiting, given, last)
-    elif last.startswith("-"):
+            positionals.append(word)
+    if pending is not None:
+        yield from _complete_value(pending, positionals, prefix)
+    elif prefix.startswith("-"):
         for flag, field in by_flag.items():
             if field.default == () or not {*field.metadata["flags"]} & {*before}:
                 yield flag, field.metadata["help"]
-    elif len(given) < len(arguments):
-        yield from _values(arguments[len(given)], given, last)
+    elif len(positionals) < len(arguments):
+        yield from _complete_value(arguments[len(positionals)], positionals, prefix)
     elif arguments and arguments[-1].default == ():
-        yield from _values(arguments[-1], given, last)
+        yield from _complete_value(arguments[-1], positionals, prefix)
 
 
-def _values(field: Field[Any], given: Sequence[str], last: str) -> Iterator[tuple[str, str]]:
-    """The values that an option or an argument may have. What kind they are is said by the name of the value."""
-    about = field.metadata
-    if about["choices"]:
-        yield from ((choice, "") for choice in about["choices"])
-    elif about["metavar"] in VALUES:
-        yield from ((word, "") for word in VALUES[about["metavar"]](given, last))
-    elif about["type"] is Path:
-        yield from ((word, "") for word in _files(given, last))
+def _complete_value(field: Field[Any], positionals: Sequence[str], prefix: str) -> Iterator[tuple[str, str]]:
+    """Yield the candidate values of an option or argument, based on its choices, metavar or type."""
+    metadata = field.metadata
+    if metadata["choices"]:
+        yield from ((choice, "") for choice in metadata["choices"])
+    elif metadata["metavar"] in COMPLETERS:
+        yield from ((word, "") for word in COMPLETERS[metadata["metavar"]](positionals, prefix))
+    elif metadata["type"] is Path:
+        yield from ((word, "") for word in _complete_path(positionals, prefix))
 
 
-def _models(given: Sequence[str], last: str) -> list[str]:
-    place, colon, _ = last.rpartition(":")
+def _complete_model(args: Sequence[str], prefix: str) -> list[str]:
+    location, colon, _ = prefix.rpartition(":")
     if colon:
-        return [f"{place}:{name}" for name in variants(place)]
-    return [*shipped_names(), *(name for name in _files(given, last) if name.endswith((".py", "/")))]
+        return [f"{location}:{name}" for name in read_class_names(location)]
+    return [*installed_model_names(), *(name for name in _complete_path(args, prefix) if name.endswith((".py", "/")))]
 
 
-def _files(given: Sequence[str], last: str) -> list[str]:
-    folder, slash, _ = last.rpartition("/")
+def _complete_path(args: Sequence[str], prefix: str) -> list[str]:
+    folder, slash, _ = prefix.rpartition("/")
     try:
         entries = sorted(Path(f"{folder}/" if slash else ".").iterdir())
     except (OSError, ValueError):
         return []
-    shown = [entry for entry in entries if not entry.name.startswith(".") and entry.name != "__pycache__"]
-    return [f"{folder}{slash}{entry.name}{'/' if entry.is_dir() else ''}" for entry in shown]
+    visible = [entry for entry in entries if not entry.name.startswith(".") and entry.name != "__pycache__"]
+    return [f"{folder}{slash}{entry.name}{'/' if entry.is_dir() else ''}" for entry in visible]
 
 
-def _parameters(given: Sequence[str], last: str) -> list[str]:
-    return [f"{name}=" for name in declared(given[0]).parameters] if given else []
+def _complete_parameter(args: Sequence[str], prefix: str) -> list[str]:
+    return [f"{name}=" for name in read_declared_names(args[0]).parameters] if args else []
 
 
-def _properties(given: Sequence[str], last: str) -> list[str]:
-    return list(declared(given[0]).properties) if given else []
+def _complete_property(args: Sequence[str], prefix: str) -> list[str]:
+    return list(read_declared_names(args[0]).properties) if args else []
 
 
-VALUES: Mapping[str, Callable[[Sequence[str], str], Sequence[str]]] = {
-    "MODEL": _models,
-    "TRACE or MODEL": lambda given, last: [*_models(given, last), *(f for f in _files(given, last) if ".json" in f)],
-    "SUITE": lambda given, last: [*shipped_names(), *_files(given, last)],
-    "STARTER or PROTOCOL": lambda given, last: [*STARTERS, *shipped_names()],
-    "COMMAND or language": lambda given, last: [*COMMANDS, "language"],
-    "NAME=VALUE": _parameters,
-    "PROPERTY": _properties,
-    "FAULTS": lambda given, last: [f"{name}=" for name in FAULTS],
+COMPLETERS: Mapping[str, Callable[[Sequence[str], str], Sequence[str]]] = {
+    "MODEL": _complete_model,
+    "TRACE or MODEL": lambda args, prefix: [
+        *_complete_model(args, prefix),
+        *(f for f in _complete_path(args, prefix) if ".json" in f),
+    ],
+    "SUITE": lambda args, prefix: [*installed_model_names(), *_complete_path(args, prefix)],
+    "STARTER or PROTOCOL": lambda args, prefix: [*STARTERS, *installed_model_names()],
+    "COMMAND or language": lambda args, prefix: [*COMMANDS, "language"],
+    "NAME=VALUE": _complete_parameter,
+    "PROPERTY": _complete_property,
+    "FAULTS": lambda args, prefix: [f"{name}=" for name in BUDGET_PARAMS],
 }
 
 
 def run(options: CompletionOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Print the script for a shell, or what may come next; the exit code."""
     if options.line is None:
         page.verbatim((Path(__file__).parent / "completions" / f"quorate.{options.shell}").read_text(encoding="utf-8"))
         return 0
-    for word, about in candidates(options.line):
-        page.verbatim(f"{word}\t{about}" if about and options.shell != "bash" else word)
+    for word, summary in complete_line(options.line):
+        page.verbatim(f"{word}\t{summary}" if summary and options.shell != "bash" else word)
     return 0

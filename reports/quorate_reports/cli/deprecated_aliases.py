@@ -1,12 +1,12 @@
-"""What could be typed in earlier releases, in the words of today: the only place that knows them."""
+"""Translation of deprecated commands and options to the current command-line syntax."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
-from quorate_reports.cli.command_table import Command
+from quorate_reports.cli.command_table import Subcommand
 
-COMMANDS = {
+COMMAND_ALIASES = {
     "verify": "test",
     "list": "examples",
     "lint": "check --only-read",
@@ -14,69 +14,67 @@ COMMANDS = {
     "schema": "NAME --format schema",
     "why": "show TRACE --model MODEL --why STEP",
 }
-"""What stands for each command today. A word in capitals is an argument; what else was typed follows as it is."""
-ARGUMENTS = {"schema": ("NAME",), "why": ("MODEL", "TRACE", "STEP")}
-"""The arguments in the order of that release. Each option of these commands takes a value."""
-OPTIONS: Mapping[tuple[str, str], Callable[[str], list[str]]] = {
+"""The replacement of each deprecated command. Uppercase words are placeholders; other arguments are appended."""
+LEGACY_POSITIONALS = {"schema": ("NAME",), "why": ("MODEL", "TRACE", "STEP")}
+"""The positional arguments in their legacy order. Every option of these commands takes a value."""
+OPTION_ALIASES: Mapping[tuple[str, str], Callable[[str], list[str]]] = {
     ("check", "--invariant"): lambda name: ["--only", name],
     ("prove", "--invariant"): lambda name: ["--only", name],
     ("prove", "--unbounded"): lambda name: ["-p", f"{name}=any"],
-    # states were counted from 1, steps are from 0
+    # The legacy option counted states from 1; the current one counts steps from 0.
     ("why", "--at"): lambda number: ["--at", str(int(number) - 1) if number.isdecimal() else number],
 }
-SCHEMAS = {"trace": "show", "replay": "show", "trace-check": "check-log"}
-"""The commands that give what the schemas of other names are about."""
-WHOLE = {
-    "replay": Command("quorate show TRACE --model MODEL", "commands.show.legacy_replay", "ReplayOptions"),
-    "trace-check": Command(
+SCHEMA_ALIASES = {"trace": "show", "replay": "show", "trace-check": "check-log"}
+"""The command whose output each legacy schema name describes."""
+LEGACY_COMMANDS = {
+    "replay": Subcommand("quorate show TRACE --model MODEL", "commands.show.legacy_replay", "ReplayOptions"),
+    "trace-check": Subcommand(
         "quorate check-log ADAPTER LOG", "commands.conformance.legacy_trace_check", "TraceCheckOptions"
     ),
 }
-"""Commands that no words of today say whole, with the one that took their place."""
+"""Deprecated commands with no exact equivalent. Each keeps its implementation; its summary is the replacement."""
 
 
-def in_todays_words(words: Sequence[str]) -> list[str]:
-    """The command line that means today what `words` meant in their release; the same words if they still do."""
-    if not words:
+def translate_deprecated(argv: Sequence[str]) -> list[str]:
+    """Rewrite a command line that uses deprecated syntax; any other is returned unchanged."""
+    if not argv:
         return []
-    name, *rest = words
-    rest = _options(name, rest)
-    if name not in COMMANDS:
+    name, *rest = argv
+    rest = _translate_options(name, rest)
+    if name not in COMMAND_ALIASES:
         return [name, *rest]
     if {"-h", "--help"} & {*rest}:
-        return [_name_of(name), "--help"]
-    given, rest = _arguments(ARGUMENTS.get(name, ()), rest)
-    if "NAME" in given:
-        given["NAME"] = _name_of(given["NAME"])
+        return [_current_command_name(name), "--help"]
+    positionals, rest = _split_positionals(LEGACY_POSITIONALS.get(name, ()), rest)
+    if "NAME" in positionals:
+        positionals["NAME"] = _current_command_name(positionals["NAME"])
     elif name == "schema":
-        # it listed their names
+        # Without a name, `schema` listed the available schemas.
         return ["help"]
-    return [*(given.get(word, word) for word in COMMANDS[name].split()), *rest]
+    return [*(positionals.get(word, word) for word in COMMAND_ALIASES[name].split()), *rest]
 
 
-def _name_of(name: str) -> str:
-    """What a command is called today."""
-    return COMMANDS.get(name, SCHEMAS.get(name, name)).split()[0]
+def _current_command_name(name: str) -> str:
+    return COMMAND_ALIASES.get(name, SCHEMA_ALIASES.get(name, name)).split()[0]
 
 
-def _options(command: str, words: Sequence[str]) -> list[str]:
-    """The words behind a command, with the options of today."""
-    found, left = list[str](), iter(words)
-    for word in left:
-        flag, equals, value = word.partition("=")
-        translate = OPTIONS.get((command, flag))
-        found += [word] if translate is None else translate(value if equals else next(left, ""))
-    return found
+def _translate_options(command: str, args: Sequence[str]) -> list[str]:
+    translated, remaining = list[str](), iter(args)
+    for arg in remaining:
+        flag, equals, value = arg.partition("=")
+        translate = OPTION_ALIASES.get((command, flag))
+        translated += [arg] if translate is None else translate(value if equals else next(remaining, ""))
+    return translated
 
 
-def _arguments(names: Sequence[str], words: list[str]) -> tuple[dict[str, str], list[str]]:
-    """The arguments by their names, and what else there is."""
+def _split_positionals(names: Sequence[str], args: list[str]) -> tuple[dict[str, str], list[str]]:
+    """Bind the leading positional arguments to `names`, and return them with the remaining arguments."""
     if not names:
-        return {}, words
-    given, rest, left = list[str](), list[str](), iter(words)
-    for word in left:
-        if word.startswith("-"):
-            rest += [word] if "=" in word else [word, *([value] if (value := next(left, None)) is not None else [])]
+        return {}, args
+    positionals, rest, remaining = list[str](), list[str](), iter(args)
+    for arg in remaining:
+        if arg.startswith("-"):
+            rest += [arg] if "=" in arg else [arg, *([value] if (value := next(remaining, None)) is not None else [])]
         else:
-            given.append(word)
-    return dict(zip(names, given, strict=False)), [*given[len(names) :], *rest]
+            positionals.append(arg)
+    return dict(zip(names, positionals, strict=False)), [*positionals[len(names) :], *rest]

@@ -1,4 +1,4 @@
-"""The command `examples`: the protocols that come with Quorate, and what a model declares."""
+"""The `examples` command: lists the shipped protocols, or describes one model."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import QuorateError
-from quorate.language.loading.finder import find_model, shipped_names, split_spec, variants
+from quorate.language.loading.finder import find_model, find_variants, installed_model_names, split_spec
 from quorate_reports.cli.options import TextOrJson, argument, is_json, report_format
-from quorate_reports.text.console import NEW, QUIET, WARN, TextPage, write_prose
-from quorate_reports.text.styled import Part
-from quorate_reports.text.values import printable, show_parameters
-from quorate_reports.text.wording import count
+from quorate_reports.text.console import BOLD, DIM, WARN, TextPage, write_prose
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.values import format_parameters, printable
+from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -25,13 +25,13 @@ if TYPE_CHECKING:
 class ExamplesOptions:
     """List the protocols that come with Quorate, or show one: its parameters, properties and broken variants."""
 
-    model: str | None = argument("MODEL", "Show this one, or a model of yours.", needed=False)
+    model: str | None = argument("MODEL", "Show this one, or a model of yours.", required=False)
     format: TextOrJson = report_format()
 
 
 @dataclass(frozen=True)
-class Listed:
-    """A shipped model by name: its class, or the error that keeps it from loading."""
+class ShippedModel:
+    """A shipped model's name, with its class or the error that prevented loading it."""
 
     name: str
     model: type[Model] | None
@@ -39,147 +39,149 @@ class Listed:
 
     @property
     def idea(self) -> str:
-        """What it shows, as its author names it."""
-        # a model may have a variable of this name
+        """The topic under which the model's author lists it, or ""."""
+        # `idea` could also be one of the model's state variables.
         idea: object = getattr(self.model, "idea", "")
         return idea if isinstance(idea, str) else ""
 
 
-def list_models() -> tuple[Listed, ...]:
-    """All shipped models, by name."""
-    found = []
-    for name in shipped_names():
+def load_shipped_models() -> tuple[ShippedModel, ...]:
+    models = []
+    for name in installed_model_names():
         try:
-            found.append(Listed(name, find_model(name)))
+            models.append(ShippedModel(name, find_model(name)))
         except QuorateError as error:
-            found.append(Listed(name, None, error.message))
-    return tuple(found)
+            models.append(ShippedModel(name, None, error.message))
+    return tuple(models)
 
 
-def doc_of(model: type[Model]) -> str:
-    """The docstring of a class itself, never one that is inherited."""
+def class_docstring(model: type[Model]) -> str:
+    """Return the class's own docstring, ignoring any inherited one."""
     return inspect.cleandoc(vars(model).get("__doc__") or "")
 
 
-def summary(model: type[Model]) -> str:
-    """The first line of a class's docstring."""
-    return doc_of(model).partition("\n")[0]
+def docstring_summary(model: type[Model]) -> str:
+    return class_docstring(model).partition("\n")[0]
 
 
-def models_to_data(found: Sequence[Listed]) -> dict[str, Any]:
-    """The list of models as JSON objects."""
+def models_to_data(models: Sequence[ShippedModel]) -> dict[str, Any]:
     return {
         "models": [
             {
                 "name": item.name,
                 "idea": item.idea,
-                "summary": summary(item.model) if item.model else None,
-                "variants": [f"{item.name}:{v.__name__}" for v in variants(item.model)] if item.model else [],
+                "summary": docstring_summary(item.model) if item.model else None,
+                "variants": [f"{item.name}:{v.__name__}" for v in find_variants(item.model)] if item.model else [],
                 "error": item.error,
             }
-            for item in found
+            for item in models
         ]
     }
 
 
-def write_models(page: TextPage, found: Sequence[Listed]) -> None:
-    """The models in tables, one for each idea, with how many ways there are to break each."""
-    ideas = sorted({item.idea for item in found}, key=lambda idea: (not idea, idea))
-    room = max(len(item.name) for item in found)
+def write_model_list(page: TextPage, models: Sequence[ShippedModel]) -> None:
+    """Write the models grouped by topic, each with its summary and its number of broken variants."""
+    ideas = sorted({item.idea for item in models}, key=lambda idea: (not idea, idea))
+    width = max(len(item.name) for item in models)
     for idea in ideas:
-        page.line((printable(idea or "Others"), NEW))
-        for item in found:
+        page.line((printable(idea or "Others"), BOLD))
+        for item in models:
             if item.idea == idea:
-                page.line(f"{item.name:<{room}}  ", *_told(item), indent=2, hang=room + 2)
+                page.line(f"{item.name:<{width}}  ", *_summary_parts(item), indent=2, hang=width + 2)
         page.blank()
     page.line("quorate examples NAME shows one of them and its bugs, quorate check NAME checks it.")
 
 
-def _told(item: Listed) -> Iterator[Part]:
-    """What a model is about, and how many broken variants it has."""
+def _summary_parts(item: ShippedModel) -> Iterator[Segment]:
+    """Yield the styled summary of a model and its number of broken variants, or its load error."""
     if item.model is None:
         yield f"does not load: {item.error}", WARN
         return
-    yield printable(summary(item.model))
-    bugs = len(variants(item.model))
+    yield printable(docstring_summary(item.model))
+    bugs = len(find_variants(item.model))
     if bugs:
-        yield f" ({count(bugs, 'bug')})", QUIET
+        yield f" ({pluralize(bugs, 'bug')})", DIM
 
 
 def model_to_data(spec: str, model: type[Model]) -> dict[str, Any]:
-    """What a model declares, as JSON objects."""
     return {
         "name": spec,
         "class": model.__name__,
-        "doc": doc_of(model),
-        "parameters": [_parameter_data(param) for param in model.parameters().values()],
+        "doc": class_docstring(model),
+        "parameters": [_parameter_to_data(param) for param in model.parameters().values()],
         "properties": [{"name": p.name, "kind": p.kind, "doc": p.doc} for p in model.model_properties()],
         "lemmas": [{"name": lemma.name, "doc": lemma.doc} for lemma in model.model_lemmas()],
-        "expected": None if model.expected is None else _expected_data(model),
-        "variants": [{"name": _variant_spec(spec, v), "doc": doc_of(v), **_expected_data(v)} for v in variants(model)],
+        "expected": None if model.expected is None else _bug_to_data(model),
+        "variants": [
+            {"name": _variant_spec(spec, v), "doc": class_docstring(v), **_bug_to_data(v)} for v in find_variants(model)
+        ],
     }
 
 
-def write_model(page: TextPage, spec: str, model: type[Model]) -> None:
-    """What a model declares, as text."""
-    page.line((printable(spec), NEW), f"  {model.__name__}" if model.__name__ not in spec else "")
-    write_prose(page, "\n".join(map(printable, doc_of(model).split("\n"))), indent=2)
+def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
+    page.line((printable(spec), BOLD), f"  {model.__name__}" if model.__name__ not in spec else "")
+    write_prose(page, "\n".join(map(printable, class_docstring(model).split("\n"))), indent=2)
     if model.parameters():
         page.blank()
-        rows: list[list[Part]] = [
-            [name, _default(param), param.allowed(), printable(param.doc) + (" (a bound)" if param.is_bound else "")]
+        rows: list[list[Segment]] = [
+            [
+                name,
+                _default_text(param),
+                param.allowed(),
+                printable(param.doc) + (" (a bound)" if param.is_bound else ""),
+            ]
             for name, param in model.parameters().items()
         ]
         page.table(["parameter", "default", "allowed", ""], rows, indent=2)
     if model.model_properties():
         page.blank()
-        rows = [[p.name, p.kind.replace("_", " "), printable(_flat(p.doc))] for p in model.model_properties()]
+        rows = [[p.name, p.kind.replace("_", " "), printable(_one_line(p.doc))] for p in model.model_properties()]
         page.table(["property", "kind", ""], rows, indent=2)
     if model.model_lemmas():
         page.blank()
-        rows = [[lemma.name, printable(_flat(lemma.doc))] for lemma in model.model_lemmas()]
+        rows = [[lemma.name, printable(_one_line(lemma.doc))] for lemma in model.model_lemmas()]
         page.table(["lemma", ""], rows, indent=2)
     if model.expected is not None:
         page.blank()
-        page.line(("broken on purpose: ", WARN), _expectation(model), indent=2)
-    found = variants(model)
-    if found:
+        page.line(("broken on purpose: ", WARN), _format_expected_violation(model), indent=2)
+    broken = find_variants(model)
+    if broken:
         page.blank()
-        page.line(("broken variants", QUIET), indent=2)
-    for variant in found:
-        page.line((_variant_spec(spec, variant), NEW), f"  {_expectation(variant)}", indent=2)
-        page.line(printable(summary(variant)), indent=6, hang=0)
+        page.line(("broken variants", DIM), indent=2)
+    for variant in broken:
+        page.line((_variant_spec(spec, variant), BOLD), f"  {_format_expected_violation(variant)}", indent=2)
+        page.line(printable(docstring_summary(variant)), indent=6, hang=0)
 
 
 def _variant_spec(spec: str, variant: type[Model]) -> str:
     return f"{split_spec(spec)[0]}:{variant.__name__}"
 
 
-def _expectation(variant: type[Model]) -> str:
+def _format_expected_violation(variant: type[Model]) -> str:
     expected = variant.expected
     assert expected is not None
-    hidden = "" if expected.hidden_at is None else f", hidden at {_at(expected.hidden_at)}"
-    return f"breaks {printable(expected.property)}: found at {_at(expected.found_at)}{hidden}"
+    hidden = "" if expected.hidden_at is None else f", hidden at {_format_assignment(expected.hidden_at)}"
+    return f"breaks {printable(expected.property)}: found at {_format_assignment(expected.found_at)}{hidden}"
 
 
-def _at(values: Mapping[str, Any]) -> str:
-    return show_parameters(values) or "the defaults"
+def _format_assignment(values: Mapping[str, Any]) -> str:
+    return format_parameters(values) or "the defaults"
 
 
-def _expected_data(variant: type[Model]) -> dict[str, Any]:
+def _bug_to_data(variant: type[Model]) -> dict[str, Any]:
     expected = variant.expected
     assert expected is not None
     return {
         "breaks": expected.property,
-        "found_at": {name: _plain(value) for name, value in expected.found_at.items()},
-        "hidden_at": {name: _plain(value) for name, value in (expected.hidden_at or {}).items()},
+        "found_at": {name: _to_json(value) for name, value in expected.found_at.items()},
+        "hidden_at": {name: _to_json(value) for name, value in (expected.hidden_at or {}).items()},
     }
 
 
-def _parameter_data(param: Param) -> dict[str, Any]:
+def _parameter_to_data(param: Param) -> dict[str, Any]:
     return {
         "name": param.name,
-        "default": _plain(param.default),
+        "default": _to_json(param.default),
         "choices": None if param.choices is None else list(param.choices),
         "minimum": param.minimum,
         "maximum": param.maximum,
@@ -188,30 +190,29 @@ def _parameter_data(param: Param) -> dict[str, Any]:
     }
 
 
-def _plain(value: Any) -> int | bool | str:
-    """A parameter value as plain data: an enum member as the text that the command line takes."""
+def _to_json(value: Any) -> int | bool | str:
+    """Convert a parameter value for JSON; an enum member becomes its command-line spelling."""
     return value if isinstance(value, int) else str(getattr(value, "value", value))
 
 
-def _default(param: Param) -> str:
-    return str(_plain(param.default)).lower() if isinstance(param.default, bool) else str(_plain(param.default))
+def _default_text(param: Param) -> str:
+    return str(_to_json(param.default)).lower() if isinstance(param.default, bool) else str(_to_json(param.default))
 
 
-def _flat(text: str) -> str:
+def _one_line(text: str) -> str:
     return " ".join(text.split())
 
 
 def run(options: ExamplesOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """List the models, or show one; the exit code."""
     model = options.model
     if model is None:
-        found = list_models()
+        models = load_shipped_models()
         if is_json(options.format):
-            page.verbatim(json.dumps(models_to_data(found), indent=2))
+            page.verbatim(json.dumps(models_to_data(models), indent=2))
         else:
-            write_models(page, found)
+            write_model_list(page, models)
     elif is_json(options.format):
         page.verbatim(json.dumps(model_to_data(model, find_model(model)), indent=2))
     else:
-        write_model(page, model, find_model(model))
+        write_model_details(page, model, find_model(model))
     return 0

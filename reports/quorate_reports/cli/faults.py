@@ -1,4 +1,4 @@
-"""The option --faults: the faults that a model is checked with."""
+"""The `--faults` option: parsing of fault budgets, and loading a model with those faults injected."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ if TYPE_CHECKING:
     from quorate.language.model import Model
 
 
-class Faults(dict[str, int]):
-    """How often each fault may happen. As text it is what one writes: `crash=1,partition=1`."""
+class FaultBudgets(dict[str, int]):
+    """The maximum number of occurrences of each fault. `str()` gives the option's syntax: `crash=1,partition=1`."""
 
     def __str__(self) -> str:
         return ",".join(f"{name}={budget}" for name, budget in self.items())
 
 
-def find_faulty(spec: str, faults: Faults | None) -> type[Model]:
-    """The model that `spec` means, with faults.
+def load_with_faults(spec: str, faults: FaultBudgets | None) -> type[Model]:
+    """Load the model that `spec` names, and inject `faults` into it.
 
-    Raises LoadError, ParameterError and UsageError as `find_model` and `with_faults` do.
+    Raises LoadError, ParameterError or UsageError, as `find_model` and `with_faults` do.
     """
     model = find_model(spec)
     if not faults:
@@ -32,17 +32,17 @@ def find_faulty(spec: str, faults: Faults | None) -> type[Model]:
     return with_faults(model, **faults)
 
 
-def parse_faults(faults: str) -> Faults:
-    """The faults that a text such as `crash=1,partition=1` names. Raises UsageError."""
-    budgets = Faults()
-    for part in faults.split(","):
+def parse_faults(text: str) -> FaultBudgets:
+    """Parse fault budgets such as `crash=1,partition=1`. Raises UsageError if the text is malformed."""
+    budgets = FaultBudgets()
+    for part in text.split(","):
         name, _, budget = (piece.strip() for piece in part.partition("="))
         if not name or name in budgets:
-            raise UsageError(f"--faults {faults}: a fault is missing or named twice", hint="write crash=1,partition=1")
+            raise UsageError(f"--faults {text}: a fault is missing or named twice", hint="write crash=1,partition=1")
         budgets[name] = parse_count(budget, f"--faults {name}") if budget else 1
     return budgets
 
 
-def add_faults(some: Faults, others: Faults) -> Faults:
-    """The faults of an option that is given twice. Raises UsageError for one that is named in both."""
-    return parse_faults(f"{some},{others}")
+def merge_faults(first: FaultBudgets, second: FaultBudgets) -> FaultBudgets:
+    """Merge the values of two `--faults` options. Raises UsageError if both name the same fault."""
+    return parse_faults(f"{first},{second}")

@@ -1,4 +1,4 @@
-"""The entry point of the command `quorate`."""
+"""The entry point of the `quorate` executable."""
 
 from __future__ import annotations
 
@@ -8,22 +8,22 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-# `quorate.data.errors.Exit` is not loaded yet
-INCONCLUSIVE = 20
-OBJECTS = 100_000
-"""How many new objects there may be before Python looks for unused cycles among them: most commands make fewer."""
+# Duplicates `quorate.data.errors.Exit.INCONCLUSIVE`, because an interrupt may arrive before that import.
+EXIT_INCONCLUSIVE = 20
+GC_THRESHOLD = 100_000
+"""Net allocations between garbage collections. Most commands allocate fewer objects and never collect."""
 
 
 def main() -> None:
-    """Run the command line and exit with its code; an interrupt at any time is a line, not a traceback."""
+    """Run the command line and exit with its code. Ctrl-C at any point prints one line instead of a traceback."""
     _open_missing_streams()
-    gc.set_threshold(OBJECTS)
+    gc.set_threshold(GC_THRESHOLD)
     try:
-        # imported here, so that an interrupt while it loads ends as cleanly as any other
-        from quorate.host.interrupt import Interrupt
+        # Imported inside the `try`, so that Ctrl-C during the import is handled too.
+        from quorate.host.interrupt import DeferredInterrupt
 
-        # from here on the first Ctrl-C is noted for the search, which ends with what it has; a second one ends all
-        with Interrupt() as interrupt:
+        # From here, the first Ctrl-C stops the search with a partial result, and the second aborts the command.
+        with DeferredInterrupt() as interrupt:
             from quorate_reports.cli.app import run
 
             # Freezing exempts Quorate's modules from garbage collection, which shortens the exit. It must precede any
@@ -31,7 +31,7 @@ def main() -> None:
             code = run(sys.argv[1:], interrupt, before_user_code=gc.freeze)
     except KeyboardInterrupt:
         sys.stderr.write("interrupted\n")
-        code = INCONCLUSIVE
+        code = EXIT_INCONCLUSIVE
     _flush_streams()
     sys.exit(code)
 
@@ -46,12 +46,12 @@ def _flush_streams() -> None:
         try:
             stream.flush()
         except (OSError, ValueError):
-            with suppress(OSError, ValueError), Path(os.devnull).open("wb") as nowhere:
-                os.dup2(nowhere.fileno(), stream.fileno())
+            with suppress(OSError, ValueError), Path(os.devnull).open("wb") as devnull:
+                os.dup2(devnull.fileno(), stream.fileno())
 
 
 def _open_missing_streams() -> None:
-    """Python has None for a standard stream that the shell closed (`>&-`): what is written there goes nowhere."""
+    """Point standard streams that the shell closed (`>&-`), which Python sets to None, at the null device."""
     for name in ("stdout", "stderr"):
         if getattr(sys, name) is None:
             setattr(sys, name, Path(os.devnull).open("w", encoding="utf-8"))  # noqa: SIM115 - open until the process ends

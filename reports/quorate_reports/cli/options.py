@@ -1,9 +1,8 @@
-"""The options of a command, declared once: a dataclass, from which the parser, the help and the completion are made.
+"""Declarative command options: one dataclass generates a command's parser, help and shell completion.
 
-Its docstring is the help of the command. A field without a default is an argument. The default of an option says how it
-is written: False makes a flag, `()` an option that may be repeated. One whose values can be added up may be, too; any
-other is refused when it comes twice, for nobody could say which value counts. Help shows the usual options first, then
-the others by their `group`.
+The dataclass's docstring is the command's help text. A field without flags is a positional argument. An option's
+default selects its syntax: False makes it a flag, and `()` makes it repeatable. Any other option may be repeated only
+if it has a `merge` function. Help lists the common options first, then the others by `group`.
 """
 
 from __future__ import annotations
@@ -17,33 +16,32 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, TypeVar, assert_never, get_args
 
-from quorate.data.errors import UsageError, nearest
+from quorate.data.errors import UsageError, did_you_mean
 from quorate.host import shell
-from quorate.host.files import portable
-from quorate_reports.cli.faults import add_faults, parse_faults
+from quorate.host.files import portable_path
+from quorate_reports.cli.faults import merge_faults, parse_faults
 
 Options = TypeVar("Options")
-MODEL = "A name (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
+MODEL_HELP = "A name (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
 LIMITS, OUTPUT, ENGINE = "limits", "output", "engine"
-"""Groups that several commands have."""
+"""Help headings that several commands share."""
 
 
 def argument(
     metavar: str,
     help: str,
     *,
-    kind: Callable[[str], Any] = str,
+    type: Callable[[str], Any] = str,
     choices: Sequence[str] | None = None,
-    needed: bool = True,
+    required: bool = True,
 ) -> Any:
-    """An argument; `kind` makes its value of the text."""
-    default = dataclasses.MISSING if needed else None
-    about = {"metavar": metavar, "help": help, "type": kind, "choices": choices}
-    return dataclasses.field(default=default, metadata=about)
+    """Declare a positional argument; `type` converts its text to a value, as in argparse."""
+    default = dataclasses.MISSING if required else None
+    metadata = {"metavar": metavar, "help": help, "type": type, "choices": choices}
+    return dataclasses.field(default=default, metadata=metadata)
 
 
-def arguments(metavar: str, help: str) -> Any:
-    """Declare an argument that may be given any number of times."""
+def variadic_argument(metavar: str, help: str) -> Any:
     return dataclasses.field(default=(), metadata={"metavar": metavar, "help": help, "type": str, "choices": None})
 
 
@@ -53,196 +51,193 @@ def option(
     *,
     default: Any = None,
     metavar: str | None = None,
-    kind: Callable[[str], Any] = str,
+    type: Callable[[str], Any] = str,
     choices: Sequence[str] | None = None,
     group: str = "options",
-    again: bool = True,
-    add: Callable[[Any, Any], Any] | None = None,
+    rerun: bool = True,
+    merge: Callable[[Any, Any], Any] | None = None,
 ) -> Any:
-    """An option with its `flags`, the short one first: "-o --out". `add` makes one value of two.
+    """Declare an option. `flags` lists the short form first ("-o --out"); `merge` combines repeated values.
 
-    `again` says whether it belongs in the command line that does the same again: how an answer is shown does not.
+    `rerun=False` omits the option from reproduction commands, which suits options that only affect presentation.
     """
-    about = {"flags": flags.split(), "help": help, "metavar": metavar, "type": kind, "choices": choices}
-    return dataclasses.field(default=default, metadata={**about, "group": group, "again": again, "add": add})
+    metadata = {"flags": flags.split(), "help": help, "metavar": metavar, "type": type, "choices": choices}
+    return dataclasses.field(default=default, metadata={**metadata, "group": group, "again": rerun, "add": merge})
 
 
-def number(least: int, most: int) -> Callable[[str], int]:
-    """A whole number between two others."""
+def int_range(minimum: int, maximum: int) -> Callable[[str], int]:
+    """Return an argparse type that accepts integers from `minimum` to `maximum` inclusive."""
 
-    def kind(text: str) -> int:
-        if not re.fullmatch(r"\d{1,9}", text) or not least <= int(text) <= most:
-            raise argparse.ArgumentTypeError(f"{text!r} is no whole number from {least} to {most}")
+    def parse(text: str) -> int:
+        if not re.fullmatch(r"\d{1,9}", text) or not minimum <= int(text) <= maximum:
+            raise argparse.ArgumentTypeError(f"{text!r} is no whole number from {minimum} to {maximum}")
         return int(text)
 
-    return kind
+    return parse
 
 
-# -- options that several commands have
+# -- shared options
 
 
-def parameters(help: str = "Set a parameter; repeatable.") -> Any:
-    """`-p`."""
+def parameters_option(help: str = "Set a parameter; repeatable.") -> Any:
+    """Declare the repeatable `-p NAME=VALUE` option."""
     return option("-p --parameter", help, default=(), metavar="NAME=VALUE")
 
 
-def faults() -> Any:
-    """`--faults`."""
+def faults_option() -> Any:
+    """Declare the `--faults` option."""
     help = "What may fail, and how often: crash=1,partition=1,loss=1,duplication=1."
-    return option("--faults", help, metavar="FAULTS", kind=parse_faults, add=add_faults)
+    return option("--faults", help, metavar="FAULTS", type=parse_faults, merge=merge_faults)
 
 
-def along() -> Any:
-    """`--along`."""
+def along_option() -> Any:
+    """Declare the `--along` option."""
     help = 'Only runs that take these steps: "time_out(s1), ..., vote".'
     return option("--along", help, metavar="STEPS")
 
 
-def max_time(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
-    """`--max-time`."""
+def max_time_option(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
+    """Declare the `--max-time` option."""
     return option("--max-time", help, metavar="TIME", group=LIMITS)
 
 
-def folder() -> Any:
-    """`--out`, for what is saved; a folder that cannot be written to is refused before the command runs."""
+def folder_option() -> Any:
+    """Declare `--out`. If the field is named `folder`, it is checked for writability before the command runs."""
     help = "Where counterexamples are saved.  [default: quorate-out/MODEL]"
-    return option("--out", help, metavar="DIR", kind=Path, group=OUTPUT, again=False)
+    return option("--out", help, metavar="DIR", type=Path, group=OUTPUT, rerun=False)
 
 
-def quiet() -> Any:
-    """`-q`."""
-    return option("-q --quiet", "No progress, and the verdict only.", default=False, again=False)
+def quiet_option() -> Any:
+    """Declare the `-q` flag."""
+    return option("-q --quiet", "No progress, and the verdict only.", default=False, rerun=False)
 
 
 TextOrJson: TypeAlias = Literal["text", "json"]
-"""The formats of most reports."""
 
 
 def report_format(formats: Any = TextOrJson, *, has_schema: bool = True) -> Any:
-    """`--format`, with the formats of a `Literal`, which is the type of the option too. Whoever writes the report
-    matches them all, so that a new one is an error until it is written. The schema of the JSON is for all commands."""
+    """Declare `--format` with the choices of the `Literal` type `formats`, plus `schema`, which `app` handles. Give the
+    field the same type and match on it exhaustively, so that an unhandled format is a type error."""
     choices = (*get_args(formats), *(["schema"] if has_schema else []))
     help = f"{', '.join(get_args(formats))}{', or schema: the JSON Schema of what json gives' if has_schema else ''}."
-    return option("--format", help, default="text", metavar="FORMAT", choices=choices, group=OUTPUT, again=False)
+    return option("--format", help, default="text", metavar="FORMAT", choices=choices, group=OUTPUT, rerun=False)
 
 
-def is_json(form: TextOrJson) -> bool:
-    """True for JSON, false for text."""
-    match form:
+def is_json(output_format: TextOrJson) -> bool:
+    match output_format:
         case "json":
             return True
         case "text":
             return False
         case _:
-            assert_never(form)
+            assert_never(output_format)
 
 
-# -- from words to options, and back
+# -- parsing and formatting of command lines
 
 
-def parse(declared: type[Options], command: str, words: Sequence[str], *, whole: bool = True) -> Options:
-    """The options that words of the command line mean. If they are not `whole`, arguments may be missing, and are None.
+def parse_options(options_class: type[Options], command: str, args: Sequence[str], *, strict: bool = True) -> Options:
+    """Parse `args` into an `options_class` instance. Raises UsageError for invalid input.
 
-    Raises UsageError.
+    Unless `strict` is set, missing positional arguments become None.
     """
-    known = {field.name: field for field in dataclasses.fields(declared)}  # type: ignore[arg-type]
+    fields = {field.name: field for field in dataclasses.fields(options_class)}  # type: ignore[arg-type]
     try:
-        found, unknown = _parser(known.values()).parse_known_intermixed_args(words)
+        namespace, unknown = _build_parser(fields.values()).parse_known_intermixed_args(args)
     except argparse.ArgumentError as error:
         raise UsageError(f"{error.argument_name}: {error.message}", hint=f"quorate {command} --help") from None
     if unknown:
-        flags = [flag for field in known.values() for flag in field.metadata.get("flags", ())]
-        what = "option" if unknown[0].startswith("-") else "argument"
-        hint = _parameter_meant(found, unknown) or nearest(unknown[0].partition("=")[0], flags)
+        flags = [flag for field in fields.values() for flag in field.metadata.get("flags", ())]
+        noun = "option" if unknown[0].startswith("-") else "argument"
+        hint = _parameter_hint(namespace, unknown) or did_you_mean(unknown[0].partition("=")[0], flags)
         hint = hint or f"quorate {command} --help"
-        raise UsageError(f"{command} has no {what} {unknown[0]}", hint=hint)
-    values = {name: tuple(value) if isinstance(value, list) else value for name, value in vars(found).items()}
+        raise UsageError(f"{command} has no {noun} {unknown[0]}", hint=hint)
+    values = {name: tuple(value) if isinstance(value, list) else value for name, value in vars(namespace).items()}
     for name, value in values.items():
-        about = known[name].metadata
-        if value is None and whole and known[name].default is dataclasses.MISSING:
-            raise UsageError(f"{about['metavar']} is missing", hint=f"quorate {command} --help")
-        if about["choices"] and value is not None and value not in about["choices"]:
-            hint = nearest(str(value), about["choices"]) or f"there is {', '.join(about['choices'])}"
-            raise UsageError(f"{about.get('flags', [about['metavar']])[0]} cannot be {value}", hint=hint)
-    return declared(**values)
+        metadata = fields[name].metadata
+        if value is None and strict and fields[name].default is dataclasses.MISSING:
+            raise UsageError(f"{metadata['metavar']} is missing", hint=f"quorate {command} --help")
+        if metadata["choices"] and value is not None and value not in metadata["choices"]:
+            hint = did_you_mean(str(value), metadata["choices"]) or f"there is {', '.join(metadata['choices'])}"
+            raise UsageError(f"{metadata.get('flags', [metadata['metavar']])[0]} cannot be {value}", hint=hint)
+    return options_class(**values)
 
 
-def _parameter_meant(found: argparse.Namespace, unknown: Sequence[str]) -> str | None:
-    """The way to write a parameter of the model that somebody has given as an option or an argument, if it is one."""
-    if not hasattr(found, "parameters"):
+def _parameter_hint(namespace: argparse.Namespace, unknown: Sequence[str]) -> str | None:
+    """Suggest `-p NAME=VALUE` if the first unknown argument looks like an attempt to set a model parameter."""
+    if not hasattr(namespace, "parameters"):
         return None
-    from quorate_reports.cli.declared_names import declared
+    from quorate_reports.cli.declared_names import read_declared_names
 
     name, _, value = unknown[0].lstrip("-").replace("-", "_").partition("=")
-    known = declared(getattr(found, "model", None) or "").parameters
-    if found.parameters and found.parameters[-1] in known and not unknown[0].startswith("-"):
-        # `-p most 3`
-        return f"did you mean -p {found.parameters[-1]}={unknown[0]}?"
-    if name not in known:
+    params = read_declared_names(getattr(namespace, "model", None) or "").parameters
+    if namespace.parameters and namespace.parameters[-1] in params and not unknown[0].startswith("-"):
+        # The user wrote `-p servers 3` instead of `-p servers=3`.
+        return f"did you mean -p {namespace.parameters[-1]}={unknown[0]}?"
+    if name not in params:
         return None
-    given = value or next((word for word in unknown[1:] if not word.startswith("-")), "...")
-    return f"did you mean -p {name}={given}?"
+    suggested = value or next((arg for arg in unknown[1:] if not arg.startswith("-")), "...")
+    return f"did you mean -p {name}={suggested}?"
 
 
-def _parser(declared: Iterable[dataclasses.Field[Any]]) -> argparse.ArgumentParser:
-    # it shows no help, and need not look how wide the terminal is
-    form = partial(argparse.HelpFormatter, width=80)
+def _build_parser(fields: Iterable[dataclasses.Field[Any]]) -> argparse.ArgumentParser:
+    # This parser never prints help; a fixed width avoids querying the terminal size.
+    formatter = partial(argparse.HelpFormatter, width=80)
     parser = argparse.ArgumentParser(
-        usage="", add_help=False, allow_abbrev=False, exit_on_error=False, formatter_class=form
+        usage="", add_help=False, allow_abbrev=False, exit_on_error=False, formatter_class=formatter
     )
-    for field in declared:
-        about: dict[str, Any] = {name: field.metadata[name] for name in ("metavar", "type")}
+    for field in fields:
+        kwargs: dict[str, Any] = {name: field.metadata[name] for name in ("metavar", "type")}
         flags, default = field.metadata.get("flags"), field.default
         if flags is None:
-            parser.add_argument(field.name, nargs="*" if default == () else "?", **about)
+            parser.add_argument(field.name, nargs="*" if default == () else "?", **kwargs)
         elif default is False:
             parser.add_argument(*flags, dest=field.name, action="store_true")
         elif default == ():
-            parser.add_argument(*flags, dest=field.name, action="append", default=[], **about)
+            parser.add_argument(*flags, dest=field.name, action="append", default=[], **kwargs)
         else:
-            adding = {"action": _Once, "add": field.metadata["add"]}
-            parser.add_argument(*flags, dest=field.name, default=default, **adding, **about)
+            once = {"action": _StoreOnceAction, "add": field.metadata["add"]}
+            parser.add_argument(*flags, dest=field.name, default=default, **once, **kwargs)
     return parser
 
 
-class _Once(argparse.Action):
-    """Keeps the value of an option, and adds up those of one that comes again, or refuses it."""
+class _StoreOnceAction(argparse.Action):
+    """An argparse action that stores a value. A repeated option is merged if possible, and otherwise rejected."""
 
-    def __init__(self, *args: Any, add: Callable[[Any, Any], Any] | None, **rest: Any) -> None:
-        super().__init__(*args, **rest)
-        self.add, self.is_given = add, False
+    def __init__(self, *args: Any, add: Callable[[Any, Any], Any] | None, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.merge, self.seen = add, False
 
-    def __call__(self, parser: argparse.ArgumentParser, found: argparse.Namespace, value: Any, *_: Any) -> None:
-        """Take a value."""
-        if self.is_given:
-            if self.add is None:
+    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, value: Any, *_: Any) -> None:
+        if self.seen:
+            if self.merge is None:
                 raise argparse.ArgumentError(self, "it is given twice; leave one out")
-            value = self.add(getattr(found, self.dest), value)
-        self.is_given = True
-        setattr(found, self.dest, value)
+            value = self.merge(getattr(namespace, self.dest), value)
+        self.seen = True
+        setattr(namespace, self.dest, value)
 
 
-def command_line(
+def shell_command(
     command: str, options: Any, parameters: Mapping[str, object] | None = None, *, syntax: shell.Shell | None = None
 ) -> str:
-    """Return the command line that repeats a run, with these `parameters` if given, by default for the user's shell."""
+    """Return the command line that reproduces a run, with `parameters` if given, by default for the user's shell."""
     if parameters is not None:
         texts = {
             name: str(value).lower() if isinstance(value, bool) else str(value) for name, value in parameters.items()
         }
         options = dataclasses.replace(options, parameters=tuple(f"{name}={text}" for name, text in texts.items()))
-    return shell.join(["quorate", *command.split(), *_words(options)], syntax)
+    return shell.join_command(["quorate", *command.split(), *_options_to_args(options)], syntax)
 
 
-def _words(options: Any) -> Iterator[str]:
+def _options_to_args(options: Any) -> Iterator[str]:
     for field in dataclasses.fields(options):
-        value, about = getattr(options, field.name), field.metadata
-        if value is None or value == field.default or not about.get("again", True):
+        value, metadata = getattr(options, field.name), field.metadata
+        if value is None or value == field.default or not metadata.get("again", True):
             continue
-        if "flags" not in about:
-            yield from (portable(str(one)) for one in (value if isinstance(value, tuple) else (value,)))
+        if "flags" not in metadata:
+            yield from (portable_path(str(item)) for item in (value if isinstance(value, tuple) else (value,)))
         elif value is True:
-            yield about["flags"][0]
+            yield metadata["flags"][0]
         else:
-            for one in value if isinstance(value, tuple) else (value,):
-                yield from (about["flags"][0], portable(one) if isinstance(one, os.PathLike) else str(one))
+            for item in value if isinstance(value, tuple) else (value,):
+                yield from (metadata["flags"][0], portable_path(item) if isinstance(item, os.PathLike) else str(item))

@@ -1,4 +1,4 @@
-"""Saved traces, run again in a model as it is now."""
+"""Replay of saved traces against the current version of a model."""
 
 from __future__ import annotations
 
@@ -7,21 +7,21 @@ from dataclasses import dataclass
 from quorate.data.trace import Trace
 from quorate.execution.rerun import rerun
 from quorate.execution.rerun_outcome import Rerun
-from quorate_reports.cli.faults import Faults
-from quorate_reports.cli.git_revisions import model_at
+from quorate_reports.cli.faults import FaultBudgets
+from quorate_reports.cli.git_revisions import open_model
 
 
 @dataclass(frozen=True)
-class SavedRerun:
-    """What came of a trace when it was run again, and the parameters of it that the model no longer has."""
+class TraceReplay:
+    """The result of replaying a saved trace, and the trace's parameters that the model no longer declares."""
 
-    rerun: Rerun
-    unknown: tuple[str, ...]
+    result: Rerun
+    lost_parameters: tuple[str, ...]
 
 
-def rerun_saved(trace: Trace, spec: str, faults: Faults | None) -> SavedRerun:
-    """Run a trace again in the model that `spec` means. Raises what `model_at` does, and ParameterError."""
-    with model_at(spec, faults) as model:
-        known = model.parameters()
-        given = {name: value for name, value in trace.parameters.items() if name in known}
-        return SavedRerun(rerun(model(**given), trace), tuple(name for name in trace.parameters if name not in known))
+def replay_saved_trace(trace: Trace, spec: str, faults: FaultBudgets | None) -> TraceReplay:
+    """Replay a trace in the model that `spec` names. Raises ParameterError, and any error of `open_model`."""
+    with open_model(spec, faults) as model:
+        params = model.parameters()
+        args = {name: value for name, value in trace.parameters.items() if name in params}
+        return TraceReplay(rerun(model(**args), trace), tuple(name for name in trace.parameters if name not in params))

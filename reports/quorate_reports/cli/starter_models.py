@@ -1,4 +1,4 @@
-"""The small models with a bug that `quorate new` writes and the playground offers."""
+"""The small, deliberately buggy models that `quorate new` writes and the playground offers."""
 
 from __future__ import annotations
 
@@ -11,9 +11,8 @@ STARTERS = {
     "lock": "a lock that expires",
     "worker": "two clerks at one counter",
 }
-"""The files in `starters/`, and what each one models."""
+"""A description of each model in `starters/`, by file stem."""
 
 
-def starter(name: str) -> bytes:
-    """Return the source of one of the `STARTERS`."""
+def read_starter(name: str) -> bytes:
     return (Path(__file__).parent / "starters" / f"{name}.py").read_bytes()

@@ -1,6 +1,6 @@
-"""The model that a saved trace is held against: the one that the user names, or one that is installed by name.
+"""Selection of the model in which a saved trace is replayed: one that the user names, or a shipped one.
 
-A trace is a file like any other, and may come from a stranger. The Python file that it names is not run for that.
+A trace file is untrusted input, so a Python file that only the trace names is never executed.
 """
 
 from __future__ import annotations
@@ -8,34 +8,35 @@ from __future__ import annotations
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
 from quorate.host import shell
-from quorate.host.files import portable
-from quorate.language.loading.finder import shipped_names, split_spec
-from quorate_reports.cli.faults import Faults
+from quorate.host.files import portable_path
+from quorate.language.loading.finder import installed_model_names, split_spec
+from quorate_reports.cli.faults import FaultBudgets
 
 
-def source_of(model: str, faults: Faults | None) -> Source:
-    """What a trace says of the model that it was found in, as the command line named it."""
-    return Source(*split_spec(portable(model)), faults or {})
+def trace_source(spec: str, faults: FaultBudgets | None) -> Source:
+    """Return the provenance to store in a trace: the model spec from the command line, and its faults."""
+    return Source(*split_spec(portable_path(spec)), faults or {})
 
 
-def model_for(trace: Trace, model: str | None, faults: Faults | None, *, cure: str) -> tuple[str, Faults | None]:
-    """The model and the faults to hold a trace against: those that the user names, or else those of the trace.
+def resolve_trace_model(
+    trace: Trace, model: str | None, faults: FaultBudgets | None, *, hint: str
+) -> tuple[str, FaultBudgets | None]:
+    """Return the model spec and the faults for a trace, preferring the user's to those that the trace records.
 
-    Raises UsageError if the user has to name the model. The cure says how; `MODEL` in it stands for the one to name.
+    Raises UsageError if the user must name the model. `hint` shows how, with `MODEL` as the placeholder for its spec.
     """
     source = trace.source
     if faults is None and source is not None and source.faults:
-        faults = Faults(source.faults)
+        faults = FaultBudgets(source.faults)
     if model is not None:
         return model, faults
     if source is None:
-        raise UsageError("the trace does not say which model it is of", hint=f"name it: {cure}")
-    if not is_installed(source):
+        raise UsageError("the trace does not say which model it is of", hint=f"name it: {hint}")
+    if not is_shipped_model(source):
         message = f"the trace is of {source}, which is not run unless you name it yourself"
-        raise UsageError(message, hint=cure.replace("MODEL", shell.quote(str(source))))
+        raise UsageError(message, hint=hint.replace("MODEL", shell.quote(str(source))))
     return str(source), faults
 
 
-def is_installed(source: Source) -> bool:
-    """True if the model of a trace is one that is installed by its name."""
-    return source.place in shipped_names()
+def is_shipped_model(source: Source) -> bool:
+    return source.place in installed_model_names()

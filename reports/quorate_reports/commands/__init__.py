@@ -1,1 +1,1 @@
-"""What one can ask, as a command: its options, its words and its pages. `quorate.analyses` answers."""
+"""The subcommands and their output; `quorate.analyses` computes the results. Read `check.command` first."""

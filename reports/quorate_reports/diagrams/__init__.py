@@ -1,1 +1,2 @@
-"""Sequence diagrams and state graphs: first as data, then drawn as SVG, text, Mermaid or DOT."""
+"""Sequence diagrams and state graphs, built as format-independent data and rendered as SVG, PNG, text, Mermaid or DOT.
+Start with `sequence.diagram` or `state_graph.labels`."""

@@ -1,19 +1,18 @@
-"""The fonts and colours of all drawings and pages, for a light and for a dark ground."""
+"""The fonts and the light and dark color themes of all diagrams and HTML reports."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 FONT = "system-ui,DejaVu Sans,Helvetica,Arial,sans-serif"
-MONO = "ui-monospace,DejaVu Sans Mono,Menlo,Consolas,monospace"
+MONO_FONT = "ui-monospace,DejaVu Sans Mono,Menlo,Consolas,monospace"
 
 
 @dataclass(frozen=True)
 class Palette:
-    """The colours by what they stand for: `node` for what nodes do, `shared` for variables, `bad` for a violating step.
-    A page is `paper`, drawings and cards on it are `ground`.
+    """A color theme, by role: `node` for steps of nodes, `shared` for variables, `bad` for violations.
 
-    Each name with `_fill` is the ground behind the one without.
+    `paper` is the page background and `ground` the background of diagrams and cards. `x_fill` is the fill behind `x`.
     """
 
     paper: str
@@ -34,10 +33,10 @@ class Palette:
     warn_fill: str
 
 
-def mixed(ground: str, colour: str, part: float) -> str:
-    """What one sees where a part of a colour lies on a ground."""
-    pairs = zip(bytes.fromhex(ground[1:]), bytes.fromhex(colour[1:]), strict=True)
-    return f"#{bytes(round(below + (above - below) * part) for below, above in pairs).hex()}"
+def blend(background: str, color: str, opacity: float) -> str:
+    """Return the `#rrggbb` color that results from painting `color` over `background` with the given opacity."""
+    pairs = zip(bytes.fromhex(background[1:]), bytes.fromhex(color[1:]), strict=True)
+    return f"#{bytes(round(below + (above - below) * opacity) for below, above in pairs).hex()}"
 
 
 LIGHT = Palette(

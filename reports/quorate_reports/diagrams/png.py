@@ -1,26 +1,26 @@
-"""A drawing as PNG: for tickets, chats and documents that take no SVG."""
+"""Rasterization of SVG diagrams to PNG, for issue trackers, chats and documents that do not accept SVG."""
 
 from __future__ import annotations
 
 from importlib import import_module
 
 from quorate.data.errors import UsageError
-from quorate_reports.diagrams.palette import MONO
+from quorate_reports.diagrams.palette import MONO_FONT
 
-ZOOM = 2
-"""Pixels for each unit of the drawing, so that it is sharp on any screen."""
-LETTER = f"""<svg xmlns="http://www.w3.org/2000/svg" width="20" height="20">
-<style>text {{{{ font: 13px {MONO}; }}}}</style><text x="2" y="15">{{}}</text></svg>"""
-
-
-FONTS = {"monospace_family": "Liberation Mono", "sans_serif_family": "Liberation Sans"}
-"""What stands in for the fonts that a drawing names, which most systems have."""
+PIXELS_PER_UNIT = 2
+"""The scale factor from SVG units, chosen so that images are sharp on high-density screens."""
+PROBE_SVG = f"""<svg xmlns="http://www.w3.org/2000/svg" width="20" height="20">
+<style>text {{{{ font: 13px {MONO_FONT}; }}}}</style><text x="2" y="15">{{}}</text></svg>"""
 
 
-def png_of(svg: str) -> bytes:
-    """The picture of an SVG document, in its light look.
+FALLBACK_FONTS = {"monospace_family": "Liberation Mono", "sans_serif_family": "Liberation Sans"}
+"""Widely installed substitutes for the generic font families that a diagram requests."""
 
-    Raises UsageError where what draws it is not installed, or finds no font, and for a drawing that is too large.
+
+def svg_to_png(svg: str) -> bytes:
+    """Render an SVG document as PNG, in the light theme.
+
+    Raises UsageError if resvg-py is not installed, no font is available, or the image is too large.
     """
     hint = "name a file that ends in .svg"
     try:
@@ -29,11 +29,11 @@ def png_of(svg: str) -> bytes:
         raise UsageError(
             "a PNG needs resvg-py, which is not installed", hint=f"pip install resvg-py, or {hint}"
         ) from None
-    letter, nothing = (resvg.svg_to_bytes(svg_string=LETTER.format(text), **FONTS) for text in ("M", ""))
-    if letter == nothing:
+    with_text, blank = (resvg.svg_to_bytes(svg_string=PROBE_SVG.format(text), **FALLBACK_FONTS) for text in ("M", ""))
+    if with_text == blank:
         reason = "none of the drawing's fonts is installed, and the PNG would have no text"
         raise UsageError(reason, hint=f"install DejaVu Sans Mono (apt-get install fonts-dejavu-core), or {hint}")
     try:
-        return bytes(resvg.svg_to_bytes(svg_string=svg, zoom=ZOOM, **FONTS))
+        return bytes(resvg.svg_to_bytes(svg_string=svg, zoom=PIXELS_PER_UNIT, **FALLBACK_FONTS))
     except ValueError as error:
         raise UsageError(f"this cannot be drawn as PNG: {error}", hint=hint) from None

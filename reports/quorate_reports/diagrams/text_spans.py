@@ -1,52 +1,51 @@
-"""Styled text in a drawing: pieces that are marked, and lines of them."""
+"""Styled text spans for diagram annotations, and line wrapping for spans and labels."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Literal, TypeAlias
 
-from quorate_reports.text.values import Change, Labelled
+from quorate_reports.text.values import Change, LabeledValue
 
-Mark = Literal["plain", "place", "old", "new", "quiet"]
-Piece: TypeAlias = tuple[str, Mark]
-Line: TypeAlias = tuple[Piece, ...]
+SpanStyle = Literal["plain", "place", "old", "new", "quiet"]
+TextSpan: TypeAlias = tuple[str, SpanStyle]
+SpanLine: TypeAlias = tuple[TextSpan, ...]
 
-WIDEST = 66
-"""The characters in the longest line beside a drawing."""
-
-
-def named_pieces(line: Labelled) -> list[Piece]:
-    """A variable and its value as pieces."""
-    label, value = line
-    found: list[Piece] = [(f"{label} " if value else label, "place"), (value, "plain")]
-    return [piece for piece in found if piece[0]]
+MAX_LINE_CHARS = 66
 
 
-def change_pieces(change: Change) -> list[Piece]:
-    """A change as pieces: its place, the old value and the new one."""
+def variable_spans(row: LabeledValue) -> list[TextSpan]:
+    """Convert a variable's label and value to spans, omitting empty ones."""
+    label, value = row
+    spans: list[TextSpan] = [(f"{label} " if value else label, "place"), (value, "plain")]
+    return [span for span in spans if span[0]]
+
+
+def change_spans(change: Change) -> list[TextSpan]:
+    """Convert a change to spans for its path, old value and new value."""
     if change.old is not None and change.new is not None:
-        return [(f"{change.place}: ", "place"), (change.old, "old"), (" → ", "plain"), (change.new, "new")]
+        return [(f"{change.path}: ", "place"), (change.old, "old"), (" → ", "plain"), (change.new, "new")]
     if change.new is not None:
-        return [(f"{change.place}: ", "place"), (f"+ {change.new}", "new")]
-    return [(f"{change.place}: ", "place"), (f"- {change.old}", "old")]
+        return [(f"{change.path}: ", "place"), (f"+ {change.new}", "new")]
+    return [(f"{change.path}: ", "place"), (f"- {change.old}", "old")]
 
 
-def wrapped(pieces: Iterable[Piece], width: int = WIDEST) -> list[Line]:
-    """Pieces broken into lines at spaces, later lines indented; a word longer than a line is cut into parts."""
-    lines: list[list[Piece]] = [[]]
+def wrap_spans(spans: Iterable[TextSpan], width: int = MAX_LINE_CHARS) -> list[SpanLine]:
+    """Wrap spans at spaces, indenting continuation lines and splitting words that are longer than a line."""
+    lines: list[list[TextSpan]] = [[]]
     used = 0
-    for text, mark in pieces:
-        for word in _words(text, width):
+    for text, style in spans:
+        for word in _split_words(text, width):
             if used and used + len(word.rstrip()) > width:
                 lines.append([("    ", "plain")])
                 used = 4
-            lines[-1].append((word, mark))
+            lines[-1].append((word, style))
             used += len(word)
-    return [_merged(line) for line in lines]
+    return [_merge_spans(line) for line in lines]
 
 
-def _words(text: str, width: int) -> list[str]:
-    """The text in pieces that end in a space, none longer than fits a line."""
+def _split_words(text: str, width: int) -> list[str]:
+    """Split `text` into words that keep their trailing space, chopping any that exceed an indented line."""
     words: list[str] = []
     for word in text.split(" "):
         words += [word[start : start + width - 4] for start in range(0, len(word), width - 4)] or [""]
@@ -55,19 +54,18 @@ def _words(text: str, width: int) -> list[str]:
     return [word for word in words if word]
 
 
-def _merged(pieces: list[Piece]) -> Line:
-    """Neighbours of the same mark as one piece."""
-    merged: list[Piece] = []
-    for text, mark in pieces:
-        if merged and merged[-1][1] == mark:
-            merged[-1] = (merged[-1][0] + text, mark)
+def _merge_spans(spans: list[TextSpan]) -> SpanLine:
+    merged: list[TextSpan] = []
+    for text, style in spans:
+        if merged and merged[-1][1] == style:
+            merged[-1] = (merged[-1][0] + text, style)
         else:
-            merged.append((text, mark))
+            merged.append((text, style))
     return tuple(merged)
 
 
-def folded(text: str, width: int) -> list[str]:
-    """A label as lines no longer than `width` where its spaces allow."""
+def wrap_label(text: str, width: int) -> list[str]:
+    """Wrap `text` at spaces to `width` characters. Longer words are not split."""
     lines = [""]
     for word in text.split(" "):
         if lines[-1] and len(lines[-1]) + 1 + len(word) > width:
@@ -77,7 +75,7 @@ def folded(text: str, width: int) -> list[str]:
     return lines
 
 
-def escape(text: str, *, quote: bool = True) -> str:
-    """`html.escape`, without the table of all entities, which takes longer to load than a drawing takes."""
+def escape_html(text: str, *, quote: bool = True) -> str:
+    """Escape text like `html.escape`, avoiding the slow import of the `html` package's entity table."""
     text = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
     return text.replace('"', "&quot;").replace("'", "&#x27;") if quote else text

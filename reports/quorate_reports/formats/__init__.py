@@ -1,1 +1,4 @@
-"""Results and traces for other programs: JSON with its schemas, ITF, JUnit, GitHub."""
+"""Machine-readable output: JSON with schemas, ITF traces, JUnit XML, GitHub annotations and SQL scripts.
+
+Start with `check_json` for results and `trace_file` for traces.
+"""

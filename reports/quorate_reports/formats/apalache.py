@@ -1,8 +1,8 @@
-"""Traces as Apalache reads them: ITF in which each variable has a type.
+"""Export of traces as typed ITF, the dialect that Apalache accepts as input.
 
-The rules are those of its ADR 15, *ITF as input to Apalache*, and the types those of ADR 2. Parameters are variables
-that never change, since Apalache takes no others. Quint's variables and its way to write `None` have no type there, so
-that one file cannot serve both.
+The rules come from Apalache's ADR 15, *ITF as input to Apalache*, and the types from ADR 2. Apalache accepts no
+parameters, so they are written as constant variables. Quint's extra variables and its encoding of `None` have no
+Apalache type, so one file cannot serve both tools.
 """
 
 from __future__ import annotations
@@ -13,112 +13,114 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.trace import Data, Trace
-from quorate_reports.formats.itf import DESCRIPTION, refuse_growth
-from quorate_reports.text.wording import failing
+from quorate_reports.formats.itf import ITF_SPEC_URL, reject_growing_loop
+from quorate_reports.text.wording import failure_label
 
 UNIT = "U_OF_UNIT"
-"""The value of what has none, of the type UNIT."""
+"""The only value of Apalache's type `UNIT`, used for variants without a payload."""
 
 
 @dataclass(frozen=True)
 class ApalacheType:
-    """A type by its text, and how a value of it is written."""
+    """An Apalache type, with its `name` as written in annotations and the function that encodes its values as ITF."""
 
-    text: str
-    write: Callable[[Data], Any]
+    name: str
+    encode: Callable[[Data], Any]
 
 
 def trace_to_apalache_json(trace: Trace) -> str:
-    """The text of an `.itf.json` file for Apalache. Raises ValueError for a value that it has no type for."""
-    refuse_growth(trace)
+    """Serialize a trace as an `.itf.json` file for Apalache. Raises ValueError if a value has no Apalache type."""
+    reject_growing_loop(trace)
     steps = trace.steps[:-1] if trace.returns() else trace.steps
     states = [{**trace.parameters, **step.state} for step in steps]
-    types = {name: type_of([state[name] for state in states]) for name in states[0]}
+    types = {name: infer_type([state[name] for state in states]) for name in states[0]}
     data = {
         "#meta": {
             "format": "ITF",
-            "format-description": DESCRIPTION,
-            "description": failing(trace),
-            "varTypes": {name: kind.text for name, kind in types.items()},
+            "format-description": ITF_SPEC_URL,
+            "description": failure_label(trace),
+            "varTypes": {name: kind.name for name, kind in types.items()},
         },
         "vars": list(types),
         "states": [
-            {"#meta": {"index": number}, **{name: kind.write(state[name]) for name, kind in types.items()}}
-            for number, state in enumerate(states)
+            {"#meta": {"index": index}, **{name: kind.encode(state[name]) for name, kind in types.items()}}
+            for index, state in enumerate(states)
         ],
         **({} if trace.loop is None else {"loop": trace.loop}),
     }
     return json.dumps(data, indent=2, ensure_ascii=False) + "\n"
 
 
-def type_of(values: Sequence[Data]) -> ApalacheType:
-    """The type that has all these values. Raises ValueError if there is none."""
-    there = [value for value in values if value is not None]
-    if len(there) < len(values):
-        of = type_of(there)
-        nothing = _tagged("None", UNIT)
-        text = f"(None(UNIT) | Some({of.text}))"
-        return ApalacheType(text, lambda value: nothing if value is None else _tagged("Some", of.write(value)))
-    first = there[0] if there else ""
-    if any(type(value) is not type(first) for value in there):
+def infer_type(values: Sequence[Data]) -> ApalacheType:
+    """Infer one Apalache type for all of `values`. Raises ValueError if there is none."""
+    present = [value for value in values if value is not None]
+    if len(present) < len(values):
+        inner = infer_type(present)
+        none = _tagged("None", UNIT)
+        text = f"(None(UNIT) | Some({inner.name}))"
+        return ApalacheType(text, lambda value: none if value is None else _tagged("Some", inner.encode(value)))
+    first = present[0] if present else ""
+    if any(type(value) is not type(first) for value in present):
         raise ValueError("a variable has values of several kinds, and Apalache has no type for them")
     match first:
         case str():
-            # what has _OF_ in it would be a value of a type
+            # Apalache would read a string that contains _OF_ as a value of an uninterpreted type.
             return ApalacheType("Str", lambda text: text.replace("_OF_", "_of_"))
         case bool():
             return ApalacheType("Bool", bool)
         case int():
             return ApalacheType("Int", lambda number: {"#bigint": str(number)})
         case list():
-            of = type_of([item for items in there for item in items])
-            return ApalacheType(f"Seq({of.text})", lambda items: list(map(of.write, items)))
+            inner = infer_type([item for items in present for item in items])
+            return ApalacheType(f"Seq({inner.name})", lambda items: list(map(inner.encode, items)))
         case {"tag": str(), "value": dict()}:
-            return _variant(there)
-    return _collection(there) if next(iter(first), "").startswith("#") else _record(there)
+            return _infer_variant_type(present)
+    return _infer_collection_type(present) if next(iter(first), "").startswith("#") else _infer_record_type(present)
 
 
 def _tagged(tag: str, value: Any) -> dict[str, Any]:
     return {"tag": tag, "value": value}
 
 
-def _collection(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
-    """The type of sets, maps and bags; a bag is a map from its elements to how often they are in it."""
+def _infer_collection_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
+    """Infer the type of sets, maps or bags. A bag becomes a map from elements to multiplicities."""
     form = next(iter(values[0]))
     items = [item for value in values for item in value[form]]
     if form == "#set":
-        of = type_of(items)
-        return ApalacheType(f"Set({of.text})", lambda value: {"#set": list(map(of.write, value["#set"]))})
+        inner = infer_type(items)
+        return ApalacheType(f"Set({inner.name})", lambda value: {"#set": list(map(inner.encode, value["#set"]))})
     if form == "#bag":
-        of = type_of(items)
-        return ApalacheType(f"({of.text} -> Int)", lambda value: {"#map": _counted(map(of.write, value["#bag"]))})
-    keys, others = type_of([key for key, _ in items]), type_of([other for _, other in items])
+        inner = infer_type(items)
+        return ApalacheType(f"({inner.name} -> Int)", lambda value: {"#map": _counts(map(inner.encode, value["#bag"]))})
+    keys, entries = infer_type([key for key, _ in items]), infer_type([entry for _, entry in items])
     return ApalacheType(
-        f"({keys.text} -> {others.text})",
-        lambda value: {"#map": [[keys.write(key), others.write(other)] for key, other in value["#map"]]},
+        f"({keys.name} -> {entries.name})",
+        lambda value: {"#map": [[keys.encode(key), entries.encode(entry)] for key, entry in value["#map"]]},
     )
 
 
-def _counted(items: Iterable[Any]) -> list[list[Any]]:
+def _counts(items: Iterable[Any]) -> list[list[Any]]:
     counts: dict[str, list[Any]] = {}
     for item in items:
         counts.setdefault(json.dumps(item), [item, 0])[1] += 1
     return [[item, {"#bigint": str(count)}] for item, count in counts.values()]
 
 
-def _record(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
+def _infer_record_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
     if not values[0]:
         return ApalacheType("UNIT", lambda _: UNIT)
     if any(value.keys() != values[0].keys() for value in values):
         raise ValueError("a variable has records with other fields, and Apalache has no type for them")
-    fields = {name: type_of([value[name] for value in values]) for name in values[0]}
-    text = ", ".join(f"{name}: {kind.text}" for name, kind in fields.items())
-    return ApalacheType(f"{{ {text} }}", lambda value: {name: kind.write(value[name]) for name, kind in fields.items()})
+    fields = {name: infer_type([value[name] for value in values]) for name in values[0]}
+    text = ", ".join(f"{name}: {kind.name}" for name, kind in fields.items())
+    return ApalacheType(
+        f"{{ {text} }}", lambda value: {name: kind.encode(value[name]) for name, kind in fields.items()}
+    )
 
 
-def _variant(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
-    """The type of messages: one of several."""
+def _infer_variant_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
+    """Infer the variant type of messages, with one case per tag."""
     tags = dict.fromkeys(value["tag"] for value in values)
-    fields = {tag: _record([value["value"] for value in values if value["tag"] == tag]) for tag in tags}
-    text = " | ".join(f"{tag}({kind.text})" for tag, kind in fields.items())
-    return ApalacheType(f"({text})", lambda value: _tagged(value["tag"], fields[value["tag"]].write(value["value"])))
+    fields = {tag: _infer_record_type([value["value"] for value in values if value["tag"] == tag]) for tag in tags}
+    text = " | ".join(f"{tag}({kind.name})" for tag, kind in fields.items())
+    return ApalacheType(f"({text})", lambda value: _tagged(value["tag"], fields[value["tag"]].encode(value["value"])))

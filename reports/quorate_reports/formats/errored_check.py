@@ -1,4 +1,4 @@
-"""A check that could not be made, beside the results of those that were."""
+"""The report entry for a check that ended with an error instead of a verdict."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from quorate.data.trace import Data
 
 
 @dataclass(frozen=True)
-class Unchecked:
-    """The model and the parameters that could not be checked, and why."""
+class ErroredCheck:
+    """A model and parameter values that could not be checked, with the error that prevented the check."""
 
     model: str
     parameters: Mapping[str, Data]

@@ -1,7 +1,7 @@
-"""Annotations for GitHub: what failed is shown at its line in the pull request.
+"""GitHub Actions annotations, which show each failure at its source line in a pull request.
 
-They are workflow commands, lines such as `::error file=raft.py,line=3,col=5,title=…::…`, which the runner takes from
-what a step prints. Whatever a model or a file says is escaped, so that it cannot give commands of its own.
+Annotations are workflow commands, such as `::error file=raft.py,line=3,col=5,title=…::…`, that the runner parses from a
+step's output. All text from models and files is escaped so that it cannot inject commands.
 """
 
 from __future__ import annotations
@@ -13,56 +13,56 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.compiler.source import Sources
+from quorate.compiler.source import SourceCache
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated
-from quorate.language.property_templates import Promise
-from quorate.language.source.locations import class_span, declaration
+from quorate.language.property_templates import TemplateProperty
+from quorate.language.source.locations import class_span, find_declaration
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.values import printable, show_parameters
-from quorate_reports.text.wording import claim, failing
+from quorate_reports.text.values import format_parameters, printable
+from quorate_reports.text.wording import failure_label, trace_headline
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
     from quorate.language.properties.base import Property
 
 
-def check_annotations(result: CheckResult, places: Mapping[str, Span], reproduce: str) -> list[str]:
-    """An error for each property that does not hold, and for the check itself where no property says why it failed.
+def check_annotations(result: CheckResult, spans: Mapping[str, Span], reproduce: str) -> list[str]:
+    """Return an error annotation for each property that does not hold, and for a failure that no property explains.
 
-    What was left open for one and the same reason is one error; what a violation left open is none. `places` are those
-    of the properties by name, and under "" that of the model (see `places_of`).
+    Properties that are inconclusive for the same reason as the check share one annotation; those that a violation left
+    undecided get none. `spans` is the result of `definition_spans`.
     """
-    found = [(item.name, item.verdict) for item in result.properties if not _is_left_open(item.verdict, result)]
-    if result.exit_code and result.verdict not in [verdict for _, verdict in found]:
-        found.append(("", result.verdict))
-    subject = f"{result.model}({show_parameters(result.parameters)})" if result.parameters else result.model
+    verdicts = [(item.name, item.verdict) for item in result.properties if not _is_preempted(item.verdict, result)]
+    if result.exit_code and result.verdict not in [verdict for _, verdict in verdicts]:
+        verdicts.append(("", result.verdict))
+    subject = f"{result.model}({format_parameters(result.parameters)})" if result.parameters else result.model
     lines = []
-    for name, verdict in found:
-        told = _told(name, verdict)
-        if told is not None:
-            title, what, span = told
-            message = "\n".join([f"{subject}: {what}", f"reproduce: {reproduce}"])
-            lines.append(command("error", message, title=title, span=span or places.get(name) or places.get("")))
+    for name, verdict in verdicts:
+        description = _describe_failure(name, verdict)
+        if description is not None:
+            title, details, span = description
+            message = "\n".join([f"{subject}: {details}", f"reproduce: {reproduce}"])
+            lines.append(annotation("error", message, title=title, span=span or spans.get(name) or spans.get("")))
     return lines
 
 
-def _is_left_open(verdict: Verdict, result: CheckResult) -> bool:
-    """True if a property is open only because the whole check is, or because it ended at a violation."""
+def _is_preempted(verdict: Verdict, result: CheckResult) -> bool:
+    """Return True if a property is inconclusive only because the whole check is, or stopped at a violation."""
     return isinstance(verdict, Inconclusive) and (verdict == result.verdict or isinstance(result.verdict, Violated))
 
 
-def _told(name: str, verdict: Verdict) -> tuple[str, str, Span | None] | None:
-    """The title of an annotation, what it says, and its place if that is not the property's; None for what holds."""
+def _describe_failure(name: str, verdict: Verdict) -> tuple[str, str, Span | None] | None:
+    """Return the title, message and fault location (if any) of a verdict's annotation, or None if it holds."""
     match verdict:
         case Violated(trace):
-            what = failing(trace)
-            why = trace.fault.message if trace.fault is not None else "\n".join(trace.reasons)
-            title = what if trace.fault is not None or trace.property is None else f"{what} is violated"
+            subject = failure_label(trace)
+            details = trace.fault.message if trace.fault is not None else "\n".join(trace.reasons)
+            title = subject if trace.fault is not None or trace.property is None else f"{subject} is violated"
             return (
                 title,
-                "\n".join(part for part in (claim(trace), why) if part),
+                "\n".join(part for part in (trace_headline(trace), details) if part),
                 (None if trace.fault is None else trace.fault.span),
             )
         case Vacuous(reason) | Inconclusive(reason):
@@ -71,60 +71,61 @@ def _told(name: str, verdict: Verdict) -> tuple[str, str, Span | None] | None:
             return None
 
 
-def places_of(model: Model) -> dict[str, Span]:
-    """Where the properties of a model are defined, by name, and under "" where the model itself is."""
-    found = {prop.name: span for prop in model.model_properties() if (span := _place(type(model), prop)) is not None}
-    own = class_span(type(model))
-    return found if own is None else {**found, "": own}
+def definition_spans(model: Model) -> dict[str, Span]:
+    """Return the source span of each property by name, and the span of the model class under the key ""."""
+    spans = {prop.name: span for prop in model.model_properties() if (span := _span_of(type(model), prop)) is not None}
+    model_span = class_span(type(model))
+    return spans if model_span is None else {**spans, "": model_span}
 
 
-def _place(model: type[Model], prop: Property) -> Span | None:
-    if isinstance(prop, Promise):
-        return prop.place_in(model)
+def _span_of(model: type[Model], prop: Property) -> Span | None:
+    if isinstance(prop, TemplateProperty):
+        return prop.span_in(model)
     is_assigned = prop.goal is not None or prop.kind == "refines"
-    declared = declaration(model, prop.name) if is_assigned else None
+    declared = find_declaration(model, prop.name) if is_assigned else None
     if declared is not None:
         return declared.span()
     try:
-        return Sources().function(prop.predicate).name_span()
+        return SourceCache().function(prop.predicate).name_span()
     except LoadError:
         return None
 
 
-def diagnostic_annotations(found: Sequence[Diagnostic]) -> list[str]:
-    """The mistakes of a model as errors, what is hardly meant as warnings."""
+def diagnostic_annotations(diagnostics: Sequence[Diagnostic]) -> list[str]:
     return [
-        command(
-            "error" if one.severity == "error" else "warning",
-            "\n".join(part for part in (one.message, one.hint and f"help: {one.hint}") if part),
-            title=one.code,
-            span=one.span,
+        annotation(
+            "error" if diagnostic.severity == "error" else "warning",
+            "\n".join(part for part in (diagnostic.message, diagnostic.hint and f"help: {diagnostic.hint}") if part),
+            title=diagnostic.code,
+            span=diagnostic.span,
         )
-        for one in found
+        for diagnostic in diagnostics
     ]
 
 
 def error_annotations(error: QuorateError) -> list[str]:
-    """An error that ended the whole command: each of its mistakes at its place, or all of it at none."""
+    """Return annotations for a fatal error: one per diagnostic, or else a single one without a location."""
     if isinstance(error, LoadError) and error.diagnostics:
         return diagnostic_annotations(error.diagnostics)
     message = "\n".join(part for part in (error.message, error.hint and f"help: {error.hint}") if part)
-    return [command("error", message, title="quorate")]
+    return [annotation("error", message, title="quorate")]
 
 
-def command(level: str, message: str, *, title: str, span: Span | None = None) -> str:
-    """One annotation, a line. Its file is named from the root of the repository, wherever the job works."""
-    parts = {"title": title}
+def annotation(level: str, message: str, *, title: str, span: Span | None = None) -> str:
+    """Format an annotation as a one-line workflow command, with the file path relative to the repository root."""
+    fields = {"title": title}
     if span is not None and Path(span.path).is_file():
-        place = {"file": _from_root(span.path), "line": str(span.line), "col": str(span.column + 1)}
-        parts = {**place, **parts}
-    return f"::{level} {','.join(f'{name}={_property(value)}' for name, value in parts.items())}::{_data(message)}"
+        location = {"file": _repo_relative_path(span.path), "line": str(span.line), "col": str(span.column + 1)}
+        fields = {**location, **fields}
+    return (
+        f"::{level} {','.join(f'{name}={_escape(value)}' for name, value in fields.items())}::{_escape_text(message)}"
+    )
 
 
 @contextlib.contextmanager
-def no_commands(page: TextPage) -> Iterator[None]:
-    """In what is written on the page meanwhile the runner takes nothing for a command."""
-    # what ends it must not be guessed by a text that a model holds
+def suspend_workflow_commands(page: TextPage) -> Iterator[None]:
+    """Stop the runner from interpreting anything that is written to `page` inside the block as a workflow command."""
+    # The token is random so that text from a model cannot resume command processing.
     token = secrets.token_hex(16)
     page.verbatim(f"::stop-commands::{token}")
     try:
@@ -133,19 +134,19 @@ def no_commands(page: TextPage) -> Iterator[None]:
         page.verbatim(f"::{token}::")
 
 
-def _from_root(path: str) -> str:
-    """A file as the runner looks for it: below the root of the repository, or of the folder where there is none."""
-    whole, here = Path(path).resolve(), Path.cwd()
-    named = os.environ.get("GITHUB_WORKSPACE")
-    above = next((folder for folder in (here, *here.parents) if (folder / ".git").exists()), here)
-    root = Path(named).resolve() if named else above
-    return (whole.relative_to(root) if whole.is_relative_to(root) else whole).as_posix()
+def _repo_relative_path(path: str) -> str:
+    """Return a path relative to `GITHUB_WORKSPACE`, or else to the git root, or else to the working directory."""
+    absolute, cwd = Path(path).resolve(), Path.cwd()
+    workspace = os.environ.get("GITHUB_WORKSPACE")
+    git_root = next((folder for folder in (cwd, *cwd.parents) if (folder / ".git").exists()), cwd)
+    root = Path(workspace).resolve() if workspace else git_root
+    return (absolute.relative_to(root) if absolute.is_relative_to(root) else absolute).as_posix()
 
 
-def _data(text: str) -> str:
-    plain = "\n".join(map(printable, text.split("\n")))
-    return plain.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
+def _escape_text(text: str) -> str:
+    sanitized = "\n".join(map(printable, text.split("\n")))
+    return sanitized.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
 
 
-def _property(text: str) -> str:
-    return _data(text).replace(":", "%3A").replace(",", "%2C")
+def _escape(text: str) -> str:
+    return _escape_text(text).replace(":", "%3A").replace(",", "%2C")

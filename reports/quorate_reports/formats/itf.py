@@ -1,8 +1,8 @@
-"""Traces in the Informal Trace Format (ITF), which Apalache and Quint write and readers for tests from models take.
+"""Export of traces in the Informal Trace Format (ITF) of Apalache, Quint and model-based testing tools.
 
-The format is that of Apalache's ADR 15, with the variants and the variables `mbt::actionTaken` and `mbt::nondetPicks`
-of Quint. Every integer is a `#bigint`, sets and maps are sorted, an absent option is the variant `None`. A bag, which
-the format lacks, is the variant `Bag` of a map from its elements to how often they occur.
+The format follows Apalache's ADR 15, plus Quint's variants and its variables `mbt::actionTaken` and `mbt::nondetPicks`.
+Every integer is a `#bigint`, sets and maps are sorted, and an absent option is the variant `None`. ITF has no bags, so
+a bag is the variant `Bag` around a map from elements to multiplicities.
 """
 
 from __future__ import annotations
@@ -13,125 +13,123 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
-from quorate_reports.formats.trace_file import shown_to_data
-from quorate_reports.text.wording import failing
+from quorate_reports.formats.trace_file import metadata_to_data
+from quorate_reports.text.wording import failure_label
 
-DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
-ACTION, PICKS = "mbt::actionTaken", "mbt::nondetPicks"
+ITF_SPEC_URL = "https://apalache-mc.org/docs/adr/015adr-trace.html"
+ACTION_VAR, PICKS_VAR = "mbt::actionTaken", "mbt::nondetPicks"
 UNIT: Mapping[str, Any] = {"#tup": []}
 
 
 def trace_to_itf(trace: Trace) -> dict[str, Any]:
-    """A trace as the JSON objects of an `.itf.json` file.
+    """Convert a trace to the JSON data of an `.itf.json` file.
 
-    The parameters are values of the first state, as the format wants it. Where the run goes back to a state, `loop`
-    says so, and that state does not stand at the end once more; the step that leads back is in `#meta`.
+    As ITF requires, parameters are stored in the first state. For a lasso, `loop` is the index of the state that the
+    trace returns to. That state is not repeated at the end, and the closing step is stored in `#meta`.
     """
-    refuse_growth(trace)
+    reject_growing_loop(trace)
     steps = trace.steps[:-1] if trace.returns() else trace.steps
-    names = dict.fromkeys(name for step in steps for name in step.arguments)
-    states = [_state(step, number, names) for number, step in enumerate(steps)]
-    given = {name: _value(value) for name, value in trace.parameters.items()}
-    states[0] = {"#meta": states[0].pop("#meta"), **given, **states[0]}
+    argument_names = dict.fromkeys(name for step in steps for name in step.arguments)
+    states = [_encode_state(step, index, argument_names) for index, step in enumerate(steps)]
+    parameters = {name: _encode(value) for name, value in trace.parameters.items()}
+    states[0] = {"#meta": states[0].pop("#meta"), **parameters, **states[0]}
     return {
         "#meta": {
             "format": "ITF",
-            "format-description": DESCRIPTION,
+            "format-description": ITF_SPEC_URL,
             "source": trace.model,
-            "description": failing(trace),
+            "description": failure_label(trace),
             "status": "ok" if trace.kind in ("reachable", "run") else "violation",
             "quorate": {
-                **shown_to_data(trace),
-                "back": _call(trace.steps[-1]) if trace.returns() else None,
+                **metadata_to_data(trace),
+                "back": _encode_step(trace.steps[-1]) if trace.returns() else None,
             },
         },
         "params": list(trace.parameters),
-        "vars": [*trace.steps[0].state, ACTION, PICKS],
+        "vars": [*trace.steps[0].state, ACTION_VAR, PICKS_VAR],
         "states": states,
         **({} if trace.loop is None else {"loop": trace.loop}),
     }
 
 
-def refuse_growth(trace: Trace) -> None:
-    """Refuse a loop in which versions grow: the format has only loops that come back to the same values. Raises
-    UsageError."""
+def reject_growing_loop(trace: Trace) -> None:
+    """Raise UsageError if versions grow around the trace's loop, since an ITF loop must return to the same state."""
     if trace.returns() and trace.steps[-1].state != trace.steps[trace.loop or 0].state:
         hint = "save it as .json, which `quorate show` reads"
         raise UsageError("versions grow in this loop, and ITF has no form for that", hint=hint)
 
 
 def trace_to_itf_json(trace: Trace) -> str:
-    """The text of an `.itf.json` file."""
     return json.dumps(trace_to_itf(trace), indent=2, ensure_ascii=False) + "\n"
 
 
 def is_itf(data: Any) -> bool:
-    """True if JSON objects look like a trace in this format."""
+    """Return True if parsed JSON looks like an ITF trace."""
     return isinstance(data, dict) and "vars" in data and "states" in data
 
 
-def _state(step: StepData, number: int, names: Mapping[str, None]) -> dict[str, Any]:
-    # readers with types want the same fields in every state
+def _encode_state(step: StepData, index: int, argument_names: Mapping[str, None]) -> dict[str, Any]:
+    # Typed readers require the same fields in every state.
     picks = {
-        name: {"tag": "Some", "value": _value(step.arguments[name])} if name in step.arguments else _none()
-        for name in names
+        name: {"tag": "Some", "value": _encode(step.arguments[name])} if name in step.arguments else _none_value()
+        for name in argument_names
     }
     return {
-        "#meta": {"index": number, **_call(step)},
-        **{name: _value(value) for name, value in step.state.items()},
-        # Quint writes an empty name where it knows none
-        ACTION: step.action or ("" if number else "init"),
-        PICKS: picks,
+        "#meta": {"index": index, **_encode_step(step)},
+        **{name: _encode(value) for name, value in step.state.items()},
+        # Quint writes an empty string for an unknown action.
+        ACTION_VAR: step.action or ("" if index else "init"),
+        PICKS_VAR: picks,
     }
 
 
-def _call(step: StepData) -> dict[str, Any]:
-    """The step that led to a state: also on which node it happened, and its messages, where it has any."""
-    more = {
+def _encode_step(step: StepData) -> dict[str, Any]:
+    """Encode a step's action and arguments, plus its node, messages and flags if it has them."""
+    optional = {
         "node": step.node,
-        "received": None if step.received is None else _value(step.received),
-        "sent": [_value(message) for message in step.sent] or None,
+        "received": None if step.received is None else _encode(step.received),
+        "sent": [_encode(message) for message in step.sent] or None,
         "failure": step.failure,
         "is_tick": step.is_tick or None,
         "is_guess": step.is_guess or None,
     }
     return {
         "action": step.action,
-        "arguments": {name: _value(value) for name, value in step.arguments.items()},
-        **{name: value for name, value in more.items() if value is not None},
+        "arguments": {name: _encode(value) for name, value in step.arguments.items()},
+        **{name: value for name, value in optional.items() if value is not None},
     }
 
 
-def _none() -> dict[str, Any]:
+def _none_value() -> dict[str, Any]:
     return {"tag": "None", "value": dict(UNIT)}
 
 
-def _value(data: Data) -> Any:
+def _encode(data: Data) -> Any:
     match data:
         case None:
-            return _none()
+            return _none_value()
         case bool() | str():
             return data
         case int():
             return {"#bigint": str(data)}
         case list():
-            return [_value(item) for item in data]
+            return [_encode(item) for item in data]
         case {"#set": list(items), **rest} if not rest:
-            return {"#set": sorted(map(_value, items), key=_order)}
+            return {"#set": sorted(map(_encode, items), key=_sort_key)}
         case {"#bag": list(items), **rest} if not rest:
             counts: dict[str, list[Any]] = {}
-            for item in map(_value, items):
+            for item in map(_encode, items):
                 counts.setdefault(json.dumps(item), [item, 0])[1] += 1
             pairs = [[item, {"#bigint": str(count)}] for item, count in counts.values()]
-            return {"tag": "Bag", "value": {"#map": sorted(pairs, key=_order)}}
+            return {"tag": "Bag", "value": {"#map": sorted(pairs, key=_sort_key)}}
         case {"#map": list(pairs), **rest} if not rest:
-            return {"#map": sorted(([_value(key), _value(value)] for key, value in pairs), key=_order)}
+            return {"#map": sorted(([_encode(key), _encode(value)] for key, value in pairs), key=_sort_key)}
         case _:
-            return {name: _value(item) for name, item in data.items()}
+            return {name: _encode(item) for name, item in data.items()}
 
 
-def _order(value: Any) -> tuple[Any, ...]:
-    """A key that sorts values of any forms: numbers by size, texts by letters, the rest by its parts."""
+def _sort_key(value: Any) -> tuple[Any, ...]:
+    """Return a key that totally orders ITF values: by kind, then numerically, alphabetically or by their parts."""
     match value:
         case bool():
             return (0, value)
@@ -140,6 +138,6 @@ def _order(value: Any) -> tuple[Any, ...]:
         case str():
             return (2, value)
         case list():
-            return (3, len(value), *map(_order, value))
+            return (3, len(value), *map(_sort_key, value))
         case _:
-            return (4, *(part for name, item in value.items() for part in ((2, name), _order(item))))
+            return (4, *(part for name, item in value.items() for part in ((2, name), _sort_key(item))))

@@ -1,7 +1,7 @@
-"""Checks as JUnit XML, the form in which Jenkins, GitLab and others read the results of tests.
+"""JUnit XML output, which Jenkins, GitLab and other CI systems read as test results.
 
-A check is a test suite, and each of its properties a test case. What is vacuous or inconclusive fails as what is
-violated does: unknown is never success. Only what a violation kept from being answered is skipped: the suite fails.
+Each check is a test suite, and each property a test case. Vacuous and inconclusive verdicts fail like violations,
+because unknown is never success. Only properties that a violation left undecided are skipped; that suite fails anyway.
 """
 
 from __future__ import annotations
@@ -12,112 +12,124 @@ from collections.abc import Mapping, Sequence
 from quorate.data.errors import LoadError, QuorateError
 from quorate.data.results import CheckResult
 from quorate.data.trace import Data
-from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Verdict, Violated, worst
-from quorate_reports.formats.errored_check import Unchecked
+from quorate.data.verdict import (
+    Holds,
+    HoldsWithinBounds,
+    Inconclusive,
+    Proved,
+    Vacuous,
+    Verdict,
+    Violated,
+    worst_verdict,
+)
+from quorate_reports.formats.errored_check import ErroredCheck
 from quorate_reports.text.trace import trace_to_text
-from quorate_reports.text.values import printable, show, show_parameters
-from quorate_reports.text.wording import failing, worth
+from quorate_reports.text.values import format_parameters, format_value, printable
+from quorate_reports.text.wording import describe_verdict, failure_label
 
-WIDTH = 120
+TRACE_WIDTH = 120
 
 
-def checks_to_junit(checks: Sequence[tuple[CheckResult, str] | Unchecked]) -> str:
-    """Checks, each with the command that does it again, as the text of an XML file.
-
-    A search answers for all its properties at once, so that each test case has an equal share of the time.
-    """
+def checks_to_junit(checks: Sequence[tuple[CheckResult, str] | ErroredCheck]) -> str:
+    """Serialize checks, each paired with the command that reproduces it, as a JUnit XML document. One search decides
+    all properties together, so its time is divided equally among their test cases."""
     root = ET.Element("testsuites", name="quorate")
     for check in checks:
-        root.append(_not_made(check) if isinstance(check, Unchecked) else _suite(*check))
+        root.append(_error_suite(check) if isinstance(check, ErroredCheck) else _result_suite(*check))
     suites = list(root)
-    for total in ("tests", "failures", "errors"):
-        root.set(total, str(sum(int(suite.get(total, 0)) for suite in suites)))
-    root.set("time", _time(sum(float(suite.get("time", 0)) for suite in suites)))
+    for attribute in ("tests", "failures", "errors"):
+        root.set(attribute, str(sum(int(suite.get(attribute, 0)) for suite in suites)))
+    root.set("time", _seconds(sum(float(suite.get("time", 0)) for suite in suites)))
     ET.indent(root)
-    # in ASCII it is what its first line says, whatever the encoding of the output
+    # ASCII output is valid UTF-8, as the header declares, whatever the encoding of the output stream.
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + str(ET.tostring(root, encoding="us-ascii"), "ascii") + "\n"
 
 
 def error_to_junit(error: QuorateError) -> str:
-    """An error that ended the whole command, as the text of an XML file."""
-    return checks_to_junit([Unchecked("quorate", {}, error)])
+    return checks_to_junit([ErroredCheck("quorate", {}, error)])
 
 
-def _suite(result: CheckResult, reproduce: str) -> ET.Element:
+def _result_suite(result: CheckResult, reproduce: str) -> ET.Element:
     cases = [(item.name, item.verdict) for item in result.properties]
-    if not cases or type(worst(tuple(verdict for _, verdict in cases))) is not type(result.verdict):
-        # a deadlock, or a step that fails, is of no property
+    if not cases or type(worst_verdict(tuple(verdict for _, verdict in cases))) is not type(result.verdict):
+        # A deadlock or a failing step belongs to no property, so it gets its own test case.
         cases.append(("check", result.verdict))
-    suite = _named(result.model, result.parameters, len(cases), result.seconds.total)
+    suite = _new_suite(result.model, result.parameters, len(cases), result.seconds.total)
     states = result.states
-    given = {name: show(value) for name, value in result.parameters.items()}
+    parameters = {name: format_value(value) for name, value in result.parameters.items()}
     counts = {"generated": states.generated, "distinct": states.distinct, "depth": states.depth, "cut": states.cut}
     properties = ET.SubElement(suite, "properties")
-    for name, value in {**given, **counts, "verdict": result.verdict.name, "reproduce": reproduce}.items():
-        ET.SubElement(properties, "property", name=_line(name), value=_line(str(value)))
+    for name, value in {**parameters, **counts, "verdict": result.verdict.name, "reproduce": reproduce}.items():
+        ET.SubElement(properties, "property", name=_xml_line(name), value=_xml_line(str(value)))
     for name, verdict in cases:
-        case = _case(suite, name, result.seconds.total / len(cases))
-        _tell(case, result, verdict, reproduce)
+        case = _add_case(suite, name, result.seconds.total / len(cases))
+        _add_verdict(case, result, verdict, reproduce)
     suite.set("failures", str(len(suite.findall("testcase/failure"))))
     suite.set("skipped", str(len(suite.findall("testcase/skipped"))))
     return suite
 
 
-def _tell(case: ET.Element, result: CheckResult, verdict: Verdict, reproduce: str) -> None:
-    """What became of a property: nothing more is said of one that holds in the whole space."""
+def _add_verdict(case: ET.Element, result: CheckResult, verdict: Verdict, reproduce: str) -> None:
+    """Add a verdict's failure, skip or output element to a test case. An unqualified pass needs none."""
     match verdict:
         case Holds() | Proved():
             return
         case HoldsWithinBounds():
-            ET.SubElement(case, "system-out").text = f"{verdict.name}: {_line(_worth(result, verdict))}"
+            ET.SubElement(case, "system-out").text = f"{verdict.name}: {_xml_line(_bounds_note(result, verdict))}"
         case Violated(trace):
-            message = ": ".join((failing(trace), *trace.reasons[:1]))
-            failure = ET.SubElement(case, "failure", type=verdict.name, message=_line(message))
-            failure.text = f"\n{trace_to_text(trace, width=WIDTH)}\nreproduce: {_line(reproduce)}\n"
+            message = ": ".join((failure_label(trace), *trace.reasons[:1]))
+            failure = ET.SubElement(case, "failure", type=verdict.name, message=_xml_line(message))
+            failure.text = f"\n{trace_to_text(trace, width=TRACE_WIDTH)}\nreproduce: {_xml_line(reproduce)}\n"
         case Inconclusive(reason) if isinstance(result.verdict, Violated):
-            ET.SubElement(case, "skipped", message=_line(reason))
+            ET.SubElement(case, "skipped", message=_xml_line(reason))
         case Vacuous(reason) | Inconclusive(reason):
-            failure = ET.SubElement(case, "failure", type=verdict.name, message=_line(reason))
-            failure.text = f"\n{verdict.name}: {_line(reason)}\nreproduce: {_line(reproduce)}\n"
+            failure = ET.SubElement(case, "failure", type=verdict.name, message=_xml_line(reason))
+            failure.text = f"\n{verdict.name}: {_xml_line(reason)}\nreproduce: {_xml_line(reproduce)}\n"
 
 
-def _worth(result: CheckResult, verdict: HoldsWithinBounds) -> str:
-    # the whole check may have come to something worse
-    return worth(result) if result.verdict == verdict else "some steps lead outside the bounds and were not explored"
-
-
-def _not_made(check: Unchecked) -> ET.Element:
-    suite = _named(check.model, check.parameters, 1, 0)
-    error = ET.SubElement(
-        _case(suite, "check", 0), "error", type=type(check.error).__name__, message=_line(check.error.message)
+def _bounds_note(result: CheckResult, verdict: HoldsWithinBounds) -> str:
+    # The verdict of the whole check may be worse than this property's.
+    return (
+        describe_verdict(result)
+        if result.verdict == verdict
+        else "some steps lead outside the bounds and were not explored"
     )
-    found = check.error.diagnostics if isinstance(check.error, LoadError) else ()
+
+
+def _error_suite(check: ErroredCheck) -> ET.Element:
+    suite = _new_suite(check.model, check.parameters, 1, 0)
+    error = ET.SubElement(
+        _add_case(suite, "check", 0), "error", type=type(check.error).__name__, message=_xml_line(check.error.message)
+    )
+    diagnostics = check.error.diagnostics if isinstance(check.error, LoadError) else ()
     hint = f"help: {check.error.hint}" if check.error.hint else ""
-    parts = [check.error.message, *(one.render() for one in found), hint]
-    error.text = "\n" + "".join(f"{_lines(part)}\n" for part in parts if part)
+    parts = [check.error.message, *(diagnostic.render() for diagnostic in diagnostics), hint]
+    error.text = "\n" + "".join(f"{_xml_text(part)}\n" for part in parts if part)
     suite.set("errors", "1")
     return suite
 
 
-def _named(model: str, parameters: Mapping[str, Data], tests: int, seconds: float) -> ET.Element:
-    shown = show_parameters(parameters)
+def _new_suite(model: str, parameters: Mapping[str, Data], tests: int, seconds: float) -> ET.Element:
+    shown = format_parameters(parameters)
     name = f"{printable(model)}({shown})" if shown else printable(model)
     counts = {"tests": str(tests), "failures": "0", "errors": "0", "skipped": "0"}
-    return ET.Element("testsuite", {"name": name, **counts, "time": _time(seconds)})
+    return ET.Element("testsuite", {"name": name, **counts, "time": _seconds(seconds)})
 
 
-def _case(suite: ET.Element, name: str, seconds: float) -> ET.Element:
-    return ET.SubElement(suite, "testcase", name=_line(name), classname=suite.get("name", ""), time=_time(seconds))
+def _add_case(suite: ET.Element, name: str, seconds: float) -> ET.Element:
+    return ET.SubElement(
+        suite, "testcase", name=_xml_line(name), classname=suite.get("name", ""), time=_seconds(seconds)
+    )
 
 
-def _time(seconds: float) -> str:
+def _seconds(seconds: float) -> str:
     return f"{seconds:.3f}"
 
 
-def _line(text: str) -> str:
-    """A text that XML can hold, on one line."""
+def _xml_line(text: str) -> str:
+    """Join text into one line and escape the characters that XML cannot hold."""
     return printable(" ".join(text.split("\n")))
 
 
-def _lines(text: str) -> str:
+def _xml_text(text: str) -> str:
     return "\n".join(map(printable, text.split("\n")))

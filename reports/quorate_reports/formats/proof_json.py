@@ -1,4 +1,4 @@
-"""The result of a proof as JSON: keys are stable, new ones may be added."""
+"""JSON output of proof results. Existing keys are stable, and new keys may be added."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ from pathlib import Path
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.reasons.parameterized import in_words
+from quorate.data.reasons.parameterized import describe_failure
 from quorate.data.results import FoundLemma, ProofResult, PropertyResult, SkippedProperty
 from quorate.data.verdict import Inconclusive, Induction, Proof, Vacuous, Violated
-from quorate.host.files import portable
+from quorate.host.files import portable_path
 from quorate_reports.formats.trace_file import trace_to_data
 
 
 def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence[Path] = ()) -> dict[str, Any]:
-    """A whole proof as JSON objects. `files` are those that were saved, `reproduce` the command that does it again."""
+    """Return the JSON report of `prove`. `files` are the saved files, and `reproduce` is the command to rerun it."""
     verdict = result.verdict
     return {
         "model": result.model,
@@ -25,43 +25,42 @@ def proof_result_to_data(result: ProofResult, *, reproduce: str, files: Sequence
         "verdict": verdict.name,
         "exit_code": int(result.exit_code),
         "reason": verdict.reason if isinstance(verdict, Inconclusive | Vacuous) else None,
-        "properties": [_property(item) for item in result.properties],
-        "lemmas": [_property(item) for item in result.lemmas],
+        "properties": [_property_to_data(item) for item in result.properties],
+        "lemmas": [_property_to_data(item) for item in result.lemmas],
         "found": [lemma_to_data(lemma) for lemma in result.found],
-        "why_no_lemmas": None if result.why_no_lemmas is None else in_words(result.why_no_lemmas),
+        "why_no_lemmas": None if result.why_no_lemmas is None else describe_failure(result.why_no_lemmas),
         **assumptions_to_data(result),
         "skipped": skipped_to_data(result.skipped),
         "seconds": result.seconds,
-        "files": [portable(path) for path in files],
+        "files": [portable_path(path) for path in files],
         "reproduce": reproduce,
     }
 
 
 def assumptions_to_data(result: ProofResult) -> dict[str, Any]:
-    """Return the bounds that the proofs rest on, and the step failures that they do not exclude."""
+    """Return the bounds that the proofs assume, and the step failures that they do not exclude."""
     return {
         "bounds": [
-            {"kind": one.kind, "condition": one.condition, "place": _place(one.span), "lifted_by": list(one.lifted_by)}
-            for one in result.bounds
+            {"kind": b.kind, "condition": b.condition, "place": _location(b.span), "lifted_by": list(b.lifted_by)}
+            for b in result.bounds
         ],
         "possible_failures": [
-            {"action": one.action, "kind": one.kind, "place": _place(one.span), "variable": one.variable}
-            for one in result.possible_failures
+            {"action": f.action, "kind": f.kind, "place": _location(f.span), "variable": f.variable}
+            for f in result.possible_failures
         ],
     }
 
 
 def skipped_to_data(skipped: Sequence[SkippedProperty]) -> list[dict[str, str]]:
     """Return the properties that `prove` does not decide."""
-    return [{"name": one.name, "kind": one.kind} for one in skipped]
+    return [{"name": prop.name, "kind": prop.kind} for prop in skipped]
 
 
-def _place(span: Span | None) -> str | None:
-    return None if span is None else portable(span.place())
+def _location(span: Span | None) -> str | None:
+    return None if span is None else portable_path(span.place())
 
 
 def lemma_to_data(lemma: FoundLemma) -> dict[str, str]:
-    """A lemma that a search found, as a JSON object."""
     return {
         "name": lemma.name,
         "source": lemma.source,
@@ -71,7 +70,6 @@ def lemma_to_data(lemma: FoundLemma) -> dict[str, str]:
 
 
 def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
-    """The proof of one property as JSON objects; None of what has none."""
     if proof is None:
         return None
     return {
@@ -82,16 +80,16 @@ def proof_to_data(proof: Proof | None) -> dict[str, Any] | None:
         "possible_failures": list(proof.possible_failures),
         "seconds": proof.seconds,
         "lemmas": list(proof.lemmas),
-        "cti": None if proof.cti is None else _induction(proof.cti),
+        "cti": None if proof.cti is None else _cti_to_data(proof.cti),
         "actions": [
-            {"action": one.action, "status": one.status, "seconds": one.seconds, "reason": one.reason or None}
-            for one in proof.actions
+            {"action": item.action, "status": item.status, "seconds": item.seconds, "reason": item.reason or None}
+            for item in proof.actions
         ],
         "reason": proof.reason or None,
     }
 
 
-def _property(item: PropertyResult) -> dict[str, Any]:
+def _property_to_data(item: PropertyResult) -> dict[str, Any]:
     verdict = item.verdict
     return {
         "name": item.name,
@@ -102,7 +100,7 @@ def _property(item: PropertyResult) -> dict[str, Any]:
     }
 
 
-def _induction(cti: Induction) -> dict[str, Any]:
+def _cti_to_data(cti: Induction) -> dict[str, Any]:
     return {
         "property": cti.property,
         "action": cti.action,

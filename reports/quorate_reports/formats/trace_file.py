@@ -1,4 +1,4 @@
-"""Trace files: a counterexample as JSON, to keep, to send and to look at again."""
+"""Quorate's own JSON trace format, for saving, sharing and replaying counterexamples."""
 
 from __future__ import annotations
 
@@ -8,37 +8,36 @@ from collections.abc import Mapping
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.data.trace import VIOLATED, Data, Fault, Place, Source, StepData, Trace
-from quorate.host.files import allowed_name, portable
-from quorate_reports.formats.legacy_traces import in_todays_keys
+from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Source, StatePath, StepData, Trace
+from quorate.host.files import portable_path, safe_file_name
+from quorate_reports.formats.legacy_traces import upgrade_legacy_metadata
 
-FORMAT = "quorate-trace"
-VERSION = 1
-DEEPEST = 50
-"""How deep values may be nested in a trace file."""
+FORMAT_NAME = "quorate-trace"
+FORMAT_VERSION = 1
+MAX_NESTING_DEPTH = 50
 
 
 def trace_to_data(trace: Trace) -> dict[str, Any]:
-    """A trace as JSON objects: the fields of `Trace`, with the keys `format` and `version` before them."""
+    """Convert a trace to JSON data: the keys `format` and `version`, followed by the fields of `Trace`."""
     return {
-        "format": FORMAT,
-        "version": VERSION,
+        "format": FORMAT_NAME,
+        "version": FORMAT_VERSION,
         "model": trace.model,
         "parameters": dict(trace.parameters),
-        **shown_to_data(trace),
+        **metadata_to_data(trace),
         "loop": trace.loop,
         "steps": [_step_to_data(step) for step in trace.steps],
     }
 
 
-def shown_to_data(trace: Trace) -> dict[str, Any]:
-    """What a trace shows, and of what. The model and the run itself each format writes in its own form."""
+def metadata_to_data(trace: Trace) -> dict[str, Any]:
+    """Return the trace fields that all formats share: everything except the model, parameters, steps and loop."""
     return {
         "kind": trace.kind,
         "property": trace.property,
         "reasons": list(trace.reasons),
         "explanation": trace.explanation,
-        "decided_by": [list(place) for place in trace.decided_by],
+        "decided_by": [list(path) for path in trace.decided_by],
         "reproduce": trace.reproduce,
         "source": source_to_data(trace.source),
         "lanes": list(trace.lanes),
@@ -51,48 +50,47 @@ def shown_to_data(trace: Trace) -> dict[str, Any]:
 
 
 def trace_to_json(trace: Trace) -> str:
-    """The text of a trace file."""
     return json.dumps(trace_to_data(trace), indent=2, ensure_ascii=False) + "\n"
 
 
 def trace_from_data(data: Any) -> Trace:
-    """The inverse of `trace_to_data`. Raises ValueError, naming what is wrong."""
-    if not isinstance(data, dict) or data.get("format") != FORMAT:
+    """Parse the output of `trace_to_data`. Raises ValueError with a description of any malformed part."""
+    if not isinstance(data, dict) or data.get("format") != FORMAT_NAME:
         raise ValueError('it has no "format": "quorate-trace"')
-    if data.get("version") != VERSION:
-        raise ValueError(f"its version is {data.get('version')!r}, and this Quorate reads {VERSION}")
-    steps = tuple(_step(step, number) for number, step in enumerate(get(data, "steps", list)))
+    if data.get("version") != FORMAT_VERSION:
+        raise ValueError(f"its version is {data.get('version')!r}, and this Quorate reads {FORMAT_VERSION}")
+    steps = tuple(_step_from_data(step, index) for index, step in enumerate(field(data, "steps", list)))
     if not steps:
         raise ValueError("it has no steps")
-    loop = get(data, "loop", int, optional=True)
+    loop = field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
         raise ValueError(f"its loop goes back to steps[{loop}], and it has {len(steps)} steps")
     return Trace(
-        model=get(data, "model", str),
-        parameters=_values(data, "parameters"),
+        model=field(data, "model", str),
+        parameters=_read_values(data, "parameters"),
         steps=steps,
         loop=loop,
-        **shown_from_data(data),
+        **metadata_from_data(data),
     )
 
 
-def shown_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
-    """The inverse of `shown_to_data`, by the names of the fields. Raises ValueError, naming what is wrong."""
-    data = in_todays_keys(data)
-    fault = get(data, "fault", dict, optional=True)
+def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
+    """Parse the output of `metadata_to_data` into keyword arguments for `Trace`. Raises ValueError if malformed."""
+    data = upgrade_legacy_metadata(data)
+    fault = field(data, "fault", dict, optional=True)
     return {
-        "kind": get(data, "kind", str),
-        "property": get(data, "property", str, optional=True),
-        "reasons": tuple(map(_with_true_heading, lines_of(data, "reasons"))),
-        "decided_by": places_of(data),
-        "reproduce": get(data, "reproduce", str, optional=True),
+        "kind": field(data, "kind", str),
+        "property": field(data, "property", str, optional=True),
+        "reasons": tuple(map(_fix_legacy_heading, read_strings(data, "reasons"))),
+        "decided_by": read_decided_by(data),
+        "reproduce": field(data, "reproduce", str, optional=True),
         "source": source_from_data(data),
-        "lanes": names_of(data, "lanes"),
-        "doc": get(data, "doc", str, optional=True) or "",
-        "reads": names_of(data, "reads"),
-        "is_stuck": get(data, "is_stuck", bool, optional=True) or False,
+        "lanes": read_unique_names(data, "lanes"),
+        "doc": field(data, "doc", str, optional=True) or "",
+        "reads": read_unique_names(data, "reads"),
+        "is_stuck": field(data, "is_stuck", bool, optional=True) or False,
         "fault": None if fault is None else fault_from_data(fault),
-        "hidden": names_of(data, "hidden"),
+        "hidden": read_unique_names(data, "hidden"),
     }
 
 
@@ -112,23 +110,22 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
 
 
 def source_to_data(source: Source | None) -> dict[str, Any] | None:
-    """What a trace is of, as JSON objects."""
+    """Return the JSON data that identifies the model and the injected faults behind a trace."""
     return None if source is None else {"place": source.place, "name": source.name, "faults": dict(source.faults)}
 
 
 def source_from_data(data: Mapping[str, Any]) -> Source | None:
-    """What a trace is of. Raises ValueError, naming what is wrong."""
-    source = get(data, "source", dict, optional=True)
+    """Parse the optional `source` key of a trace. Raises ValueError if it is malformed."""
+    source = field(data, "source", dict, optional=True)
     if source is None:
         return None
-    faults = get(source, "faults", dict)
+    faults = field(source, "faults", dict)
     return Source(
-        get(source, "place", str), get(source, "name", str), {name: get(faults, name, int) for name in faults}
+        field(source, "place", str), field(source, "name", str), {name: field(faults, name, int) for name in faults}
     )
 
 
 def fault_to_data(fault: Fault) -> dict[str, Any]:
-    """A fault as JSON objects: the fields of `Fault`."""
     span = fault.span
     return {
         "kind": fault.kind,
@@ -138,7 +135,7 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
         "span": None
         if span is None
         else {
-            "path": portable(span.path),
+            "path": portable_path(span.path),
             "line": span.line,
             "column": span.column,
             "end_line": span.end_line,
@@ -150,143 +147,141 @@ def fault_to_data(fault: Fault) -> dict[str, Any]:
 
 
 def fault_from_data(data: Mapping[str, Any]) -> Fault:
-    """The inverse of `fault_to_data`. Raises ValueError, naming what is wrong."""
-    span = get(data, "span", dict, optional=True)
-    numbers = ("line", "column", "end_line", "end_column")
+    """Parse the output of `fault_to_data`. Raises ValueError with a description of any malformed part."""
+    span = field(data, "span", dict, optional=True)
+    span_keys = ("line", "column", "end_line", "end_column")
     return Fault(
-        kind=get(data, "kind", str),
-        message=get(data, "message", str),
-        action=get(data, "action", str),
-        arguments=_values(data, "arguments"),
-        span=None if span is None else Span(get(span, "path", str), *(get(span, name, int) for name in numbers)),
-        values=_texts(get(data, "values", dict)),
-        title=get(data, "title", str, optional=True) or "",
+        kind=field(data, "kind", str),
+        message=field(data, "message", str),
+        action=field(data, "action", str),
+        arguments=_read_values(data, "arguments"),
+        span=None if span is None else Span(field(span, "path", str), *(field(span, name, int) for name in span_keys)),
+        values=_require_string_values(field(data, "values", dict)),
+        title=field(data, "title", str, optional=True) or "",
     )
 
 
-def names_of(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
-    """The names under a key, such as the lanes of a trace, all different. Raises ValueError for anything else."""
-    names = lines_of(data, key)
+def read_unique_names(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
+    """Return the optional list of distinct strings under `key`. Raises ValueError for anything else."""
+    names = read_strings(data, key)
     if len(set(names)) < len(names):
         raise ValueError(f'"{key}" are not different names')
     return names
 
 
-def lines_of(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
-    """The texts under a key. Raises ValueError for anything else."""
-    return _strings(get(data, key, list, optional=True) or [], key)
+def read_strings(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
+    """Return the optional list of strings under `key`. Raises ValueError for anything else."""
+    return _require_strings(field(data, key, list, optional=True) or [], key)
 
 
-def places_of(data: Mapping[str, Any]) -> tuple[Place, ...]:
-    """The places that decide. Raises ValueError for anything else."""
+def read_decided_by(data: Mapping[str, Any]) -> tuple[StatePath, ...]:
+    """Return the state paths under `decided_by`, each a nonempty list of strings. Raises ValueError otherwise."""
     key = "decided_by"
-    places = get(data, key, list, optional=True) or []
-    if not all(isinstance(place, list) and place for place in places):
+    paths = field(data, key, list, optional=True) or []
+    if not all(isinstance(path, list) and path for path in paths):
         raise ValueError(f'"{key}" are not places')
-    return tuple(_strings(place, key) for place in places)
+    return tuple(_require_strings(path, key) for path in paths)
 
 
-def _strings(found: list[Any], key: str) -> tuple[str, ...]:
-    if not all(isinstance(text, str) for text in found):
+def _require_strings(items: list[Any], key: str) -> tuple[str, ...]:
+    if not all(isinstance(text, str) for text in items):
         raise ValueError(f'"{key}" are not texts')
-    return tuple(found)
+    return tuple(items)
 
 
-def _texts(data: Mapping[str, Any]) -> tuple[tuple[str, str], ...]:
+def _require_string_values(data: Mapping[str, Any]) -> tuple[tuple[str, str], ...]:
     if not all(isinstance(text, str) for text in data.values()):
         raise ValueError('"values" are not texts')
     return tuple(data.items())
 
 
-def _step(data: Any, number: int) -> StepData:
+def _step_from_data(data: Any, index: int) -> StepData:
     if not isinstance(data, dict):
-        raise ValueError(f"steps[{number}] is not an object")
+        raise ValueError(f"steps[{index}] is not an object")
     try:
         return StepData(
-            get(data, "action", str, optional=True),
-            _values(data, "arguments"),
-            _values(data, "state"),
-            node=get(data, "node", str, optional=True),
-            received=_message(data.get("received"), "received"),
-            sent=tuple(_message(item, "sent") for item in get(data, "sent", list, optional=True) or ()),
-            failure=get(data, "failure", str, optional=True),
-            is_tick=get(data, "is_tick", bool, optional=True) or False,
-            is_guess=get(data, "is_guess", bool, optional=True) or False,
-            title=get(data, "title", str, optional=True) or "",
+            field(data, "action", str, optional=True),
+            _read_values(data, "arguments"),
+            _read_values(data, "state"),
+            node=field(data, "node", str, optional=True),
+            received=_require_message(data.get("received"), "received"),
+            sent=tuple(_require_message(item, "sent") for item in field(data, "sent", list, optional=True) or ()),
+            failure=field(data, "failure", str, optional=True),
+            is_tick=field(data, "is_tick", bool, optional=True) or False,
+            is_guess=field(data, "is_guess", bool, optional=True) or False,
+            title=field(data, "title", str, optional=True) or "",
         )
     except ValueError as error:
-        raise ValueError(f"steps[{number}]: {error}") from None
+        raise ValueError(f"steps[{index}]: {error}") from None
 
 
-def _message(value: Any, key: str) -> Data:
-    if not _is_data(value, DEEPEST):
+def _require_message(value: Any, key: str) -> Data:
+    if not _is_data_form(value, MAX_NESTING_DEPTH):
         raise ValueError(f'"{key}" has a message of no known form')
     return value
 
 
-def get(data: Mapping[str, Any], key: str, kind: type, *, optional: bool = False) -> Any:
-    """The value of a kind under a key, or None where that is `optional`. Raises ValueError for anything else."""
+def field(data: Mapping[str, Any], key: str, expected: type, *, optional: bool = False) -> Any:
+    """Return `data[key]`, or None if it is `optional` and absent. Raises ValueError unless it has the expected type."""
     value = data.get(key)
     if value is None and optional:
         return None
-    if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
-        raise ValueError(f'"{key}" is missing or is no {kind.__name__}')
+    if not isinstance(value, expected) or (expected is int and isinstance(value, bool)):
+        raise ValueError(f'"{key}" is missing or is no {expected.__name__}')
     return value
 
 
-def _values(data: Mapping[str, Any], key: str) -> dict[str, Data]:
-    """A mapping from names to values in data form."""
-    values: dict[str, Data] = get(data, key, dict)
+def _read_values(data: Mapping[str, Any], key: str) -> dict[str, Data]:
+    """Return the mapping under `key`. Raises ValueError unless all its values are in data form."""
+    values: dict[str, Data] = field(data, key, dict)
     for name, value in values.items():
-        if not _is_data(value, DEEPEST):
+        if not _is_data_form(value, MAX_NESTING_DEPTH):
             raise ValueError(f'"{key}": {name} has a value of no known form')
     return values
 
 
-def _is_data(value: Any, depth: int) -> bool:
-    """True if a value is in data form, nested no deeper than `depth`."""
+def _is_data_form(value: Any, depth: int) -> bool:
+    """Return True if a value is in data form and nested no deeper than `depth`."""
     if depth == 0:
         return False
     match value:
         case None | bool() | int() | str():
             return True
         case list():
-            return all(_is_data(item, depth - 1) for item in value)
+            return all(_is_data_form(item, depth - 1) for item in value)
         case {"#map": pairs, **rest}:
             return (
                 not rest
                 and isinstance(pairs, list)
-                and all(isinstance(pair, list) and len(pair) == 2 and _is_data(pair, depth - 1) for pair in pairs)
+                and all(isinstance(pair, list) and len(pair) == 2 and _is_data_form(pair, depth - 1) for pair in pairs)
             )
         case {"#set": items, **rest} | {"#bag": items, **rest}:
-            return not rest and isinstance(items, list) and _is_data(items, depth)
+            return not rest and isinstance(items, list) and _is_data_form(items, depth)
         case dict():
-            return all(not name.startswith("#") and _is_data(item, depth - 1) for name, item in value.items())
+            return all(not name.startswith("#") and _is_data_form(item, depth - 1) for name, item in value.items())
         case _:
             return False
 
 
-def stem_of(trace: Trace) -> str:
-    """The name of a trace's files, without a suffix: the property, or for a fault the action and what failed.
-
-    A counterexample to induction has that in its name too, for it shows another thing than a violation does.
-    """
+def trace_file_stem(trace: Trace) -> str:
+    """Return the file name of a trace without a suffix: the property, or the action and the kind of its fault. A
+    counterexample to induction gets "-induction" appended, to distinguish it from a violation of that property."""
     if trace.fault is not None:
-        return file_name(f"{trace.fault.action}-{trace.fault.kind}")
+        return sanitize_file_name(f"{trace.fault.action}-{trace.fault.kind}")
     if trace.kind == "induction" and trace.property:
-        return file_name(f"{trace.property}-induction")
-    return file_name(trace.property or trace.kind)
+        return sanitize_file_name(f"{trace.property}-induction")
+    return sanitize_file_name(trace.property or trace.kind)
 
 
-def file_name(text: str) -> str:
-    """The text as the name of a file: letters, digits, `-`, `_`, `=`, `.` and `,` stay."""
-    return allowed_name(re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace")
+def sanitize_file_name(text: str) -> str:
+    """Turn text into a safe file name, keeping only letters, digits, `-`, `_`, `=`, `.` and `,`."""
+    return safe_file_name(re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace")
 
 
-def _with_true_heading(reason: str) -> str:
+def _fix_legacy_heading(reason: str) -> str:
     """Correct the heading that earlier releases saved above conditions that all hold."""
     bindings, heading, _ = reason.partition("not all of these hold:")
     if not heading:
         return reason
-    where = f" for {bindings.removesuffix(': ')}," if bindings else ""
-    return f"{VIOLATED}{where} because all of these hold:"
+    qualifier = f" for {bindings.removesuffix(': ')}," if bindings else ""
+    return f"{VIOLATED_HEADING}{qualifier} because all of these hold:"

@@ -1,1 +1,1 @@
-"""What pages for a browser are made of."""
+"""Building blocks of the HTML reports and the interactive explorer. Read `traces` first."""

@@ -1,6 +1,6 @@
-"""A walk through a model by native Python: a path of choices, the state it leads to, and what can happen there.
+"""Step-by-step exploration of a model in native Python: follow a path, and list the enabled and disabled steps.
 
-A path is a tuple of numbers: the index of an initial state, then for each step its index among `Model.transitions`.
+A path is a tuple of indices: the first selects an initial state, and each later one an entry of `Model.transitions`.
 """
 
 from __future__ import annotations
@@ -13,31 +13,30 @@ from typing import Any, TypeAlias
 from quorate.data.errors import ParameterError, UsageError
 from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.explain_step import why
-from quorate.execution.native_run import Run
+from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.property_read_set import read_by
+from quorate.execution.property_read_set import variables_read
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
-from quorate.language.state import State, Transition, data_of
-from quorate_reports.text.steps import assigned
-from quorate_reports.text.values import changes, printable, show_brief_call, show_step
+from quorate.language.state import State, Transition, value_to_data
+from quorate_reports.text.steps import format_assignment
+from quorate_reports.text.values import diff_states, format_short_call, format_step, printable
 
-Path: TypeAlias = tuple[int, ...]
-LONGEST = 1000
-"""Steps of a path."""
-REMEMBERED = 4096
-"""States whose steps are kept."""
-REASONS = 3
-"""How many choices of a disabled action's arguments say why not."""
+ChoicePath: TypeAlias = tuple[int, ...]
+MAX_STEPS = 1000
+MAX_CACHED_STATES = 4096
+"""The number of states whose transitions are cached."""
+MAX_BLOCKED_REASONS = 3
+"""The number of disabled argument choices that are explained for each action."""
 
 
 @dataclass(frozen=True)
-class OfferedStep:
-    """A step that the model offers in a state: the `path` through it and what it changes, or why it leads nowhere: a
-    bound `cut` it, or it fails (`fault`). One that `is_idle` leaves everything as it is."""
+class StepChoice:
+    """An outgoing step of a state, with the extended `path` and its `diff_states`. `path` is None if a bound prunes the
+    step (`cut`) or the step fails (`fault`). `is_idle` marks a step that leaves the state unchanged."""
 
     call: str
-    path: Path | None
+    path: ChoicePath | None
     changes: tuple[str, ...] = ()
     cut: str | None = None
     fault: str | None = None
@@ -46,7 +45,7 @@ class OfferedStep:
 
 @dataclass(frozen=True)
 class BlockedAction:
-    """An action some choices of which cannot be taken: the first few, each with what it needs, and how many `more`."""
+    """An action with disabled argument choices: (call, reason) pairs for the first few, and a count of the rest."""
 
     action: str
     reasons: tuple[tuple[str, str], ...]
@@ -54,135 +53,133 @@ class BlockedAction:
 
 
 @dataclass(frozen=True)
-class OfferedSteps:
-    """What can happen in a state, and what cannot."""
+class NextStepMenu:
+    """The outgoing steps and the disabled actions of a state."""
 
-    choices: tuple[OfferedStep, ...]
+    choices: tuple[StepChoice, ...]
     blocked: tuple[BlockedAction, ...]
 
     @property
     def is_end(self) -> bool:
-        """True if no step leads on."""
+        """True if no step leads to a successor state."""
         return all(choice.path is None for choice in self.choices)
 
     @property
     def refused(self) -> int:
-        """How many choices cannot be taken."""
-        return sum(len(one.reasons) + one.more for one in self.blocked)
+        """The total number of disabled argument choices."""
+        return sum(len(action.reasons) + action.more for action in self.blocked)
 
 
 class ModelExplorer:
-    """Follows paths through one model. What a state leads to is remembered."""
+    """A navigator that follows paths through one model instance and caches each state's transitions."""
 
     def __init__(self, model: Model) -> None:
         self.model = model
-        self.initial = model.initial_states()
+        self.initial_states = model.initial_states()
         self._participants = Participants(model)
-        read = [read_by(prop, model) for prop in model.model_properties() if prop.kind != "reachable"]
-        self._reads = tuple(dict.fromkeys(name for names in read for name in names))
-        # by its values: a state with other versions is equal, and leads to other ones
-        self._known: OrderedDict[tuple[Any, ...], tuple[Transition, ...]] = OrderedDict()
+        read_sets = [variables_read(prop, model) for prop in model.model_properties() if prop.kind != "reachable"]
+        self._property_reads = tuple(dict.fromkeys(name for names in read_sets for name in names))
+        # Keyed by raw values: states that differ only in version numbers compare equal but have different successors.
+        self._cache: OrderedDict[tuple[Any, ...], tuple[Transition, ...]] = OrderedDict()
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """A spawned process computes the states itself: see `quorate.host.pickler`."""
+        """Return constructor arguments, so that a spawned process recomputes the states; see `quorate.host.pickler`."""
         return (self.model,), {}
 
     def transitions(self, state: State) -> tuple[Transition, ...]:
-        """All steps from a state, in order."""
         key = state._values
-        if key not in self._known:
-            self._known[key] = tuple(self.model.transitions(state))
-            if len(self._known) > REMEMBERED:
-                self._known.popitem(last=False)
-        return self._known[key]
+        if key not in self._cache:
+            self._cache[key] = tuple(self.model.transitions(state))
+            if len(self._cache) > MAX_CACHED_STATES:
+                self._cache.popitem(last=False)
+        return self._cache[key]
 
-    def parsed(self, text: str) -> Path:
-        """The path that a text such as `0.3.1` means. Raises UsageError."""
+    def parse_path(self, text: str) -> ChoicePath:
+        """Parse a path such as `0.3.1`. Raises UsageError if it is malformed or too long."""
         parts = text.split(".")
-        if len(parts) > LONGEST or not all(part.isascii() and part.isdigit() and len(part) <= 9 for part in parts):
+        if len(parts) > MAX_STEPS or not all(part.isascii() and part.isdigit() and len(part) <= 9 for part in parts):
             raise UsageError("this is no path", hint="a path is numbers with dots between them, such as 0.3.1")
         return tuple(map(int, parts))
 
-    def follow(self, path: Path) -> Run:
-        """The run along a path. Raises UsageError where it leaves the model."""
-        if path[0] >= len(self.initial):
-            raise UsageError(f"there is no initial state {path[0]}: they are 0..{len(self.initial) - 1}")
-        run = Run(self.initial[path[0]])
-        for place, number in enumerate(path[1:], start=1):
-            offered = self.transitions(run.last)
-            if number >= len(offered):
-                raise UsageError(f"step {place} of the path is number {number} of {len(offered)} steps")
-            step = offered[number]
+    def follow(self, path: ChoicePath) -> Execution:
+        """Return the execution along a path. Raises UsageError if the model has no such path."""
+        if path[0] >= len(self.initial_states):
+            raise UsageError(f"there is no initial state {path[0]}: they are 0..{len(self.initial_states) - 1}")
+        run = Execution(self.initial_states[path[0]])
+        for position, index in enumerate(path[1:], start=1):
+            transitions = self.transitions(run.last_state)
+            if index >= len(transitions):
+                raise UsageError(f"step {position} of the path is number {index} of {len(transitions)} steps")
+            step = transitions[index]
             if step.state is None:
-                raise UsageError(f"step {place} of the path cannot be taken: {step.action} is cut, or fails")
-            run = run.then(step)
+                raise UsageError(f"step {position} of the path cannot be taken: {step.action} is cut, or fails")
+            run = run.extended(step)
         return run
 
-    def next(self, path: Path, state: State) -> OfferedSteps:
-        """What can happen at the end of a path, what leads nowhere last, and why nothing else can."""
-        blocked = [self._blocked(state, action.name) for action in self.model.actions if action.kind != "init"]
-        choices = sorted(self._choices(path, state), key=lambda one: (one.cut is not None, one.is_idle))
-        return OfferedSteps(tuple(choices), tuple(one for one in blocked if one.reasons))
+    def next(self, path: ChoicePath, state: State) -> NextStepMenu:
+        """List the steps from `state`, which ends `path`, and the disabled actions. Idle and pruned steps sort last."""
+        blocked = [self._explain_blocked(state, action.name) for action in self.model.actions if action.kind != "init"]
+        choices = sorted(self._step_choices(path, state), key=lambda step: (step.cut is not None, step.is_idle))
+        return NextStepMenu(tuple(choices), tuple(action for action in blocked if action.reasons))
 
-    def _choices(self, path: Path, state: State) -> Iterator[OfferedStep]:
+    def _step_choices(self, path: ChoicePath, state: State) -> Iterator[StepChoice]:
         before = state.to_data()
         hidden = hidden_variables(self.model)
-        for number, step in enumerate(self.transitions(state)):
-            call = show_brief_call(step.action, _arguments(step))
+        for index, step in enumerate(self.transitions(state)):
+            call = format_short_call(step.action, _arguments_to_data(step))
             if step.state is not None:
-                call = show_step(self._participants.step(step)) if step.title else call
-                found = [one for one in changes(before, step.state.to_data()) if one.variable not in hidden]
-                told = tuple(assigned(change) for change in found)
-                yield OfferedStep(call, (*path, number), told, is_idle=step.state._is_same(state))
+                call = format_step(self._participants.step_data(step)) if step.title else call
+                visible = [diff for diff in diff_states(before, step.state.to_data()) if diff.variable not in hidden]
+                assignments = tuple(format_assignment(change) for change in visible)
+                yield StepChoice(call, (*path, index), assignments, is_idle=step.state._is_identical(state))
             elif step.cut:
-                yield OfferedStep(call, None, cut="" if step.span is None else printable(step.span.text()))
+                yield StepChoice(call, None, cut="" if step.span is None else printable(step.span.text()))
             else:
                 message = "" if step.fault is None else step.fault.message
-                yield OfferedStep(call, None, fault=printable(message))
+                yield StepChoice(call, None, fault=printable(message))
 
-    def _blocked(self, state: State, action: str) -> BlockedAction:
+    def _explain_blocked(self, state: State, action: str) -> BlockedAction:
         try:
             attempts = why(self.model, state, action)
         except ParameterError as error:
             return BlockedAction(action, (("", printable(error.hint or error.message)),))
         reasons = [
-            (show_brief_call(one.action, dict(one.arguments)), printable(one.blocked.line()))
-            for one in attempts
-            if one.blocked is not None and not one.cut
+            (format_short_call(attempt.action, dict(attempt.arguments)), printable(attempt.blocked.line()))
+            for attempt in attempts
+            if attempt.blocked is not None and not attempt.cut
         ]
-        return BlockedAction(action, tuple(reasons[:REASONS]), len(reasons[REASONS:]))
+        return BlockedAction(action, tuple(reasons[:MAX_BLOCKED_REASONS]), len(reasons[MAX_BLOCKED_REASONS:]))
 
-    def path_of(self, trace: Trace) -> Path | None:
-        """The path along the states of a trace, or None if it leaves the model."""
+    def find_path(self, trace: Trace) -> ChoicePath | None:
+        """Return the path that visits the states of a trace, or None if the model cannot follow the trace."""
         start = trace.steps[0].state
-        path = [number for number, state in enumerate(self.initial) if state.to_data() == start][:1]
+        path = [index for index, state in enumerate(self.initial_states) if state.to_data() == start][:1]
         if not path:
             return None
-        state = self.initial[path[0]]
+        state = self.initial_states[path[0]]
         for step in trace.steps[1:]:
-            taken = _number(self.transitions(state), step)
+            taken = _match_transition(self.transitions(state), step)
             if taken is None:
                 return None
             path.append(taken[0])
             state = taken[1]
         return tuple(path)
 
-    def trace(self, run: Run) -> Trace:
-        """The trace of a run; it shows nothing but where one went."""
-        return replace(self._participants.trace("walk", None, run), reads=self._reads)
+    def trace(self, run: Execution) -> Trace:
+        """Convert an execution to a trace of kind "walk", which makes no claim about any property."""
+        return replace(self._participants.trace("walk", None, run), reads=self._property_reads)
 
 
-def written(path: Path) -> str:
-    """A path as text."""
+def format_path(path: ChoicePath) -> str:
     return ".".join(map(str, path))
 
 
-def _number(offered: Sequence[Transition], step: StepData) -> tuple[int, State] | None:
-    for number, one in enumerate(offered):
-        if one.state is not None and one.action == step.action and one.state.to_data() == step.state:
-            return number, one.state
+def _match_transition(transitions: Sequence[Transition], step: StepData) -> tuple[int, State] | None:
+    for index, edge in enumerate(transitions):
+        if edge.state is not None and edge.action == step.action and edge.state.to_data() == step.state:
+            return index, edge.state
     return None
 
 
-def _arguments(step: Transition) -> dict[str, Data]:
-    return {name: data_of(value) for name, value in step.arguments.items()}
+def _arguments_to_data(step: Transition) -> dict[str, Data]:
+    return {name: value_to_data(value) for name, value in step.arguments.items()}

@@ -1,4 +1,4 @@
-"""Templates, with the style and the scripts that a page carries in itself."""
+"""Jinja rendering of self-contained HTML pages, with inline styles and scripts."""
 
 from __future__ import annotations
 
@@ -15,41 +15,39 @@ from markupsafe import Markup
 
 from quorate_reports.diagrams.palette import DARK, LIGHT
 
-HERE = Path(__file__).parent
+PACKAGE_DIR = Path(__file__).parent
 
 
-def render(name: str, *, script: str, **values: Any) -> str:
-    """A template filled in, with the named script in it. Every value is escaped unless it is Markup.
+def render_page(name: str, *, script: str, **values: Any) -> str:
+    """Render the template `name` with the style sheet and `script` inlined. All values but Markup are escaped.
 
-    The page's own policy has the browser run that script alone, and load nothing from anywhere.
+    The page's Content Security Policy allows only that script, and no external resources.
     """
-    code = asset(script)
+    code = read_asset(script)
     digest = base64.b64encode(hashlib.sha256(code.encode()).digest()).decode()
-    values |= {"style": Markup(colours() + asset("page.css")), "script": Markup(code), "script_digest": digest}
-    return template(name).render(values)
+    values |= {"style": Markup(palette_css() + read_asset("page.css")), "script": Markup(code), "script_digest": digest}
+    return load_template(name).render(values)
 
 
-def colours() -> str:
-    """The palette of the drawings as variables of the style sheet: `--bad-fill`."""
+def palette_css() -> str:
+    """Return the light and dark diagram palettes as CSS custom properties, such as `--bad-fill`."""
     light, dark = (
-        "".join(f"--{name.replace('_', '-')}:{colour};" for name, colour in asdict(palette).items())
+        "".join(f"--{name.replace('_', '-')}:{color};" for name, color in asdict(palette).items())
         for palette in (LIGHT, DARK)
     )
     return f":root{{{light}}}\n@media(prefers-color-scheme:dark){{:root{{{dark}}}}}\n"
 
 
-def template(name: str) -> jinja2.Template:
-    """A packaged template."""
+def load_template(name: str) -> jinja2.Template:
     return _environment().get_template(name)
 
 
-def asset(name: str) -> str:
-    """The text of a packaged style sheet or script."""
-    return (HERE / "static" / name).read_text(encoding="utf-8")
+def read_asset(name: str) -> str:
+    return (PACKAGE_DIR / "static" / name).read_text(encoding="utf-8")
 
 
 def embedded_json(data: Any) -> Markup:
-    """Data as JSON that can stand in a `<script>`: nothing in it ends the element or begins a comment."""
+    """Serialize data as JSON that is safe inside `<script>`: it cannot close the element or open a comment."""
     text = json.dumps(data, ensure_ascii=True, separators=(",", ":"))
     return Markup(text.replace("<", "\\u003c").replace(">", "\\u003e").replace("&", "\\u0026"))
 
@@ -57,7 +55,7 @@ def embedded_json(data: Any) -> Markup:
 @functools.cache
 def _environment() -> jinja2.Environment:
     environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(HERE / "templates"),
+        loader=jinja2.FileSystemLoader(PACKAGE_DIR / "templates"),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,

@@ -1,6 +1,6 @@
-"""A state as tables: variables that are maps over the same keys side by side, all others a row each.
+"""Layout of a state as HTML tables. Maps with the same keys share a table, with one column per key.
 
-What changed against the state before is marked, down to the elements of sets.
+Changes from the previous state are marked, down to the individual elements of collections.
 """
 
 from __future__ import annotations
@@ -10,104 +10,106 @@ from dataclasses import dataclass
 from typing import Literal
 
 from quorate.data.trace import Data
-from quorate_reports.text.values import printable, show
+from quorate_reports.text.values import format_value, printable
 
-MOST_KEYS = 9
-"""A map with more keys than this is listed, not laid out in columns."""
-SHORT = 44
-"""A collection whose text is no longer stands on one line."""
+MAX_KEY_COLUMNS = 9
+"""A map with more keys is shown in a single cell instead of in columns."""
+MAX_INLINE_LENGTH = 44
+"""A collection with more characters is listed one element per line."""
 
 
 @dataclass(frozen=True)
-class Item:
-    """An element of a listed collection: there as before, "new", or "gone"."""
+class CellItem:
+    """An element of a listed collection, marked as unchanged, added or removed since the previous state."""
 
     text: str
     mark: Literal["same", "new", "gone"] = "same"
 
 
 @dataclass(frozen=True)
-class Cell:
-    """A value. `old` is the text of what it was, if that is another; a long collection has `items` too."""
+class ValueCell:
+    """A formatted value. `old` is the previous value if it changed; a long collection also has `items`."""
 
     text: str
     old: str | None = None
-    items: tuple[Item, ...] = ()
+    items: tuple[CellItem, ...] = ()
 
 
 @dataclass(frozen=True)
-class TableRow:
-    """A variable with its cells: one, or one for each key of its table."""
+class VariableRow:
+    """A state variable's row: a single cell, or one cell for each key of its table."""
 
     variable: str
-    cells: tuple[Cell, ...]
+    cells: tuple[ValueCell, ...]
     changed: bool
 
 
 @dataclass(frozen=True)
 class StateTable:
-    """Rows under the keys of their maps, or, without keys, rows of one cell."""
+    """A table of map variables that share `keys`, or of single-cell rows if `keys` is empty."""
 
     keys: tuple[str, ...]
-    rows: tuple[TableRow, ...]
+    rows: tuple[VariableRow, ...]
 
 
-def state_tables(state: Mapping[str, Data], before: Mapping[str, Data] | None = None) -> tuple[StateTable, ...]:
-    """The tables of a state, with what changed since the state before."""
-    rows: dict[tuple[str, ...], list[TableRow]] = {}
+def build_state_tables(state: Mapping[str, Data], before: Mapping[str, Data] | None = None) -> tuple[StateTable, ...]:
+    """Lay out a state as tables, marking the values that differ from `before`."""
+    rows: dict[tuple[str, ...], list[VariableRow]] = {}
     for name, value in state.items():
-        keys = _columns(value)
+        keys = _column_keys(value)
         old = value if before is None else before.get(name)
-        rows.setdefault(keys, []).append(_row(name, value, old, keys))
-    return tuple(StateTable(keys, tuple(found)) for keys, found in rows.items())
+        rows.setdefault(keys, []).append(_build_row(name, value, old, keys))
+    return tuple(StateTable(keys, tuple(group)) for keys, group in rows.items())
 
 
-def _columns(value: Data) -> tuple[str, ...]:
-    """The keys of a map that can head columns."""
+def _column_keys(value: Data) -> tuple[str, ...]:
+    """Return the keys of a small map with scalar keys as column headings, or () for any other value."""
     match value:
-        case {"#map": [_, _, *_] as pairs} if len(pairs) <= MOST_KEYS:
-            plain = not any(isinstance(key, dict | list) for key, _ in pairs)
-            return tuple(show(key) for key, _ in pairs) if plain else ()
+        case {"#map": [_, _, *_] as pairs} if len(pairs) <= MAX_KEY_COLUMNS:
+            are_scalar = not any(isinstance(key, dict | list) for key, _ in pairs)
+            return tuple(format_value(key) for key, _ in pairs) if are_scalar else ()
     return ()
 
 
-def _row(name: str, value: Data, old: Data, keys: tuple[str, ...]) -> TableRow:
+def _build_row(name: str, value: Data, old: Data, keys: tuple[str, ...]) -> VariableRow:
     if keys:
-        was = {show(key): item for key, item in old["#map"]} if _columns(old) == keys else {}
-        cells = tuple(_cell(item, was.get(show(key), item) if was else item) for key, item in value["#map"])
+        prior = {format_value(key): item for key, item in old["#map"]} if _column_keys(old) == keys else {}
+        cells = tuple(
+            _build_cell(item, prior.get(format_value(key), item) if prior else item) for key, item in value["#map"]
+        )
     else:
-        cells = (_cell(value, old),)
-    return TableRow(printable(name), cells, value != old)
+        cells = (_build_cell(value, old),)
+    return VariableRow(printable(name), cells, value != old)
 
 
-def _cell(value: Data, old: Data) -> Cell:
-    text = show(value)
+def _build_cell(value: Data, old: Data) -> ValueCell:
+    text = format_value(value)
     changed = value != old
-    items = _items(value, old if changed else value) if len(text) > SHORT else ()
-    return Cell(text, show(old) if changed else None, items)
+    items = _diff_items(value, old if changed else value) if len(text) > MAX_INLINE_LENGTH else ()
+    return ValueCell(text, format_value(old) if changed else None, items)
 
 
-def _items(value: Data, old: Data) -> tuple[Item, ...]:
-    """The elements of a collection, those that are gone after the others."""
-    now, was = _elements(value), _elements(old)
+def _diff_items(value: Data, old: Data) -> tuple[CellItem, ...]:
+    """Return a collection's elements with additions marked, followed by the elements removed since `old`."""
+    current, previous = _format_elements(value), _format_elements(old)
     items = []
-    for text in now:
-        if text in was:
-            was.remove(text)
-            items.append(Item(text))
+    for text in current:
+        if text in previous:
+            previous.remove(text)
+            items.append(CellItem(text))
         else:
-            items.append(Item(text, "new"))
-    return (*items, *(Item(text, "gone") for text in was))
+            items.append(CellItem(text, "new"))
+    return (*items, *(CellItem(text, "gone") for text in previous))
 
 
-def _elements(value: Data) -> list[str]:
+def _format_elements(value: Data) -> list[str]:
     match value:
         case {"#map": list(pairs)}:
-            return [f"{show(key)}: {show(item)}" for key, item in pairs]
+            return [f"{format_value(key)}: {format_value(item)}" for key, item in pairs]
         case {"#set": list(items)} | {"#bag": list(items)} | list(items):
-            return [show(item) for item in items]
+            return [format_value(item) for item in items]
         case {"tag": _, "value": _}:
             return []
         case dict():
-            return [f"{printable(key)}: {show(item)}" for key, item in value.items()]
+            return [f"{printable(key)}: {format_value(item)}" for key, item in value.items()]
     return []

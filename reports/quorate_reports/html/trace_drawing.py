@@ -1,4 +1,4 @@
-"""The drawing of a trace inside a page."""
+"""Sequence diagrams as inline SVG for HTML pages."""
 
 from __future__ import annotations
 
@@ -7,19 +7,19 @@ from dataclasses import replace
 from markupsafe import Markup
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.sequence.diagram import Diagram, Mood, sequence
-from quorate_reports.diagrams.sequence.svg import lanes_svg
+from quorate_reports.diagrams.sequence.diagram import Highlight, SequenceDiagram, build_diagram
+from quorate_reports.diagrams.sequence.svg import sequence_to_inline_svg
 
 
-def lanes(diagram: Diagram) -> Markup:
-    """A sequence diagram as inline SVG. An element that shows a step has its number in `data-row`."""
-    # our own drawing, whose texts are escaped
-    return Markup(lanes_svg(diagram))
+def diagram_markup(diagram: SequenceDiagram) -> Markup:
+    """Render a sequence diagram as inline SVG. The elements of a step carry its number in `data-row`."""
+    # Safe as Markup, because the SVG renderer escapes all text.
+    return Markup(sequence_to_inline_svg(diagram))
 
 
-def way(trace: Trace, *, is_bad: bool) -> Markup:
-    """The diagram of a walk, whose end shows where one is, and that a property is violated there if it `is_bad`."""
-    drawn = sequence(trace)
-    mood: Mood = "bad" if is_bad else "here"
-    rows = (*drawn.rows[:-1], replace(drawn.rows[-1], mood=mood))
-    return lanes(replace(drawn, rows=rows))
+def walk_markup(trace: Trace, *, is_violation: bool) -> Markup:
+    """Render the explorer's walk as inline SVG, highlighting the last row as the current or the violating state."""
+    diagram = build_diagram(trace)
+    mood: Highlight = "bad" if is_violation else "here"
+    rows = (*diagram.rows[:-1], replace(diagram.rows[-1], highlight=mood))
+    return diagram_markup(replace(diagram, rows=rows))

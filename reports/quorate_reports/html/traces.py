@@ -1,4 +1,4 @@
-"""A trace as a page shows it: one view for each state, the failing moment marked."""
+"""View models for the HTML trace viewer: one view per step, with the violating step marked."""
 
 from __future__ import annotations
 
@@ -10,23 +10,23 @@ from markupsafe import Markup
 
 from quorate.data.trace import Fault, Trace
 from quorate.language.model import Model
-from quorate_reports.diagrams.sequence.diagram import sequence
-from quorate_reports.formats.trace_file import stem_of, trace_to_data
-from quorate_reports.html.interactive_walk import ModelExplorer, OfferedSteps
-from quorate_reports.html.jinja_env import embedded_json, render
-from quorate_reports.html.state_table import StateTable, state_tables
-from quorate_reports.html.trace_drawing import lanes
-from quorate_reports.text.values import Change, printable, show, show_step
-from quorate_reports.text.view import View
-from quorate_reports.text.wording import GOOD_KINDS
+from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.formats.trace_file import trace_file_stem, trace_to_data
+from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
+from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.state_table import StateTable, build_state_tables
+from quorate_reports.html.trace_drawing import diagram_markup
+from quorate_reports.text.values import Change, format_step, format_value, printable
+from quorate_reports.text.view import StateView
+from quorate_reports.text.wording import WITNESS_KINDS
 
 
 @dataclass(frozen=True)
 class StepView:
-    """A step, what it changed, and the whole state after it, with what can happen `next`.
+    """A step's label (`what`), its changes, the resulting state, and the steps possible `next`.
 
-    A step that fails leads to no state: it has no tables. `mark` is "bad", "good", "loop" or empty. One that
-    `is_told` says itself what it does.
+    A failing step has no resulting state and so no tables. `mark` is "bad", "good", "loop" or empty. `closes` marks the
+    step that closes a lasso, and `is_told` a step whose title already describes its effect.
     """
 
     what: str
@@ -34,14 +34,14 @@ class StepView:
     tables: tuple[StateTable, ...]
     mark: str = ""
     closes: bool = False
-    next: OfferedSteps | None = None
+    next: NextStepMenu | None = None
     is_told: bool = False
 
 
 @dataclass(frozen=True)
 class TraceView:
-    """A trace with its name among those of the page. `loop` is the index of the state where a lasso's loop begins;
-    `returns` says that the last state is that one again. `title` says what it shows, `reasons` why that is so."""
+    """Template data for a trace. `name` is unique in the page, `title` states the claim, and `reasons` explain it.
+    `loop` is the index where a lasso's cycle starts, and `returns` is true if the last state repeats that state."""
 
     name: str
     title: str
@@ -58,79 +58,79 @@ class TraceView:
     data: dict[str, Any]
 
 
-def trace_views(traces: Sequence[Trace], model: Model | None = None) -> tuple[TraceView, ...]:
-    """The views of several traces, each under a name of its own; with the model also what else could have happened."""
-    walker = None if model is None else ModelExplorer(model)
-    used: dict[str, int] = {}
+def build_trace_views(traces: Sequence[Trace], model: Model | None = None) -> tuple[TraceView, ...]:
+    """Build uniquely named views of traces. Given `model`, each step also lists the steps that could follow it."""
+    explorer = None if model is None else ModelExplorer(model)
+    counts: dict[str, int] = {}
     views = []
     for trace in traces:
-        stem = stem_of(trace)
-        used[stem] = used.get(stem, 0) + 1
-        name = stem if used[stem] == 1 else f"{stem}-{used[stem]}"
-        views.append(_view(trace, name, walker))
+        stem = trace_file_stem(trace)
+        counts[stem] = counts.get(stem, 0) + 1
+        name = stem if counts[stem] == 1 else f"{stem}-{counts[stem]}"
+        views.append(_build_trace_view(trace, name, explorer))
     return tuple(views)
 
 
-def trace_html(trace: Trace) -> str:
-    """A trace as a page of its own, which needs nothing beside itself."""
-    [view] = trace_views([trace])
-    return render(
+def trace_to_html(trace: Trace) -> str:
+    """Render a trace as a self-contained HTML page."""
+    [view] = build_trace_views([trace])
+    return render_page(
         "alone.html",
         script="report.js",
         title=f"{printable(trace.model)}: {view.title}",
         model=printable(trace.model),
-        parameters=[(printable(name), show(value)) for name, value in trace.parameters.items()],
+        parameters=[(printable(name), format_value(value)) for name, value in trace.parameters.items()],
         view=view,
         data=embedded_json({view.name: view.data}),
     )
 
 
-def _view(trace: Trace, name: str, walker: ModelExplorer | None) -> TraceView:
+def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None) -> TraceView:
     fault = trace.fault
-    drawn = sequence(trace)
+    diagram = build_diagram(trace)
     return TraceView(
         name=name,
-        title=drawn.claim,
-        doc=drawn.doc,
-        is_good=trace.kind in GOOD_KINDS,
-        steps=_steps(trace, walker),
+        title=diagram.claim,
+        doc=diagram.doc,
+        is_good=trace.kind in WITNESS_KINDS,
+        steps=_build_step_views(trace, explorer),
         loop=trace.loop,
         returns=trace.returns(),
-        reasons=drawn.reasons,
-        is_false=drawn.is_false,
-        source="" if fault is None else _source(fault),
+        reasons=diagram.reasons,
+        is_false=diagram.is_false,
+        source="" if fault is None else _fault_excerpt(fault),
         values=() if fault is None else tuple((printable(name), printable(value)) for name, value in fault.values),
-        drawing=lanes(drawn),
+        drawing=diagram_markup(diagram),
         data=trace_to_data(trace),
     )
 
 
-def _steps(trace: Trace, walker: ModelExplorer | None) -> tuple[StepView, ...]:
+def _build_step_views(trace: Trace, explorer: ModelExplorer | None) -> tuple[StepView, ...]:
     last = len(trace.steps) - 1
-    views, view = [], View.whole(trace)
-    path = None if walker is None else walker.path_of(trace)
-    states = walker.follow(path).states if walker is not None and path is not None else ()
+    views, view = [], StateView.default(trace)
+    path = None if explorer is None else explorer.find_path(trace)
+    states = explorer.follow(path).states if explorer is not None and path is not None else ()
     for index, step in enumerate(trace.steps):
         before = trace.shown(index - 1) if index else None
-        found = view.changes(index) if index else ()
-        what = "" if step.action is None else show_step(step)
+        changes = view.changes_at(index) if index else ()
+        label = "" if step.action is None else format_step(step)
         closes = trace.returns() and index == last
         mark = "loop" if trace.loop is not None and index >= trace.loop else ""
         if index == last and trace.loop is None and trace.fault is None:
-            mark = "good" if trace.kind in GOOD_KINDS else "bad"
-        # where a property is violated it does not matter what comes then
-        is_over = mark == "bad" and trace.kind != "deadlock"
-        next_steps = walker.next((), states[index]) if walker is not None and states and not is_over else None
-        tables, is_told = state_tables(trace.shown(index), before), bool(step.title)
-        views.append(StepView(what, found, tables, mark, closes, next_steps, is_told))
+            mark = "good" if trace.kind in WITNESS_KINDS else "bad"
+        # Successors are irrelevant after a violation, except that they explain a deadlock.
+        is_violation = mark == "bad" and trace.kind != "deadlock"
+        next_steps = explorer.next((), states[index]) if explorer is not None and states and not is_violation else None
+        tables, has_title = build_state_tables(trace.shown(index), before), bool(step.title)
+        views.append(StepView(label, changes, tables, mark, closes, next_steps, has_title))
     failing = trace.failing()
     if failing is not None:
-        views.append(StepView(show_step(failing), (), (), "bad"))
+        views.append(StepView(format_step(failing), (), (), "bad"))
     return tuple(views)
 
 
-def _source(fault: Fault) -> str:
-    """The line where a step fails, with its place and a caret."""
+def _fault_excerpt(fault: Fault) -> str:
+    """Format the location and the source line of a runtime error, with a caret under the failing code."""
     if fault.span is None:
         return ""
     return "\n".join(printable(line) for line in [fault.span.place(), *(f"  {line}" for line in fault.span.excerpt())])

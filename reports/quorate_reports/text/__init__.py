@@ -1,1 +1,2 @@
-"""What a terminal shows: pages of text, values, steps, and the sentences of the reports."""
+"""Terminal reports of check results, counterexample traces and values. Read `console` first, for the `TextPage` that
+every report writes to, then `result`."""

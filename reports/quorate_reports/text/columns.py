@@ -1,17 +1,17 @@
-"""The width of a text in terminal columns."""
+"""The display width of a string in terminal columns."""
 
 from __future__ import annotations
 
-OWN_SIGNS = "✓✗→←↺…·×●○─│"
-"""The signs beyond ASCII that Quorate itself writes. Each takes one column."""
-_WITHOUT_SIGNS = dict.fromkeys(map(ord, OWN_SIGNS))
+NARROW_SYMBOLS = "✓✗→←↺…·×●○─│"
+"""The non-ASCII symbols that Quorate prints. Each is one column wide."""
+_DELETE_SYMBOLS = dict.fromkeys(map(ord, NARROW_SYMBOLS))
 
 
-def columns_of(text: str) -> int:
-    """The columns that a text takes."""
-    if text.translate(_WITHOUT_SIGNS).isascii() and text.isprintable():
+def text_width(text: str) -> int:
+    """Return the number of terminal columns that `text` occupies."""
+    if text.translate(_DELETE_SYMBOLS).isascii() and text.isprintable():
         return len(text)
-    # most reports have no other letters, and need not wait for it
+    # Imported lazily, because rich is slow to load and most reports have no other characters.
     from rich.cells import cell_len
 
     return cell_len(text)

@@ -1,4 +1,4 @@
-"""A page of text: styled lines that wrap with their indent, and tables, on a terminal, in a pipe or in a string."""
+"""Styled, word-wrapped lines and tables, written to a terminal, a pipe or a string."""
 
 from __future__ import annotations
 
@@ -11,47 +11,47 @@ from contextlib import suppress
 from typing import TextIO
 
 from quorate.data.errors import QuorateError
-from quorate.host.console import enable_escapes, is_closed_pipe
-from quorate_reports.text.styled import Part, StyledText
+from quorate.host.console import enable_ansi_escapes, is_closed_pipe
+from quorate_reports.text.styled import Segment, StyledText
 
 
 class OutputError(QuorateError):
-    """What was to be shown cannot be written: the disk behind standard output is full."""
+    """A failure to write a report, for example because standard output is redirected to a full disk."""
 
 
-GOOD, BAD, WARN, QUIET, NEW = "bold green", "bold red", "yellow", "dim", "bold"
-COLOURS = {GOOD: "1;32", BAD: "1;31", WARN: "33", QUIET: "2", NEW: "1"}
-"""What a terminal is told for each style."""
-SHADES = {GOOD: "1", BAD: "1", QUIET: "2", NEW: "1"}
-"""The same where no colours are wanted."""
-HANG = 4
-LEAST = 16
-"""The least room for the text in the last column of a table."""
+GOOD, BAD, WARN, DIM, BOLD = "bold green", "bold red", "yellow", "dim", "bold"
+COLOR_ESCAPES = {GOOD: "1;32", BAD: "1;31", WARN: "33", DIM: "2", BOLD: "1"}
+"""The ANSI SGR parameters for each style."""
+MONOCHROME_ESCAPES = {GOOD: "1", BAD: "1", DIM: "2", BOLD: "1"}
+"""The ANSI SGR parameters for each style when NO_COLOR is set."""
+HANGING_INDENT = 4
+MIN_LAST_COLUMN = 16
+"""The narrowest width to which the last column of a table is wrapped."""
 
 
-def _in_ascii(error: UnicodeError) -> tuple[str | bytes, int]:
-    """What stands for a character that the output's encoding lacks."""
+def _ascii_fallback(error: UnicodeError) -> tuple[str | bytes, int]:
+    """Replace unencodable characters with ASCII look-alikes or backslash escapes (a codec error handler)."""
     if not isinstance(error, UnicodeEncodeError):
         raise error
-    bad = error.object[error.start : error.end]
-    if "\udc80" <= bad[0] <= "\udcff":
-        # a byte of a file's name that Python could not read as text: the terminal may know better
-        return os.fsencode(bad[0]) if sys.getfilesystemencodeerrors() == "surrogateescape" else b"?", error.start + 1
-    plain = {"→": "->", "…": "...", "·": "-", "✗": "x", "✓": "+", "×": "x"}
-    # those of diagrams, each as wide as before
-    plain |= dict(zip("│╎─┄╌┼├┤┌╮▶▷◀◁■●○◇↺▆", "|:---+||+.>><<#*o?@#", strict=True))
-    return "".join(plain.get(c) or c.encode("ascii", "backslashreplace").decode() for c in bad), error.end
+    chars = error.object[error.start : error.end]
+    if "\udc80" <= chars[0] <= "\udcff":
+        # An undecodable byte of a file name. Pass it through, since the terminal may be able to display it.
+        return os.fsencode(chars[0]) if sys.getfilesystemencodeerrors() == "surrogateescape" else b"?", error.start + 1
+    substitutes = {"→": "->", "…": "...", "·": "-", "✗": "x", "✓": "+", "×": "x"}
+    # Diagram symbols map to single characters, to preserve alignment.
+    substitutes |= dict(zip("│╎─┄╌┼├┤┌╮▶▷◀◁■●○◇↺▆", "|:---+||+.>><<#*o?@#", strict=True))
+    return "".join(substitutes.get(c) or c.encode("ascii", "backslashreplace").decode() for c in chars), error.end
 
 
-class PatientStream(io.TextIOBase):
-    """Passes text on to a stream; once that takes no more, the rest goes nowhere.
+class FailSafeStream(io.TextIOBase):
+    """A stream wrapper that discards all further output after a write fails.
 
-    So the command still saves its files, and exits with the code of its verdict. Where nobody reads any more (`| head`)
-    that is no error; of a full disk behind the stream `failure` tells.
+    This lets a command still save its files and exit with the code of its verdict. A closed pipe (`| head`) is not an
+    error; any other write error, such as a full disk, is recorded in `failure`.
     """
 
     def __init__(self, stream: TextIO) -> None:
-        codecs.register_error("quorate-ascii", _in_ascii)
+        codecs.register_error("quorate-ascii", _ascii_fallback)
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors="quorate-ascii")
         self.stream = stream
@@ -60,160 +60,158 @@ class PatientStream(io.TextIOBase):
 
     @property
     def encoding(self) -> str:  # type: ignore[override]
-        """The encoding of the stream behind."""
         return getattr(self.stream, "encoding", None) or "utf-8"
 
     def isatty(self) -> bool:
-        """True if the stream behind is a terminal."""
         return self.stream.isatty()
 
     def fileno(self) -> int:
-        """The file descriptor behind."""
         return self.stream.fileno()
 
     def write(self, text: str) -> int:
-        """Pass text on."""
-        self._try(lambda: self.stream.write(text))
+        self._run_guarded(lambda: self.stream.write(text))
         return len(text)
 
     def flush(self) -> None:
-        """Flush the stream behind, unless it is closed already: Python flushes this one when it is collected, too."""
+        """Flush the wrapped stream unless it is closed, as it may be when Python finalizes this wrapper."""
         if not self.stream.closed:
-            self._try(self.stream.flush)
+            self._run_guarded(self.stream.flush)
 
-    def _try(self, operation: Callable[[], object]) -> None:
+    def _run_guarded(self, operation: Callable[[], object]) -> None:
         if self.is_broken:
             return
         try:
             operation()
         except OSError as error:
-            self._give_up()
+            self._redirect_to_devnull()
             if not is_closed_pipe(error):
                 self.failure = error.strerror or str(error)
 
-    def _give_up(self) -> None:
+    def _redirect_to_devnull(self) -> None:
         self.is_broken = True
-        # the interpreter flushes the stream once more at its end
-        nowhere = os.open(os.devnull, os.O_WRONLY)
-        os.dup2(nowhere, self.stream.fileno())
-        os.close(nowhere)
+        # The interpreter flushes the stream again at exit, which must not fail.
+        devnull = os.open(os.devnull, os.O_WRONLY)
+        os.dup2(devnull, self.stream.fileno())
+        os.close(devnull)
 
 
 class TextPage:
-    """Lines of text on a stream, wrapped at a width. `escapes` has what a terminal is told for each style."""
+    """A writer of styled lines and tables, wrapped to `width`. `escapes` maps styles to ANSI SGR parameters."""
 
-    def __init__(self, stream: TextIO | PatientStream, width: int, escapes: Mapping[str, str] | None = None) -> None:
+    def __init__(self, stream: TextIO | FailSafeStream, width: int, escapes: Mapping[str, str] | None = None) -> None:
         self.stream, self.width, self.escapes = stream, max(40, width), escapes or {}
 
     @classmethod
-    def on(cls, stream: TextIO) -> TextPage:
-        """A page on a stream: in colour on a terminal (unless NO_COLOR), plain and 80 wide (or COLUMNS) elsewhere."""
+    def for_stream(cls, stream: TextIO) -> TextPage:
+        """Create a page for `stream`, detecting its width and color support (see COLUMNS, NO_COLOR, FORCE_COLOR)."""
         is_dumb = os.environ.get("TERM", "").lower() in ("dumb", "unknown")
-        forced = os.environ.get("FORCE_COLOR")
-        is_terminal = enable_escapes(stream)
-        is_coloured = (is_terminal if forced is None else forced != "") and not is_dumb
-        escapes = SHADES if os.environ.get("NO_COLOR") else COLOURS
-        return cls(PatientStream(stream), _columns(), escapes if is_coloured else None)
+        force_color = os.environ.get("FORCE_COLOR")
+        is_terminal = enable_ansi_escapes(stream)
+        use_escapes = (is_terminal if force_color is None else force_color != "") and not is_dumb
+        escapes = MONOCHROME_ESCAPES if os.environ.get("NO_COLOR") else COLOR_ESCAPES
+        return cls(FailSafeStream(stream), _terminal_width(), escapes if use_escapes else None)
 
     @classmethod
     def in_memory(cls, width: int) -> TextPage:
-        """A plain page in memory; `text()` is what was written."""
+        """Create an unstyled page that writes to a string, which `text()` returns."""
         return cls(io.StringIO(), width)
 
     def text(self) -> str:
-        """What was written to a page in memory."""
+        """Return everything written to an in-memory page."""
         assert isinstance(self.stream, io.StringIO)
         return self.stream.getvalue()
 
-    def line(self, *parts: Part, indent: int = 0, hang: int = HANG, wraps: bool = True) -> None:
-        """One line; where it is too long for the page it goes on, indented by `hang` more, unless it must not wrap."""
+    def line(self, *parts: Segment, indent: int = 0, hang: int = HANGING_INDENT, wraps: bool = True) -> None:
+        """Write one line, wrapping it unless `wraps` is false. Continuation lines are indented by `hang` more."""
         text = StyledText.of(*parts)
-        room = self.width - indent
-        if text.width <= room or not wraps:
-            self._put(indent, text)
+        available = self.width - indent
+        if text.width <= available or not wraps:
+            self._write_line(indent, text)
             return
-        first = next(text.wrapped(room)).stripped()
-        self._put(indent, first)
-        rest = text.part(len(first.plain))
+        first = next(text.wrap(available)).rstrip()
+        self._write_line(indent, first)
+        rest = text.substring(len(first.plain))
         spaces = len(rest.plain) - len(rest.plain.lstrip(" "))
-        for piece in rest.part(spaces).wrapped(room - hang):
-            self._put(indent + hang, piece)
+        for piece in rest.substring(spaces).wrap(available - hang):
+            self._write_line(indent + hang, piece)
 
     def verbatim(self, text: str, *, indent: int = 0, style: str = "") -> None:
-        """Text that is to be copied: a path, a command, source code. It is never wrapped."""
+        """Write `text` without wrapping, so that a path, a command or source code can be copied."""
         if not indent and not style:
-            # at once: a report as JSON has thousands of lines
+            # Use a single write, because a JSON report has thousands of lines.
             self.stream.write(text.rstrip("\n") + "\n")
             return
         for line in text.splitlines():
-            self._put(indent, StyledText.of((line, style)))
+            self._write_line(indent, StyledText.of((line, style)))
 
     def blank(self) -> None:
-        """An empty line."""
+        """Write an empty line."""
         self.stream.write("\n")
 
     def flush(self) -> None:
-        """Hand everything written so far to the stream. Raises OutputError if some of it could not be written."""
+        """Flush the stream. Raise OutputError if any output could not be written."""
         self.stream.flush()
-        if isinstance(self.stream, PatientStream) and self.stream.failure is not None:
+        if isinstance(self.stream, FailSafeStream) and self.stream.failure is not None:
             raise OutputError(f"the output cannot be written: {self.stream.failure}")
 
-    def table(self, header: Sequence[str], rows: Sequence[Sequence[Part]], *, indent: int = 0, right: str = "") -> None:
-        """Rows under a header; the last column takes the room that is left, and wraps.
+    def table(
+        self, header: Sequence[str], rows: Sequence[Sequence[Segment]], *, indent: int = 0, align: str = ""
+    ) -> None:
+        """Write a table whose last column takes the remaining width and wraps.
 
-        `right` has a letter for each column, "r" for one that is aligned to the right. On a page too narrow for the
-        columns each row becomes a line with its first cell, and one below with the others by their names.
+        `align` has one letter per column; "r" right-aligns that column. If the page is too narrow, each row is written
+        as its first cell followed by a line of `header: cell` pairs.
         """
-        cells = [[StyledText.of(part) for part in row] for row in [[(name, QUIET) for name in header], *rows]]
+        cells = [[StyledText.of(cell) for cell in row] for row in [[(name, DIM) for name in header], *rows]]
         widths = [max(row[column].width for row in cells) for column in range(len(header))]
-        before = sum(widths[:-1]) + 2 * (len(header) - 1)
-        room = self.width - indent - before
-        is_right = right[len(header) - 1 : len(header)] == "r"
-        if room < (widths[-1] if is_right else min(LEAST, widths[-1])):
-            self._list(header, rows, indent)
+        last_offset = sum(widths[:-1]) + 2 * (len(header) - 1)
+        available = self.width - indent - last_offset
+        right_aligned = align[len(header) - 1 : len(header)] == "r"
+        if available < (widths[-1] if right_aligned else min(MIN_LAST_COLUMN, widths[-1])):
+            self._write_stacked_rows(header, rows, indent)
             return
-        room = max(LEAST, room)
+        available = max(MIN_LAST_COLUMN, available)
         for row in cells:
             line = StyledText()
             for column, cell in enumerate(row[:-1]):
-                gap = StyledText.of(" " * (widths[column] - cell.width))
-                line = line.joined(gap.joined(cell) if right[column : column + 1] == "r" else cell.joined(gap))
-                line = line.joined(StyledText.of("  "))
+                padding = StyledText.of(" " * (widths[column] - cell.width))
+                line = line.concat(padding.concat(cell) if align[column : column + 1] == "r" else cell.concat(padding))
+                line = line.concat(StyledText.of("  "))
             last = row[-1]
-            if is_right:
-                last = StyledText.of(" " * (widths[-1] - last.width)).joined(last)
-            first, *others = [last] if last.width <= room else last.wrapped(room)
-            self._put(indent, line.joined(first))
-            for other in others:
-                self._put(indent + before, other)
+            if right_aligned:
+                last = StyledText.of(" " * (widths[-1] - last.width)).concat(last)
+            first, *continuations = [last] if last.width <= available else last.wrap(available)
+            self._write_line(indent, line.concat(first))
+            for continuation in continuations:
+                self._write_line(indent + last_offset, continuation)
 
-    def _list(self, header: Sequence[str], rows: Sequence[Sequence[Part]], indent: int) -> None:
-        """The rows of a table that is too wide, each as two lines."""
+    def _write_stacked_rows(self, header: Sequence[str], rows: Sequence[Sequence[Segment]], indent: int) -> None:
+        """Write each row of an overly wide table as its first cell and a line of `header: cell` pairs."""
         if header[0]:
-            self.line((header[0], QUIET), indent=indent)
+            self.line((header[0], DIM), indent=indent)
         for first, *others in rows:
             self.line(first, indent=indent)
-            named = [(name, cell) for name, cell in zip(header[1:], others, strict=True) if _plain(cell)]
-            parts: list[Part] = []
-            for number, (name, cell) in enumerate(named):
-                parts += [", " if number else "", (f"{name}: " if name else "", QUIET), cell]
+            labeled = [(name, cell) for name, cell in zip(header[1:], others, strict=True) if _segment_text(cell)]
+            parts: list[Segment] = []
+            for index, (name, cell) in enumerate(labeled):
+                parts += [", " if index else "", (f"{name}: " if name else "", DIM), cell]
             if parts:
-                self.line(*parts, indent=indent + HANG, hang=0)
+                self.line(*parts, indent=indent + HANGING_INDENT, hang=0)
 
-    def _put(self, indent: int, text: StyledText) -> None:
-        whole = StyledText.of(" " * indent).joined(text).stripped().without_tabs()
-        self.stream.write("".join(map(self._escaped, whole.pieces())) + "\n")
+    def _write_line(self, indent: int, text: StyledText) -> None:
+        line = StyledText.of(" " * indent).concat(text).rstrip().expand_tabs()
+        self.stream.write("".join(map(self._apply_style, line.segments())) + "\n")
 
-    def _escaped(self, piece: tuple[str, str]) -> str:
-        text, style = piece
+    def _apply_style(self, segment: tuple[str, str]) -> str:
+        text, style = segment
         return f"\x1b[{self.escapes[style]}m{text}\x1b[0m" if style in self.escapes else text
 
 
-def _columns() -> int:
-    """The width of the terminal that a standard stream is, or what COLUMNS says, or 80."""
-    given = os.environ.get("COLUMNS", "")
-    if given.isdigit() and int(given):
-        return int(given)
+def _terminal_width() -> int:
+    """Return COLUMNS if it is set, else the width of the terminal on a standard stream, else 80."""
+    configured = os.environ.get("COLUMNS", "")
+    if configured.isdigit() and int(configured):
+        return int(configured)
     for descriptor in range(3):
         with suppress(OSError):
             return os.get_terminal_size(descriptor).columns or 80
@@ -221,14 +219,14 @@ def _columns() -> int:
 
 
 def write_prose(page: TextPage, text: str, *, indent: int = 0) -> None:
-    """A docstring: its paragraphs filled to the width of the page, indented blocks as they are."""
-    for number, block in enumerate(text.split("\n\n")):
-        if number:
+    """Write a docstring, reflowing its paragraphs to the page width and preserving indented blocks."""
+    for index, block in enumerate(text.split("\n\n")):
+        if index:
             page.blank()
         lines = block.splitlines()
         for line in lines if any(line.startswith(" ") for line in lines) else [" ".join(lines)]:
             page.line(line.rstrip(), indent=indent, hang=0)
 
 
-def _plain(part: Part) -> str:
-    return part if isinstance(part, str) else part[0]
+def _segment_text(segment: Segment) -> str:
+    return segment if isinstance(segment, str) else segment[0]

@@ -1,4 +1,4 @@
-"""What a search met of each condition: the suspicious ones as a table, and all of them beside the model's source."""
+"""Condition coverage reports: a table of suspicious conditions, and an annotated source listing."""
 
 from __future__ import annotations
 
@@ -7,51 +7,51 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from quorate.data.results import CheckResult, Covered
-from quorate.language.source.parse_cache import text_of
-from quorate_reports.text.console import QUIET, WARN, TextPage
-from quorate_reports.text.styled import Part
+from quorate.language.source.parse_cache import parse_file
+from quorate_reports.text.console import DIM, WARN, TextPage
+from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 
-MOST = 8
-STYLES = {
-    "true/false": QUIET,
-    "ranges": QUIET,
+MAX_ROWS = 8
+LABEL_STYLES = {
+    "true/false": DIM,
+    "ranges": DIM,
     "never false": "",
     "not reached": WARN,
     "never true": WARN,
     "empty": WARN,
 }
-"""The marks in the margin of the source, from what is usual to what is strange."""
-GUTTER = 11
+"""The style of each coverage label in the gutter, ordered from least to most suspicious."""
+GUTTER_WIDTH = 11
 
 
-def suspicious(result: CheckResult) -> list[Covered]:
-    """The conditions with something strange about them, those that were never true before those never false."""
-    found = [point for point in result.coverage if point.suspicion]
-    return sorted(found, key=lambda point: point.suspicion == "never false")
+def suspicious_conditions(result: CheckResult) -> list[Covered]:
+    """Return the conditions with suspicious coverage, with those that were never false last."""
+    points = [point for point in result.coverage if point.suspicion]
+    return sorted(points, key=lambda point: point.suspicion == "never false")
 
 
-def write_suspicious(page: TextPage, result: CheckResult) -> None:
-    """The first of the suspicious conditions, as a table; "so far" where states were left unexplored."""
-    found = suspicious(result)
-    if not found:
+def write_coverage_table(page: TextPage, result: CheckResult) -> None:
+    """Write a table of the first suspicious conditions, headed "so far" if the search is incomplete."""
+    points = suspicious_conditions(result)
+    if not points:
         return
     page.blank()
-    rows: list[list[Part]] = [
+    rows: list[list[Segment]] = [
         [
             (point.suspicion or "", "" if point.suspicion == "never false" else WARN),
-            (f"{Path(point.span.path).name}:{point.span.line}", QUIET),
+            (f"{Path(point.span.path).name}:{point.span.line}", DIM),
             printable(f"{point.kind}: {point.condition}"),
         ]
-        for point in found[:MOST]
+        for point in points[:MAX_ROWS]
     ]
     page.table(["coverage so far" if result.states.left_on_queue else "coverage", "at", "condition"], rows, indent=2)
-    if len(found) > MOST:
-        page.line((f"and {len(found) - MOST} more: --coverage shows them in the source", QUIET), indent=2)
+    if len(points) > MAX_ROWS:
+        page.line((f"and {len(points) - MAX_ROWS} more: --coverage shows them in the source", DIM), indent=2)
 
 
-def write_source(page: TextPage, result: CheckResult) -> None:
-    """The functions of the model that have conditions, each line with what was met of its conditions."""
+def write_annotated_source(page: TextPage, result: CheckResult) -> None:
+    """List the model's functions that contain conditions, with each line's coverage in the gutter."""
     page.line(
         "coverage: whether a condition was ever true and ever false; whether an `all` or `any` ranges over anything"
     )
@@ -62,28 +62,27 @@ def write_source(page: TextPage, result: CheckResult) -> None:
         for point in result.coverage:
             if point.span.path == path:
                 by_line.setdefault(point.span.line, []).append(point)
-        for number, (first, last) in enumerate(_functions(path, by_line)):
-            if number:
+        for index, (first, last) in enumerate(_enclosing_functions(path, by_line)):
+            if index:
                 page.blank()
             for line in range(first, last + 1):
-                # the strangest of the conditions in a line
-                mark = max((_mark(point) for point in by_line.get(line, [])), key=list(STYLES).index, default="")
+                # Label the line with its most suspicious condition.
+                label = max((_gutter_label(p) for p in by_line.get(line, [])), key=list(LABEL_STYLES).index, default="")
                 source = printable(linecache.getline(path, line).rstrip())
-                margin = (f"{mark:>{GUTTER}} ", STYLES.get(mark, ""))
-                page.line(margin, (f"{line:>4} | ", QUIET), source, wraps=False)
+                gutter = (f"{label:>{GUTTER_WIDTH}} ", LABEL_STYLES.get(label, ""))
+                page.line(gutter, (f"{line:>4} | ", DIM), source, wraps=False)
 
 
-def _mark(point: Covered) -> str:
-    """What stands beside a line for one of its conditions."""
+def _gutter_label(point: Covered) -> str:
     if point.kind == "quantifier":
         return "ranges" if point.was_true else "empty" if point.was_false else "not reached"
-    met = {(True, True): "true/false", (True, False): "never false", (False, True): "never true"}
-    return met.get((point.was_true, point.was_false), "not reached")
+    labels = {(True, True): "true/false", (True, False): "never false", (False, True): "never true"}
+    return labels.get((point.was_true, point.was_false), "not reached")
 
 
-def _functions(path: str, lines: Iterable[int]) -> list[tuple[int, int]]:
-    """First and last line of each function of a file that has one of the lines, in order."""
-    spans = [(first, node.end_lineno or node.lineno) for (first, _), node in text_of(path).functions.items()]
-    # of functions in each other the innermost, which begins last
-    around = [[span for span in spans if span[0] <= line <= span[1]] for line in lines]
-    return sorted({max(found) for found in around if found})
+def _enclosing_functions(path: str, lines: Iterable[int]) -> list[tuple[int, int]]:
+    """Return the sorted (first, last) line ranges of the functions in `path` that contain any of `lines`."""
+    spans = [(first, node.end_lineno or node.lineno) for (first, _), node in parse_file(path).functions.items()]
+    # Among nested functions, pick the innermost, which starts last.
+    enclosing = [[span for span in spans if span[0] <= line <= span[1]] for line in lines]
+    return sorted({max(candidates) for candidates in enclosing if candidates})

@@ -1,40 +1,39 @@
-"""The details of a check: counts, times, tables of its properties, actions, bounds and conditions."""
+"""The detailed report of a check: statistics, and tables of properties, actions, bounds and coverage."""
 
 from __future__ import annotations
 
-from quorate.data.reasons.advice import ProveTakesLonger, in_words
+from quorate.data.reasons.advice import SuggestProve, describe_note
 from quorate.data.results import Audit, CheckResult, PropertyResult
-from quorate.data.trace import TEMPORAL
+from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
-from quorate_reports.text.console import QUIET, WARN, TextPage
-from quorate_reports.text.coverage import write_suspicious
-from quorate_reports.text.properties import grouped, vacuity_hint, verdict_word
-from quorate_reports.text.styled import Part
+from quorate_reports.text.console import DIM, WARN, TextPage
+from quorate_reports.text.coverage import write_coverage_table
+from quorate_reports.text.properties import group_properties, vacuity_hint, verdict_label
+from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
-    count,
-    cut_place,
-    duration,
-    if_fair,
-    memory,
+    bound_location,
+    format_bytes,
+    format_duration,
+    format_fairness,
+    format_rate,
+    format_symmetry,
+    format_z3_result,
+    pluralize,
     proof_style,
-    rate,
-    symmetry_reduction,
-    z3_word,
 )
 
-FELT = 0.1
-"""Seconds that a reader may ask about."""
+MIN_Z3_WAIT = 0.1
+"""Waits for z3 of up to this many seconds are omitted from the timing line."""
 
 
 def write_details(page: TextPage, result: CheckResult, *, reproduce: str) -> None:
-    """Write the details of a check on a page. The last line is the command that does it again."""
     write_statistics(page, result)
-    _write_properties(page, result)
-    _write_actions(page, result)
-    _write_cuts(page, result)
-    write_suspicious(page, result)
-    _write_growth(page, result)
+    _write_property_table(page, result)
+    _write_action_table(page, result)
+    _write_bounds_table(page, result)
+    write_coverage_table(page, result)
+    _write_growth_table(page, result)
     if result.warnings:
         page.blank()
     for warning in result.warnings:
@@ -44,156 +43,158 @@ def write_details(page: TextPage, result: CheckResult, *, reproduce: str) -> Non
 
 
 def write_statistics(page: TextPage, result: CheckResult) -> None:
-    """The counts in TLC's words, time and memory."""
-    states, seconds = result.states, result.seconds
+    """Write the state counts (in TLC's terminology), the timings and the memory use."""
+    states, secs = result.states, result.seconds
     page.line(
-        ("states  ", QUIET),
+        ("states  ", DIM),
         f"{states.generated:,} generated, {states.distinct:,} distinct, {states.left_on_queue:,} left on queue",
     )
-    page.line(("depth   ", QUIET), f"{states.depth:,}; {count(states.terminal, 'terminal state')}, {states.cut:,} cut")
     page.line(
-        ("time    ", QUIET),
-        f"{duration(seconds.total)}: load {duration(seconds.load)}, compile {duration(seconds.compile)}, "
-        f"explore {duration(seconds.explore)}{_runs(result)}{_waiting(result)}",
+        ("depth   ", DIM), f"{states.depth:,}; {pluralize(states.terminal, 'terminal state')}, {states.cut:,} cut"
     )
-    speed = f"; {rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
-    page.line(("memory  ", QUIET), f"{memory(result.memory_bytes)}{speed}")
+    page.line(
+        ("time    ", DIM),
+        f"{format_duration(secs.total)}: load {format_duration(secs.load)}, compile {format_duration(secs.compile)}, "
+        f"explore {format_duration(secs.explore)}{_format_liveness_time(result)}{_format_z3_wait(result)}",
+    )
+    speed = f"; {format_rate(states.distinct / secs.explore)} distinct states/s" if secs.explore > 0 else ""
+    page.line(("memory  ", DIM), f"{format_bytes(result.memory_bytes)}{speed}")
     if result.symmetry is not None:
-        page.line(("symmetry  ", QUIET), symmetry_reduction(result.symmetry), hang=10)
+        page.line(("symmetry  ", DIM), format_symmetry(result.symmetry), hang=10)
     if result.audit is not None:
         _write_audit(page, result.audit)
 
 
-def _runs(result: CheckResult) -> str:
-    """How long properties of runs took after the search, if there are any."""
-    temporal = any(item.kind in TEMPORAL for item in result.properties)
-    return f", liveness {duration(result.seconds.liveness)}" if temporal else ""
+def _format_liveness_time(result: CheckResult) -> str:
+    """Format the time spent on temporal properties, or return "" if there are none."""
+    has_temporal = any(prop.kind in TEMPORAL_KINDS for prop in result.properties)
+    return f", liveness {format_duration(result.seconds.liveness)}" if has_temporal else ""
 
 
-def _waiting(result: CheckResult) -> str:
-    """How long z3 was waited for when the search had ended, if that can be felt."""
+def _format_z3_wait(result: CheckResult) -> str:
+    """Format the time spent waiting for z3 after the search, or return "" if it is negligible."""
     seconds = result.seconds
-    audited = 0.0 if result.audit is None else result.audit.seconds
-    rest = seconds.total - seconds.load - seconds.compile - seconds.explore - seconds.liveness - audited
-    return f", z3 {duration(rest)} more" if rest > FELT and any(item.proof for item in result.properties) else ""
+    audit_time = 0.0 if result.audit is None else result.audit.seconds
+    wait = seconds.total - seconds.load - seconds.compile - seconds.explore - seconds.liveness - audit_time
+    return (
+        f", z3 {format_duration(wait)} more"
+        if wait > MIN_Z3_WAIT and any(prop.proof for prop in result.properties)
+        else ""
+    )
 
 
 def _write_audit(page: TextPage, audit: Audit) -> None:
-    which = "all" if audit.all else "a sample of"
+    size = "all" if audit.all else "a sample of"
     page.line(
-        ("audit   ", QUIET),
-        f"{which} {count(audit.states, 'state')}: native Python agrees on {count(audit.successors, 'step')} and "
-        f"{count(audit.values, 'value')} of properties, "
-        f"z3 agrees on {audit.z3_states:,} in {count(audit.z3_batches, 'batch', 'batches')}; "
-        f"{duration(audit.seconds)}",
+        ("audit   ", DIM),
+        f"{size} {pluralize(audit.states, 'state')}: native Python agrees on {pluralize(audit.successors, 'step')} and "
+        f"{pluralize(audit.values, 'value')} of properties, "
+        f"z3 agrees on {audit.z3_states:,} in {pluralize(audit.z3_batches, 'batch', 'batches')}; "
+        f"{format_duration(audit.seconds)}",
     )
 
 
-def _write_properties(page: TextPage, result: CheckResult) -> None:
+def _write_property_table(page: TextPage, result: CheckResult) -> None:
     if not result.properties:
         return
     page.blank()
-    rows: list[list[Part]] = [
+    rows: list[list[Segment]] = [
         [
-            printable(item.name),
-            item.kind.replace("_", " "),
-            full_verdict(item),
-            "" if item.proof is None else (z3_word(item.proof), proof_style(item.proof)),
+            printable(prop.name),
+            prop.kind.replace("_", " "),
+            detailed_verdict(prop),
+            "" if prop.proof is None else (format_z3_result(prop.proof), proof_style(prop.proof)),
         ]
-        for group in grouped(result.properties)
-        for item in group.properties
+        for group in group_properties(result.properties)
+        for prop in group.properties
     ]
     page.table(
-        ["property", "kind", "verdict", "z3" if any(item.proof for item in result.properties) else ""], rows, indent=2
+        ["property", "kind", "verdict", "z3" if any(prop.proof for prop in result.properties) else ""], rows, indent=2
     )
-    for item in result.properties:
-        said = remark(item)
-        if said:
-            page.line((f"{printable(item.name)}: ", QUIET), said, indent=2)
-    _write_unknown(page, result)
-    # why nothing is known is the same for all of them, and may be the verdict of the whole check
-    verdicts = dict.fromkeys(item.verdict for item in result.properties if isinstance(item.verdict, Inconclusive))
+    for prop in result.properties:
+        remark = verdict_remark(prop)
+        if remark:
+            page.line((f"{printable(prop.name)}: ", DIM), remark, indent=2)
+    _write_z3_unknowns(page, result)
+    # Properties usually share one inconclusive reason, which may also be the overall verdict.
+    verdicts = dict.fromkeys(prop.verdict for prop in result.properties if isinstance(prop.verdict, Inconclusive))
     for verdict in verdicts:
         if verdict != result.verdict:
             page.line(("inconclusive", WARN), f": {printable(verdict.reason)}", indent=2)
 
 
-def full_verdict(item: PropertyResult) -> tuple[str, str]:
-    """Return the verdict of a property and its style; of a state that was reached, with the number of steps."""
-    word, style = verdict_word(item)
-    if item.witness is None or not isinstance(item.verdict, Holds):
-        return word, style
-    return f"{word} after {count(len(item.witness.steps) - 1, 'step')}", style
+def detailed_verdict(prop: PropertyResult) -> tuple[str, str]:
+    """Return a property's verdict label and style, adding the witness length if a state was reached."""
+    label, style = verdict_label(prop)
+    if prop.witness is None or not isinstance(prop.verdict, Holds):
+        return label, style
+    return f"{label} after {pluralize(len(prop.witness.steps) - 1, 'step')}", style
 
 
-def remark(item: PropertyResult) -> str:
-    """Why a property has its verdict, where that is not plain, and what z3 has against it.
-
-    Why it is violated stands below its trace.
-    """
-    if item.cannot_fail is not None:
-        hint = vacuity_hint(item.cannot_fail)
+def verdict_remark(prop: PropertyResult) -> str:
+    """Explain a property's verdict or z3's objection to it, if needed. Violations are explained with their traces."""
+    if prop.cannot_fail is not None:
+        hint = vacuity_hint(prop.cannot_fail)
         return "true in every type-correct state" + (f"; it can fail with {hint}" if hint else "")
-    if isinstance(item.verdict, Vacuous):
-        return printable(item.verdict.reason)
-    if item.explanation and not isinstance(item.verdict, Violated):
-        return printable(item.explanation) + (f"; {if_fair(item.fairness)}" if item.fairness else "")
-    if item.fairness:
-        return f"holds {if_fair(item.fairness)}"
-    if item.witness is not None and not isinstance(item.verdict, Holds):
-        return f"reached at depth {len(item.witness.steps)}"
-    if item.proof is not None and item.proof.status == "trivial":
+    if isinstance(prop.verdict, Vacuous):
+        return printable(prop.verdict.reason)
+    if prop.explanation and not isinstance(prop.verdict, Violated):
+        return printable(prop.explanation) + (f"; {format_fairness(prop.fairness)}" if prop.fairness else "")
+    if prop.fairness:
+        return f"holds {format_fairness(prop.fairness)}"
+    if prop.witness is not None and not isinstance(prop.verdict, Holds):
+        return f"reached at depth {len(prop.witness.steps)}"
+    if prop.proof is not None and prop.proof.status == "trivial":
         return "vacuous for z3: no values of the types violate it"
-    if item.proof is not None and item.proof.cti is not None and not isinstance(item.verdict, Violated):
-        return printable(f"not proved: {item.proof.cti.action} breaks it. {item.proof.cti.finding}")
+    if prop.proof is not None and prop.proof.cti is not None and not isinstance(prop.verdict, Violated):
+        return printable(f"not proved: {prop.proof.cti.action} breaks it. {prop.proof.cti.finding}")
     return ""
 
 
-def _write_unknown(page: TextPage, result: CheckResult) -> None:
-    """Why z3 has no answer, which is mostly the same for all."""
+def _write_z3_unknowns(page: TextPage, result: CheckResult) -> None:
+    """Write each distinct reason why z3 returned unknown."""
     if isinstance(result.verdict, Violated):
-        # then it was not waited for
+        # After a violation, the check does not wait for z3.
         return
     proofs = [item.proof for item in result.properties if item.proof is not None]
     for reason in dict.fromkeys(proof.reason for proof in proofs if proof.status == "unknown" and proof.reason):
-        page.line(("z3 has no answer", WARN), f": {printable(reason)} ({in_words(ProveTakesLonger())})", indent=2)
+        page.line(("z3 has no answer", WARN), f": {printable(reason)} ({describe_note(SuggestProve())})", indent=2)
 
 
-def first_line(item: PropertyResult) -> str:
-    """The first line of a property's docstring."""
-    return printable(item.doc.strip().partition("\n")[0])
+def doc_first_line(prop: PropertyResult) -> str:
+    return printable(prop.doc.strip().partition("\n")[0])
 
 
-def _write_actions(page: TextPage, result: CheckResult) -> None:
+def _write_action_table(page: TextPage, result: CheckResult) -> None:
     if not result.actions:
         return
     page.blank()
-    rows: list[list[Part]] = [
+    rows: list[list[Segment]] = [
         [printable(action.name), f"{action.enabled:,}", f"{action.generated:,}"] for action in result.actions
     ]
-    page.table(["action", "enabled", "generated"], rows, indent=2, right="lrr")
+    page.table(["action", "enabled", "generated"], rows, indent=2, align="lrr")
 
 
-def _write_cuts(page: TextPage, result: CheckResult) -> None:
+def _write_bounds_table(page: TextPage, result: CheckResult) -> None:
     if not result.cuts:
         return
     page.blank()
-    rows: list[list[Part]] = [
-        [f"{cut.count:,}", (cut_place(cut), QUIET), printable(cut.condition)] for cut in result.cuts
+    rows: list[list[Segment]] = [
+        [f"{cut.count:,}", (bound_location(cut), DIM), printable(cut.condition)] for cut in result.cuts
     ]
-    page.table(["cut", "at", "by the bound"], rows, indent=2, right="r")
+    page.table(["cut", "at", "by the bound"], rows, indent=2, align="r")
 
 
-def _write_growth(page: TextPage, result: CheckResult) -> None:
-    """What made a search large that did not come to its end: values of each variable, level by level."""
+def _write_growth_table(page: TextPage, result: CheckResult) -> None:
+    """Write the number of values of each variable by depth, to show why an unfinished search grew large."""
     if not result.growth:
         return
     page.blank()
     levels = result.growth[0]
     header = ["values at depth", *(f"{depth:,}" for depth in levels.depths)]
-    rows: list[list[Part]] = [[printable(g.variable), *(f"{n:,}" for n in g.values)] for g in result.growth]
-    rows.append([("states looked at", QUIET), *((f"{n:,}", QUIET) for n in levels.states)])
-    page.table(header, rows, indent=2, right="l" + "r" * len(levels.depths))
+    rows: list[list[Segment]] = [[printable(g.variable), *(f"{n:,}" for n in g.values)] for g in result.growth]
+    rows.append([("states looked at", DIM), *((f"{n:,}", DIM) for n in levels.states)])
+    page.table(header, rows, indent=2, align="l" + "r" * len(levels.depths))
     busiest = max(result.actions, key=lambda action: action.generated, default=None)
     if busiest is not None and busiest.generated:
         share = busiest.generated / sum(action.generated for action in result.actions)

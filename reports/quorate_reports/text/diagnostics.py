@@ -1,55 +1,51 @@
-"""The mistakes and warnings of a model, as text."""
+"""Compiler-style rendering of a model's errors and warnings."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 from quorate.data.errors import Diagnostic
-from quorate_reports.text.console import BAD, GOOD, NEW, QUIET, WARN, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import pluralize
 
-MOST = 10
-"""How many mistakes a reader is told of at once."""
+MAX_DIAGNOSTICS = 10
 
 
 def write_diagnostic(page: TextPage, diagnostic: Diagnostic) -> None:
-    """One mistake: place, code and what is wrong; the line of source with a mark under it; the cure.
-
-    The code and the mark are coloured. The line of source is never wrapped, as the mark stands under it.
-    """
+    """Write a diagnostic's location, code and message, its underlined source line (never wrapped), and its hint."""
     span = diagnostic.span
     style = BAD if diagnostic.severity == "error" else WARN
-    place = f"{printable(span.path)}:{span.line}:{span.column + 1}: " if span is not None else ""
+    location = f"{printable(span.path)}:{span.line}:{span.column + 1}: " if span is not None else ""
     label = f"{diagnostic.severity}[{diagnostic.code}]"
-    page.line(place, (label, style), f": {printable(diagnostic.message)}")
+    page.line(location, (label, style), f": {printable(diagnostic.message)}")
     if span is not None and span.source_line().strip():
-        number = str(span.line)
-        page.line((f"{number} | ", QUIET), span.source_line(), indent=2, wraps=False)
-        page.line((f"{' ' * len(number)} | ", QUIET), (span.mark(), style), indent=2, wraps=False)
+        line_number = str(span.line)
+        page.line((f"{line_number} | ", DIM), span.source_line(), indent=2, wraps=False)
+        page.line((f"{' ' * len(line_number)} | ", DIM), (span.mark(), style), indent=2, wraps=False)
     if diagnostic.hint:
-        page.line(("help: ", NEW), printable(diagnostic.hint), indent=2)
+        page.line(("help: ", BOLD), printable(diagnostic.hint), indent=2)
 
 
-def write_diagnostics(page: TextPage, found: Sequence[Diagnostic]) -> None:
-    """The first mistakes, each with a blank line before it, and how many more there are."""
-    for diagnostic in found[:MOST]:
+def write_diagnostics(page: TextPage, diagnostics: Sequence[Diagnostic]) -> None:
+    """Write the first MAX_DIAGNOSTICS diagnostics, and the number omitted."""
+    for diagnostic in diagnostics[:MAX_DIAGNOSTICS]:
         page.blank()
         write_diagnostic(page, diagnostic)
-    if len(found) > MOST:
+    if len(diagnostics) > MAX_DIAGNOSTICS:
         page.blank()
-        page.line(f"and {len(found) - MOST} more; quorate check MODEL --only-read shows them all")
+        page.line(f"and {len(diagnostics) - MAX_DIAGNOSTICS} more; quorate check MODEL --only-read shows them all")
 
 
-def write_lint(page: TextPage, what: str, found: Sequence[Diagnostic]) -> None:
-    """All that was found, and how much that is."""
-    for diagnostic in found:
+def write_lint_report(page: TextPage, subject: str, diagnostics: Sequence[Diagnostic]) -> None:
+    """Write all diagnostics, followed by the number of errors and warnings in `subject`."""
+    for diagnostic in diagnostics:
         write_diagnostic(page, diagnostic)
         page.blank()
-    errors = sum(diagnostic.severity == "error" for diagnostic in found)
-    if not found:
-        page.line(("no mistakes", GOOD), f" in {printable(what)}")
+    errors = sum(diagnostic.severity == "error" for diagnostic in diagnostics)
+    if not diagnostics:
+        page.line(("no mistakes", GOOD), f" in {printable(subject)}")
         return
-    parts = [count(errors, "mistake")] if errors else []
-    parts += [count(len(found) - errors, "warning")] if len(found) > errors else []
-    page.line((" and ".join(parts), BAD if errors else WARN), f" in {printable(what)}")
+    parts = [pluralize(errors, "mistake")] if errors else []
+    parts += [pluralize(len(diagnostics) - errors, "warning")] if len(diagnostics) > errors else []
+    page.line((" and ".join(parts), BAD if errors else WARN), f" in {printable(subject)}")

@@ -1,4 +1,4 @@
-"""The steps of a trace, a line each: number, call, and what it assigned, beginning with what the property reads."""
+"""The step listing of a trace: one line per step, with its number, action call and assignments."""
 
 from __future__ import annotations
 
@@ -8,187 +8,184 @@ from dataclasses import dataclass, replace
 from itertools import islice
 
 from quorate.data.trace import Data, Trace
-from quorate_reports.text.console import BAD, NEW, QUIET, TextPage
-from quorate_reports.text.styled import Part
-from quorate_reports.text.values import Change, printable, show, show_brief_call, show_step
-from quorate_reports.text.view import TIME, View
-from quorate_reports.text.wording import count
+from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.values import Change, format_short_call, format_step, format_value, printable
+from quorate_reports.text.view import TIME_VAR, StateView
+from quorate_reports.text.wording import pluralize
 
-NOTHING = ("nothing changes", QUIET)
-NOTHING_SHOWN = ("only hidden variables change", QUIET)
-NUMBER = 6
-"""The columns before a call."""
-WIDEST_CALL = 24
-NARROW_CALL = 12
-GAP = 2
-MOST = 6_000
-"""How many characters the steps may take; of a longer trace the start and the last steps are shown."""
-LONGEST = 400
-"""How much of a single value is shown."""
+NO_CHANGE = ("nothing changes", DIM)
+NO_VISIBLE_CHANGE = ("only hidden variables change", DIM)
+NUMBER_WIDTH = 6
+MAX_CALL_WIDTH = 24
+NARROW_CALL_WIDTH = 12
+COLUMN_GAP = 2
+MAX_TRACE_CHARS = 6_000
+"""A longer listing is abbreviated to the initial state and the last steps."""
+MAX_VALUE_CHARS = 400
 
 
 @dataclass(frozen=True)
 class TraceLine:
-    """A line of a trace: its mark, the call, and what it assigned, each with a style."""
+    """One row of a step listing: the step number or loop symbol, the action call, and the styled assignments."""
 
-    mark: str
+    label: str
     call: str
-    values: tuple[Part, ...]
+    values: tuple[Segment, ...]
 
 
-def write_steps(page: TextPage, trace: Trace, view: View | None = None) -> None:
-    """The start, a line for each step, and where a run goes on for ever.
-
-    With a view everything that it has is shown, else no more than a reader takes in.
-    """
-    start, *steps = list(_rows(trace, view or View.whole(trace)))
-    room = _room([len(row.call) for row in (start, *steps) if row.values], page.width // 3)
+def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
+    """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
+    start, *steps = list(_trace_lines(trace, view or StateView.default(trace)))
+    call_width = _call_column_width([len(row.call) for row in (start, *steps) if row.values], page.width // 3)
     if view is None:
-        start = replace(start, values=tuple(_first(start.values, MOST // 10)))
-    _write(page, start, room)
-    left, first = MOST - _size(page, start, room), len(steps)
-    while first and (view is not None or (left := left - _size(page, steps[first - 1], room)) > 0):
+        start = replace(start, values=tuple(_limit_values(start.values, MAX_TRACE_CHARS // 10)))
+    _write_trace_line(page, start, call_width)
+    budget, first = MAX_TRACE_CHARS - _rendered_length(page, start, call_width), len(steps)
+    while first and (view is not None or (budget := budget - _rendered_length(page, steps[first - 1], call_width)) > 0):
         first -= 1
-    # a line in place of one step would save nothing
+    # Replacing a single step with an ellipsis line would save no space.
     if first > 1:
-        page.line((f"{'…':>4}  ", QUIET), f"{count(first, 'step')} more: quorate show --as list")
+        page.line((f"{'…':>4}  ", DIM), f"{pluralize(first, 'step')} more: quorate show --as list")
         steps = steps[first:]
     for row in steps:
-        _write(page, row, room)
+        _write_trace_line(page, row, call_width)
     if any(step.is_guess for step in trace.steps):
-        page.line(("   ?  nobody reported it, and it may have happened then", QUIET))
+        page.line(("   ?  nobody reported it, and it may have happened then", DIM))
 
 
 def step_to_text(trace: Trace, number: int) -> str:
-    """One of these steps as a line: `5  charge(w2)  charges = 2, busy[w2] = False`."""
-    row = next(islice(_rows(trace, View.whole(trace)), number, None))
-    return f"{number}  {row.call}  {', '.join(map(_text, row.values))}"
+    """Format step `number` of a trace as one line: `5  charge(w2)  charges = 2, busy[w2] = False`."""
+    row = next(islice(_trace_lines(trace, StateView.default(trace)), number, None))
+    return f"{number}  {row.call}  {', '.join(map(_segment_text, row.values))}"
 
 
-def _first(values: Sequence[Part], most: int) -> Iterator[Part]:
-    """As many of the values as fit, and how many more there are."""
-    for number, part in enumerate(values):
-        most -= len(_text(part)) + GAP
-        if most < 0 and number:
-            yield f"and {count(len(values) - number, 'variable')} more", QUIET
+def _limit_values(values: Sequence[Segment], budget: int) -> Iterator[Segment]:
+    """Yield the values that fit in `budget` characters (at least one), then the number omitted."""
+    for index, value in enumerate(values):
+        budget -= len(_segment_text(value)) + COLUMN_GAP
+        if budget < 0 and index:
+            yield f"and {pluralize(len(values) - index, 'variable')} more", DIM
             return
-        yield part
+        yield value
 
 
-def _size(page: TextPage, row: TraceLine, room: int) -> int:
-    written = TextPage.in_memory(page.width)
-    _write(written, row, room)
-    return len(written.text())
+def _rendered_length(page: TextPage, row: TraceLine, call_width: int) -> int:
+    scratch = TextPage.in_memory(page.width)
+    _write_trace_line(scratch, row, call_width)
+    return len(scratch.text())
 
 
-def _room(widths: Sequence[int], most: int) -> int:
-    """How wide the column of calls is; longer ones stand on a line of their own, and are not to be the rule."""
-    fitting = [width for width in widths if width <= min(WIDEST_CALL, most)]
-    few = 2 * len(fitting) < len(widths)
-    return max((width for width in fitting if not few or width <= NARROW_CALL), default=NARROW_CALL)
+def _call_column_width(widths: Sequence[int], max_width: int) -> int:
+    """Choose the width of the call column. Longer calls get their own line; if most do, the column stays narrow."""
+    fitting = [width for width in widths if width <= min(MAX_CALL_WIDTH, max_width)]
+    few_fit = 2 * len(fitting) < len(widths)
+    return max((width for width in fitting if not few_fit or width <= NARROW_CALL_WIDTH), default=NARROW_CALL_WIDTH)
 
 
-def _rows(trace: Trace, view: View) -> Iterator[TraceLine]:
+def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
     first = trace.steps[0]
-    call = "start" if first.action is None else show_brief_call(first.action, first.arguments)
-    yield TraceLine("", call, tuple(_state(trace, view.states[0])))
+    call = "start" if first.action is None else format_short_call(first.action, first.arguments)
+    yield TraceLine("", call, tuple(_format_state(trace, view.states[0])))
     for number, step in enumerate(trace.steps[1:], start=1):
         state = view.states[number]
         if view.full:
-            values = tuple(_state(trace, state))
+            values = tuple(_format_state(trace, state))
         else:
-            found = sorted(view.changes(number), key=lambda change: change.variable not in (TIME, *trace.reads))
+            changes = sorted(
+                view.changes_at(number), key=lambda change: change.variable not in (TIME_VAR, *trace.reads)
+            )
             if step.received is not None:
-                # the call names the message already, so its removal is listed only if there is no other change
-                others = [change for change in found if (change.old, change.new) != (show(step.received), None)]
-                found = others if others or step.title else found
-            always = {name: value for name, value in state.items() if name in view.always}
-            values = tuple(_styled(trace, change.variable, assigned(change)) for change in found)
-            values += tuple(_state(trace, always))
-        mark = f"{number}?" if step.is_guess else str(number)
-        # what a step calls itself says what it does
-        nothing = NOTHING if step.state == trace.steps[number - 1].state else NOTHING_SHOWN
-        yield TraceLine(mark, show_step(step), values or (() if step.title else (nothing,)))
+                # The call already names the received message, so list its removal only if nothing else changed.
+                rest = [change for change in changes if (change.old, change.new) != (format_value(step.received), None)]
+                changes = rest if rest or step.title else changes
+            always = {name: value for name, value in state.items() if name in view.pinned}
+            values = tuple(_dim_if_unread(trace, change.variable, format_assignment(change)) for change in changes)
+            values += tuple(_format_state(trace, always))
+        label = f"{number}?" if step.is_guess else str(number)
+        # A step with a custom title describes its own effect and needs no placeholder.
+        placeholder = NO_CHANGE if step.state == trace.steps[number - 1].state else NO_VISIBLE_CHANGE
+        yield TraceLine(label, format_step(step), values or (() if step.title else (placeholder,)))
     failing = trace.failing()
     if trace.fault is not None and failing is not None and trace.property is None:
-        call = show_step(failing)
-        what = "forbidden" if trace.fault.kind == "forbidden" else "fails"
-        yield TraceLine(str(len(trace.steps)), call, ((f"{what}: {printable(trace.fault.message)}", BAD),))
+        call = format_step(failing)
+        outcome = "forbidden" if trace.fault.kind == "forbidden" else "fails"
+        yield TraceLine(str(len(trace.steps)), call, ((f"{outcome}: {printable(trace.fault.message)}", BAD),))
     if trace.returns():
         assert trace.loop is not None
         last = len(trace.steps) - 1
-        again = (
+        loop_text = (
             f"step {last} again and again" if trace.loop == last - 1 else f"again from step {trace.loop + 1}, for ever"
         )
-        yield TraceLine("↺", again, ())
+        yield TraceLine("↺", loop_text, ())
 
 
-def _state(trace: Trace, state: Mapping[str, Data]) -> Iterator[Part]:
-    """All variables of a state, first those that the property reads."""
+def _format_state(trace: Trace, state: Mapping[str, Data]) -> Iterator[Segment]:
+    """Yield an assignment for every variable, starting with the variables that the property reads."""
     for name in sorted(state, key=lambda name: name not in trace.reads):
-        yield _styled(trace, name, f"{printable(name)} = {_whole(state[name])}")
+        yield _dim_if_unread(trace, name, f"{printable(name)} = {_format_compact_value(state[name])}")
 
 
-def assigned(change: Change) -> str:
-    """A change as an assignment: `charges = 2`, `votes[s1] += s2`."""
+def format_assignment(change: Change) -> str:
+    """Format a change as an assignment: `charges = 2`, `votes[s1] += s2`."""
     if change.new is None:
-        return f"{change.place} -= {_cut(change.old or '')}"
-    return f"{change.place} {'+=' if change.old is None else '='} {_cut(change.new)}"
+        return f"{change.path} -= {_truncate_value(change.old or '')}"
+    return f"{change.path} {'+=' if change.old is None else '='} {_truncate_value(change.new)}"
 
 
-def _whole(data: Data) -> str:
-    """A value of the start; a map with one value for many keys names this once."""
+def _format_compact_value(data: Data) -> str:
+    """Format a value, printing the common value only once for a constant map with three or more keys."""
     match data:
         case {"#map": [[_, first], _, _, *_] as pairs} if all(value == first for _, value in pairs):
-            return _cut(f"{{{', '.join(show(key) for key, _ in pairs)}: {show(first)}}}")
-    return _cut(show(data))
+            return _truncate_value(f"{{{', '.join(format_value(key) for key, _ in pairs)}: {format_value(first)}}}")
+    return _truncate_value(format_value(data))
 
 
-def _cut(text: str) -> str:
-    return text if len(text) <= LONGEST else f"{text[:LONGEST]}…"
+def _truncate_value(text: str) -> str:
+    return text if len(text) <= MAX_VALUE_CHARS else f"{text[:MAX_VALUE_CHARS]}…"
 
 
-def _styled(trace: Trace, variable: str, text: str) -> Part:
-    """What the property does not read steps back."""
-    return text if variable in trace.reads or not trace.reads else (text, QUIET)
+def _dim_if_unread(trace: Trace, variable: str, text: str) -> Segment:
+    """Dim `text` if the property reads other variables but not `variable`."""
+    return text if variable in trace.reads or not trace.reads else (text, DIM)
 
 
-def _text(part: Part) -> str:
-    return part if isinstance(part, str) else part[0]
+def _segment_text(segment: Segment) -> str:
+    return segment if isinstance(segment, str) else segment[0]
 
 
-def _write(page: TextPage, row: TraceLine, room: int) -> None:
-    sign = "?" if row.mark.endswith("?") else " "
-    mark: Part = (f"{row.mark.removesuffix('?'):>4}{sign} ", QUIET)
+def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
+    guess_mark = "?" if row.label.endswith("?") else " "
+    label: Segment = (f"{row.label.removesuffix('?'):>4}{guess_mark} ", DIM)
     if not row.values:
-        page.line(mark, (row.call, NEW), hang=NUMBER)
+        page.line(label, (row.call, BOLD), hang=NUMBER_WIDTH)
         return
-    indent = NUMBER + room + GAP
-    lines = list(_filled(row.values, page.width - indent))
-    if len(row.call) > room:
-        page.line(mark, (row.call, NEW), hang=NUMBER + 4)
+    indent = NUMBER_WIDTH + call_width + COLUMN_GAP
+    lines = list(_wrap_values(row.values, page.width - indent))
+    if len(row.call) > call_width:
+        page.line(label, (row.call, BOLD), hang=NUMBER_WIDTH + 4)
     else:
-        page.line(mark, (f"{row.call:<{room}}  ", NEW), *lines.pop(0), wraps=False)
+        page.line(label, (f"{row.call:<{call_width}}  ", BOLD), *lines.pop(0), wraps=False)
     for line in lines:
         page.line(*line, indent=indent, wraps=False)
 
 
-def _filled(values: Sequence[Part], width: int) -> Iterator[list[Part]]:
-    """The values, with commas between them, as lines: one breaks inside a value only if that is wider than a line."""
-    line: list[Part] = []
+def _wrap_values(values: Sequence[Segment], width: int) -> Iterator[list[Segment]]:
+    """Wrap comma-separated values into lines, splitting a value only if it is wider than a line."""
+    line: list[Segment] = []
     used = 0
-    for number, part in enumerate(values):
-        text, style = (part, "") if isinstance(part, str) else part
-        text += "," if number < len(values) - 1 else ""
+    for index, value in enumerate(values):
+        text, style = (value, "") if isinstance(value, str) else value
+        text += "," if index < len(values) - 1 else ""
         if line and used + 1 + len(text) > width:
             yield line
             line, used = [], 0
         if line:
             line.append(" ")
             used += 1
-        *whole, last = textwrap.wrap(text, width, subsequent_indent="  ", break_on_hyphens=False) or [""]
-        for piece in whole:
-            yield [*line, (piece, style)]
+        *full_lines, last = textwrap.wrap(text, width, subsequent_indent="  ", break_on_hyphens=False) or [""]
+        for chunk in full_lines:
+            yield [*line, (chunk, style)]
             line, used = [], 0
         line.append((last, style))
         used += len(last)

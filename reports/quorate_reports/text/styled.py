@@ -1,4 +1,4 @@
-"""Text whose characters have styles, and that wraps between words."""
+"""Text with per-character styles, and word wrapping that preserves them."""
 
 from __future__ import annotations
 
@@ -7,93 +7,89 @@ from collections.abc import Iterator
 from itertools import groupby, pairwise
 from typing import NamedTuple, TypeAlias
 
-from quorate_reports.text.columns import columns_of
+from quorate_reports.text.columns import text_width
 
-Part: TypeAlias = str | tuple[str, str]
-"""A piece of text, or one with a style of `quorate_reports.text.console`."""
-WORD = re.compile(r"\s*\S+\s*")
-UNSEEN = dict.fromkeys(map(ord, "\a\b\v\f\r"))
-"""Characters that would move the cursor of a terminal."""
-TAB = 8
+Segment: TypeAlias = str | tuple[str, str]
+"""A plain string, or a (text, style) pair with a style from `quorate_reports.text.console`."""
+WORD_PATTERN = re.compile(r"\s*\S+\s*")
+DELETE_CONTROL_CHARS = dict.fromkeys(map(ord, "\a\b\v\f\r"))
+"""A `str.translate` table that removes characters that would move the cursor or ring the bell."""
+TAB_SIZE = 8
 
 
 class StyledText(NamedTuple):
-    """Characters, and the style of each; the empty one is that of plain text."""
+    """A string with one style per character. The empty style means unstyled."""
 
     plain: str = ""
     styles: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, *parts: Part) -> StyledText:
-        """The text of some parts."""
-        pieces = [(part, "") if isinstance(part, str) else part for part in parts]
-        shown = [(text.translate(UNSEEN), style) for text, style in pieces]
-        return cls("".join(text for text, _ in shown), tuple(style for text, style in shown for _ in text))
+    def of(cls, *segments: Segment) -> StyledText:
+        """Concatenate segments, dropping control characters that would move the cursor."""
+        pairs = [(segment, "") if isinstance(segment, str) else segment for segment in segments]
+        cleaned = [(text.translate(DELETE_CONTROL_CHARS), style) for text, style in pairs]
+        return cls("".join(text for text, _ in cleaned), tuple(style for text, style in cleaned for _ in text))
 
     @property
     def width(self) -> int:
-        """The columns that it takes on a terminal."""
-        return columns_of(self.plain)
+        """The display width in terminal columns."""
+        return text_width(self.plain)
 
-    def pieces(self) -> Iterator[tuple[str, str]]:
-        """Stretches of one style, each with that style."""
-        at = 0
-        for style, same in groupby(self.styles):
-            end = at + len(list(same))
-            yield self.plain[at:end], style
-            at = end
+    def segments(self) -> Iterator[tuple[str, str]]:
+        """Yield (text, style) for each maximal run of characters with the same style."""
+        start = 0
+        for style, run in groupby(self.styles):
+            end = start + len(list(run))
+            yield self.plain[start:end], style
+            start = end
 
-    def part(self, begin: int, end: int | None = None) -> StyledText:
-        """The characters from `begin` up to `end`."""
-        return StyledText(self.plain[begin:end], self.styles[begin:end])
+    def substring(self, start: int, end: int | None = None) -> StyledText:
+        return StyledText(self.plain[start:end], self.styles[start:end])
 
-    def joined(self, other: StyledText) -> StyledText:
-        """This text, and another behind it."""
+    def concat(self, other: StyledText) -> StyledText:
         return StyledText(self.plain + other.plain, self.styles + other.styles)
 
-    def stripped(self) -> StyledText:
-        """Without white space at its end."""
-        return self.part(0, len(self.plain.rstrip()))
+    def rstrip(self) -> StyledText:
+        return self.substring(0, len(self.plain.rstrip()))
 
-    def without_tabs(self) -> StyledText:
-        """With spaces in the place of tabs."""
+    def expand_tabs(self) -> StyledText:
         if "\t" not in self.plain:
             return self
         column, text, styles = 0, "", list[str]()
         for character, style in zip(self.plain, self.styles, strict=True):
-            shown = " " * (TAB - column % TAB) if character == "\t" else character
-            column = 0 if character == "\n" else column + columns_of(shown)
-            text += shown
-            styles += [style] * len(shown)
+            expanded = " " * (TAB_SIZE - column % TAB_SIZE) if character == "\t" else character
+            column = 0 if character == "\n" else column + text_width(expanded)
+            text += expanded
+            styles += [style] * len(expanded)
         return StyledText(text, tuple(styles))
 
-    def wrapped(self, width: int) -> Iterator[StyledText]:
-        """Lines of at most `width` columns, broken between words, and in words that are longer than a line."""
-        at = 0
+    def wrap(self, width: int) -> Iterator[StyledText]:
+        """Yield lines of at most `width` columns, splitting a word only if it is longer than a line."""
+        offset = 0
         for line in self.plain.split("\n"):
-            breaks = [0, *_breaks(line, width), len(line)]
-            for begin, end in pairwise(breaks):
-                yield self.part(at + begin, at + end)
-            at += len(line) + 1
+            breaks = [0, *_break_offsets(line, width), len(line)]
+            for start, end in pairwise(breaks):
+                yield self.substring(offset + start, offset + end)
+            offset += len(line) + 1
 
 
-def _breaks(line: str, width: int) -> Iterator[int]:
-    """Where a line is to be broken."""
+def _break_offsets(line: str, width: int) -> Iterator[int]:
+    """Yield the offsets at which `line` must be broken to fit `width` columns."""
     column = 0
-    for word in WORD.finditer(line):
-        start, room = word.start(), width - column
-        needed = columns_of(word[0].rstrip())
-        if needed <= room:
-            column += columns_of(word[0])
+    for word in WORD_PATTERN.finditer(line):
+        start, available = word.start(), width - column
+        needed = text_width(word[0].rstrip())
+        if needed <= available:
+            column += text_width(word[0])
         elif needed <= width:
             if start:
                 yield start
-            column = columns_of(word[0])
+            column = text_width(word[0])
         else:
             from rich.cells import chop_cells
 
-            for piece in chop_cells(word[0], width):
+            for chunk in chop_cells(word[0], width):
                 if start:
                     yield start
-                start += len(piece)
-                column = columns_of(piece)
+                start += len(chunk)
+                column = text_width(chunk)

@@ -1,4 +1,4 @@
-"""A trace as text: what it shows, its steps a line each, and why the last of them is a failure."""
+"""The text report of a trace: its headline, its steps, and the explanation of the violation."""
 
 from __future__ import annotations
 
@@ -7,117 +7,115 @@ from collections.abc import Callable, Mapping, Sequence
 
 from quorate.data.errors import Span
 from quorate.data.trace import Data, Trace
-from quorate_reports.text.console import BAD, GOOD, NEW, QUIET, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
 from quorate_reports.text.steps import write_steps
-from quorate_reports.text.styled import Part
-from quorate_reports.text.values import Change, printable, show_parameters
-from quorate_reports.text.view import View
-from quorate_reports.text.wording import GOOD_KINDS, MARKS, claim, has_false_condition, setting
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.values import Change, format_parameters, printable
+from quorate_reports.text.view import StateView
+from quorate_reports.text.wording import VERDICT_MARKS, WITNESS_KINDS, format_setup, has_false_condition, trace_headline
 
-DETAIL = 6
-FALSE = "false: "
-MOST = 1_200
-"""How much is said of why a property is false."""
+DETAIL_INDENT = 6
+FALSE_PREFIX = "false: "
+MAX_EXPLANATION_CHARS = 1_200
 
 
 def trace_to_text(trace: Trace, *, width: int = 80) -> str:
-    """What a trace shows, and the trace, as plain text of a given width."""
+    """Render a trace and its headline as plain text wrapped to `width` columns."""
     page = TextPage.in_memory(width)
-    write_claim(page, trace)
-    write_failure(page, trace)
+    write_trace_headline(page, trace)
+    write_violation(page, trace)
     return page.text()
 
 
-def write_claim(page: TextPage, trace: Trace) -> None:
-    """What a trace shows, as a line."""
-    style = GOOD if trace.kind in GOOD_KINDS else BAD
-    page.line((f"{MARKS[style]} {claim(trace)}", style), hang=2)
+def write_trace_headline(page: TextPage, trace: Trace) -> None:
+    style = GOOD if trace.kind in WITNESS_KINDS else BAD
+    page.line((f"{VERDICT_MARKS[style]} {trace_headline(trace)}", style), hang=2)
 
 
-def write_failure(page: TextPage, trace: Trace, view: View | None = None, *, failing: str | None = None) -> None:
-    """What the property says, at which parameters, and the trace. `failing` is the kind of nodes that may crash."""
-    _write_setting(page, trace, failing)
+def write_violation(page: TextPage, trace: Trace, view: StateView | None = None, *, failing: str | None = None) -> None:
+    """Write the property's docstring, the parameters and the trace. `failing` is the node type that may crash."""
+    _write_doc_and_parameters(page, trace, failing)
     page.blank()
     write_trace(page, trace, view)
 
 
-def _write_setting(page: TextPage, trace: Trace, failing: str | None = None) -> None:
+def _write_doc_and_parameters(page: TextPage, trace: Trace, failing: str | None = None) -> None:
     doc = " ".join(trace.doc.partition("\n\n")[0].split())
-    for text in (doc, setting(trace.parameters, failing) if trace.parameters else ""):
+    for text in (doc, format_setup(trace.parameters, failing) if trace.parameters else ""):
         if text:
             page.line(printable(text), indent=2, hang=0)
 
 
-def write_trace(page: TextPage, trace: Trace, view: View | None = None) -> None:
-    """The steps of a trace, with a view of it that much of its states, and why the last of them is a failure."""
+def write_trace(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
+    """Write the steps of a trace, restricted to `view` if given, and the explanation of the violation."""
     write_steps(page, trace, view)
-    write_reasons(page, trace)
+    write_explanation(page, trace)
 
 
-def write_reasons(page: TextPage, trace: Trace) -> None:
-    """Where a step fails, or what is false at the end."""
+def write_explanation(page: TextPage, trace: Trace) -> None:
+    """Write the source location of a failed step, or the conditions that are false in the final state."""
     if trace.fault is not None:
         page.blank()
-        write_place(page, trace.fault.span, indent=DETAIL)
-        write_values(page, trace.fault.values)
+        write_source_excerpt(page, trace.fault.span, indent=DETAIL_INDENT)
+        write_fault_values(page, trace.fault.values)
         return
     if trace.reasons:
         page.blank()
-    left, lead = MOST, FALSE if has_false_condition(trace) else ""
-    hang = " " * (len(lead) or 2)
+    budget, prefix = MAX_EXPLANATION_CHARS, FALSE_PREFIX if has_false_condition(trace) else ""
+    hang = " " * (len(prefix) or 2)
     for reason in trace.reasons:
         text = printable(reason)
-        shown = text if len(text) <= left else f"{text[:left]}…"
+        shown = text if len(text) <= budget else f"{text[:budget]}…"
         for line in textwrap.wrap(shown, max(20, page.width - 2 - len(hang)), break_on_hyphens=False):
-            page.line((lead, QUIET), line, indent=2, wraps=False)
-            lead = hang
-        left -= len(text)
-        if left <= 0:
+            page.line((prefix, DIM), line, indent=2, wraps=False)
+            prefix = hang
+        budget -= len(text)
+        if budget <= 0:
             return
 
 
-def write_subject(page: TextPage, model: str, parameters: Mapping[str, Data], unbounded: Sequence[str] = ()) -> None:
-    """What a report is about: the model with its parameters, those that are `unbounded` without a value."""
+def write_model_line(page: TextPage, model: str, parameters: Mapping[str, Data], unbounded: Sequence[str] = ()) -> None:
+    """Write the model's name and parameters. Parameters in `unbounded` are shown as `any NAME`."""
     bounded = {name: value for name, value in parameters.items() if name not in unbounded}
-    parts = [show_parameters(bounded), *(f"any {printable(name)}" for name in unbounded)]
+    parts = [format_parameters(bounded), *(f"any {printable(name)}" for name in unbounded)]
     text = ", ".join(part for part in parts if part)
-    page.line((printable(model), NEW), f"  {text}" if text else "")
+    page.line((printable(model), BOLD), f"  {text}" if text else "")
 
 
-def write_trace_report(page: TextPage, trace: Trace, view: View | None = None) -> None:
-    """A trace as a report of its own, with the command that finds it."""
-    write_report(page, trace, lambda: write_trace(page, trace, view))
+def write_trace_report(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
+    """Write a standalone report of a trace as a step listing, with the command that reproduces it."""
+    write_framed_trace(page, trace, lambda: write_trace(page, trace, view))
 
 
-def write_report(page: TextPage, trace: Trace, write: Callable[[], None]) -> None:
-    """A report of its own on a trace, whose steps `write` shows."""
-    write_claim(page, trace)
-    _write_setting(page, trace)
+def write_framed_trace(page: TextPage, trace: Trace, write_body: Callable[[], None]) -> None:
+    """Write a trace's headline and parameters, call `write_body` for its steps, then add the reproduce command."""
+    write_trace_headline(page, trace)
+    _write_doc_and_parameters(page, trace)
     page.blank()
-    write()
+    write_body()
     if trace.reproduce:
         page.blank()
         page.verbatim(f"reproduce: {printable(trace.reproduce)}")
 
 
-def change_parts(change: Change) -> list[Part]:
-    """A change as styled text: the old value in grey, the new one bold."""
+def change_segments(change: Change) -> list[Segment]:
+    """Format a change as styled segments, with the old value dim and the new value bold."""
     if change.old is not None and change.new is not None:
-        return [f"{change.place}: ", (change.old, QUIET), " → ", (change.new, NEW)]
+        return [f"{change.path}: ", (change.old, DIM), " → ", (change.new, BOLD)]
     if change.new is not None:
-        return [f"{change.place}: ", (f"+ {change.new}", NEW)]
-    return [f"{change.place}: ", (f"- {change.old}", QUIET)]
+        return [f"{change.path}: ", (f"+ {change.new}", BOLD)]
+    return [f"{change.path}: ", (f"- {change.old}", DIM)]
 
 
-def write_place(page: TextPage, span: Span | None, *, indent: int) -> None:
-    """Where something stands in the text of a model, if that is known: the place, and the line with a mark."""
+def write_source_excerpt(page: TextPage, span: Span | None, *, indent: int) -> None:
+    """Write the location of `span` and its underlined source line. Write nothing if `span` is None."""
     if span is not None:
-        page.verbatim(span.place(), indent=indent, style=QUIET)
+        page.verbatim(span.place(), indent=indent, style=DIM)
         for line in span.excerpt():
             page.verbatim(line, indent=indent + 2)
 
 
-def write_values(page: TextPage, values: tuple[tuple[str, str], ...]) -> None:
-    """What was read where a step failed: sources and their values."""
+def write_fault_values(page: TextPage, values: tuple[tuple[str, str], ...]) -> None:
+    """Write the expressions that a failed step read, each with its value."""
     for source, value in values:
-        page.line((f"{printable(source)} = ", QUIET), printable(value), indent=DETAIL)
+        page.line((f"{printable(source)} = ", DIM), printable(value), indent=DETAIL_INDENT)

@@ -1,4 +1,4 @@
-"""Values of a trace as readable text, and what changed between two of them."""
+"""Formatting of trace values, and structural diffs between states."""
 
 from __future__ import annotations
 
@@ -10,168 +10,165 @@ from quorate.data.trace import Data, StepData
 
 
 def printable(text: str) -> str:
-    """The text with everything that could not be seen, or could steer a terminal, written as an escape."""
+    """Return `text` with invisible and terminal control characters replaced by backslash escapes."""
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in text)
 
 
-def show(data: Data) -> str:
-    """A value in data form (see `quorate.data.trace`) as one line of text: `{s1: LEADER}`, `Vote(src=s1, term=1)`."""
+def format_value(data: Data) -> str:
+    """Format a value in data form (see `quorate.data.trace`) on one line: `{s1: LEADER}`, `Vote(src=s1, term=1)`."""
     match data:
         case list():
-            return f"[{_joined(data)}]"
+            return f"[{_format_items(data)}]"
         case {"#set": list(items), **rest} if not rest:
-            return f"{{{_joined(items)}}}"
+            return f"{{{_format_items(items)}}}"
         case {"#bag": list(items), **rest} if not rest:
-            return f"[{_joined(items)}]"
+            return f"[{_format_items(items)}]"
         case {"#map": list(pairs), **rest} if not rest:
-            return "{" + ", ".join(f"{show(key)}: {show(value)}" for key, value in pairs) + "}"
+            return "{" + ", ".join(f"{format_value(key)}: {format_value(value)}" for key, value in pairs) + "}"
         case {"tag": str(tag), "value": dict(fields), **rest} if not rest:
-            return printable(tag) + _record(fields)
+            return printable(tag) + _format_fields(fields)
         case {"src": str(src), "dst": str(dst), **rest} if not rest:
-            # a link of a network that keeps the order
+            # A channel of a FIFO network.
             return f"{printable(src)}→{printable(dst)}"
         case dict():
-            return _record(data)
+            return _format_fields(data)
         case _:
             return printable(str(data))
 
 
-def show_call(name: str, arguments: Mapping[str, Data]) -> str:
-    """An action with its arguments: `time_out(i=s1)`."""
-    return printable(name) + _record(arguments)
+def format_call(name: str, arguments: Mapping[str, Data]) -> str:
+    """Format an action call with named arguments: `time_out(i=s1)`."""
+    return printable(name) + _format_fields(arguments)
 
 
-def show_brief_call(name: str, arguments: Mapping[str, Data]) -> str:
-    """An action as one would say it: `take(w1)`; several arguments keep their names."""
+def format_short_call(name: str, arguments: Mapping[str, Data]) -> str:
+    """Format an action call, omitting the argument name if there is only one argument: `take(w1)`."""
     if len(arguments) == 1:
-        return f"{printable(name)}({show(*arguments.values())})"
-    return show_call(name, arguments)
+        return f"{printable(name)}({format_value(*arguments.values())})"
+    return format_call(name, arguments)
 
 
-def show_step(step: StepData) -> str:
-    """A step as it calls itself, with who takes it, or else by its action."""
+def format_step(step: StepData) -> str:
+    """Format a step as its node and custom title or, if it has no title, as its action call."""
     if step.title:
         return f"{printable(step.node)}: {printable(step.title)}" if step.node else printable(step.title)
-    return show_brief_call(step.action or "?", step.arguments)
+    return format_short_call(step.action or "?", step.arguments)
 
 
-def show_parameters(parameters: Mapping[str, Data]) -> str:
-    """Parameter values as one line: `servers=3, max_term=2`."""
-    return ", ".join(f"{printable(name)}={show(value)}" for name, value in parameters.items())
+def format_parameters(parameters: Mapping[str, Data]) -> str:
+    """Format parameter values on one line: `servers=3, max_term=2`."""
+    return ", ".join(f"{printable(name)}={format_value(value)}" for name, value in parameters.items())
 
 
-def _joined(items: list[Data]) -> str:
-    return ", ".join(show(item) for item in items)
+def _format_items(items: list[Data]) -> str:
+    return ", ".join(format_value(item) for item in items)
 
 
-def _record(fields: Mapping[str, Data]) -> str:
-    return "(" + ", ".join(f"{printable(name)}={show(value)}" for name, value in fields.items()) + ")"
+def _format_fields(fields: Mapping[str, Data]) -> str:
+    return "(" + ", ".join(f"{printable(name)}={format_value(value)}" for name, value in fields.items()) + ")"
 
 
-Labelled: TypeAlias = tuple[str, str]
-"""What stands before a value, such as `votes:`, and the value; either may be empty."""
+LabeledValue: TypeAlias = tuple[str, str]
+"""A label, such as `votes:`, and a formatted value. Either may be empty."""
 
 
-def in_full(name: str, data: Data, width: int) -> list[Labelled]:
-    """A variable and its value as lines: one if that fits the width, else an indented line for each element."""
-    label, text = f"{printable(name)}:", show(data)
+def variable_rows(name: str, data: Data, width: int) -> list[LabeledValue]:
+    """Format a variable as one (label, value) row if it fits `width`, else as one indented row per element."""
+    label, text = f"{printable(name)}:", format_value(data)
     if len(label) + 1 + len(text) <= width:
         return [(label, text)]
     match data:
         case {"#map": [[_, first], *others]} if others and all(value == first for _, value in others):
-            return [(label, f"{show(first)} for each of {len(others) + 1} keys")]
+            return [(label, f"{format_value(first)} for each of {len(others) + 1} keys")]
         case {"#map": list(pairs)}:
-            return [(label, ""), *((f"  {show(key)}:", show(value)) for key, value in pairs)]
+            return [(label, ""), *((f"  {format_value(key)}:", format_value(value)) for key, value in pairs)]
         case {"#set": list(items)} | {"#bag": list(items)} | list(items):
-            return [(label, ""), *(("", f"  {show(item)}") for item in items)]
+            return [(label, ""), *(("", f"  {format_value(item)}") for item in items)]
         case _:
             return [(label, text)]
 
 
-def in_lines(name: str, data: Data, width: int) -> list[str]:
-    """The same as text."""
-    return [" ".join(filter(None, line)) for line in in_full(name, data, width)]
+def variable_lines(name: str, data: Data, width: int) -> list[str]:
+    """Format a variable like `variable_rows`, with each row joined into a string."""
+    return [" ".join(filter(None, row)) for row in variable_rows(name, data, width)]
 
 
 @dataclass(frozen=True)
 class Change:
-    """One difference between two states, at a place such as `role[s1]`.
+    """One difference between two states, at a path such as `role[s1]`.
 
-    With both texts the value there changed; with only `new` that element was added, with only `old` removed.
+    `old` is None for an added element and `new` is None for a removed one. Otherwise the value was replaced.
     """
 
     variable: str
-    place: str
+    path: str
     old: str | None
     new: str | None
 
-    def text(self) -> str:
-        """`role[s1]: FOLLOWER → CANDIDATE`, `votes[s1]: + s2`, `network: - Vote(…)`."""
+    def describe(self) -> str:
+        """Format the change as `role[s1]: FOLLOWER → CANDIDATE`, `votes[s1]: + s2` or `network: - Vote(…)`."""
         if self.old is not None and self.new is not None:
-            return f"{self.place}: {self.old} → {self.new}"
-        return f"{self.place}: + {self.new}" if self.old is None else f"{self.place}: - {self.old}"
+            return f"{self.path}: {self.old} → {self.new}"
+        return f"{self.path}: + {self.new}" if self.old is None else f"{self.path}: - {self.old}"
 
 
-def changes(old: Mapping[str, Data], new: Mapping[str, Data]) -> tuple[Change, ...]:
-    """What differs between two states, in the order of their variables, as deep inside the values as it can be told."""
-    found: list[Change] = []
+def diff_states(old: Mapping[str, Data], new: Mapping[str, Data]) -> tuple[Change, ...]:
+    """Return the differences between two states in variable order, each at the deepest possible path."""
+    changes: list[Change] = []
     for name in dict.fromkeys([*old, *new]):
-        place = printable(name)
+        path = printable(name)
         if name not in old or name not in new:
-            found += _one_sided(name, place, old, new, name)
+            changes += _added_or_removed(name, path, old, new, name)
         else:
-            found += _between(name, place, old[name], new[name])
-    return tuple(found)
+            changes += _diff_values(name, path, old[name], new[name])
+    return tuple(changes)
 
 
-def _between(variable: str, place: str, old: Data, new: Data) -> Iterator[Change]:
-    """The changes from one value to another at a place."""
+def _diff_values(variable: str, path: str, old: Data, new: Data) -> Iterator[Change]:
     if old == new:
         return
     match old, new:
         case ({"#set": list(before)}, {"#set": list(after)}) | ({"#bag": list(before)}, {"#bag": list(after)}):
-            yield from (Change(variable, place, show(item), None) for item in without(before, after))
-            yield from (Change(variable, place, None, show(item)) for item in without(after, before))
+            yield from (Change(variable, path, format_value(item), None) for item in multiset_difference(before, after))
+            yield from (Change(variable, path, None, format_value(item)) for item in multiset_difference(after, before))
         case {"#map": list(before)}, {"#map": list(after)}:
-            left = {show(key): value for key, value in before}
-            right = {show(key): value for key, value in after}
-            yield from _entries(variable, place, left, right, "[{}]")
-        case {"tag": str(tag), "value": dict(before)}, {"tag": str(other), "value": dict(after)} if tag == other:
-            yield from _entries(variable, place, before, after, ".{}")
+            old_map = {format_value(key): value for key, value in before}
+            new_map = {format_value(key): value for key, value in after}
+            yield from _diff_entries(variable, path, old_map, new_map, "[{}]")
+        case {"tag": str(tag), "value": dict(before)}, {"tag": str(new_tag), "value": dict(after)} if tag == new_tag:
+            yield from _diff_entries(variable, path, before, after, ".{}")
         case dict(), dict() if old.keys() == new.keys() and not any(key.startswith("#") or key == "tag" for key in old):
-            yield from _entries(variable, place, old, new, ".{}")
+            yield from _diff_entries(variable, path, old, new, ".{}")
         case list(), list() if len(old) == len(new):
-            yield from _entries(variable, place, dict(enumerate(old)), dict(enumerate(new)), "[{}]")
+            yield from _diff_entries(variable, path, dict(enumerate(old)), dict(enumerate(new)), "[{}]")
         case list(), list() if old and new[: len(old)] == old:
-            yield from (Change(variable, place, None, show(item)) for item in new[len(old) :])
+            yield from (Change(variable, path, None, format_value(item)) for item in new[len(old) :])
         case _:
-            yield Change(variable, place, show(old), show(new))
+            yield Change(variable, path, format_value(old), format_value(new))
 
 
-def _entries(
-    variable: str, place: str, old: Mapping[Data, Data], new: Mapping[Data, Data], form: str
+def _diff_entries(
+    variable: str, path: str, old: Mapping[Data, Data], new: Mapping[Data, Data], key_format: str
 ) -> Iterator[Change]:
     for key in dict.fromkeys([*old, *new]):
-        below = place + form.format(printable(str(key)))
+        entry_path = path + key_format.format(printable(str(key)))
         if key in old and key in new:
-            yield from _between(variable, below, old[key], new[key])
+            yield from _diff_values(variable, entry_path, old[key], new[key])
         else:
-            yield from _one_sided(variable, below, old, new, key)
+            yield from _added_or_removed(variable, entry_path, old, new, key)
 
 
-def _one_sided(
-    variable: str, place: str, old: Mapping[Data, Data], new: Mapping[Data, Data], key: Data
+def _added_or_removed(
+    variable: str, path: str, old: Mapping[Data, Data], new: Mapping[Data, Data], k: Data
 ) -> list[Change]:
-    """An entry that only one of the two has."""
     return [
-        Change(variable, place, show(old[key]) if key in old else None, show(new[key]) if key in new else None),
+        Change(variable, path, format_value(old[k]) if k in old else None, format_value(new[k]) if k in new else None),
     ]
 
 
-def without(items: list[Data], others: list[Data]) -> list[Data]:
-    """The items that are left once the others are taken away, each as often as it occurs."""
-    left = list(items)
-    for item in others:
-        if item in left:
-            left.remove(item)
-    return left
+def multiset_difference(items: list[Data], removed: list[Data]) -> list[Data]:
+    remaining = list(items)
+    for item in removed:
+        if item in remaining:
+            remaining.remove(item)
+    return remaining

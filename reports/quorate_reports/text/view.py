@@ -1,4 +1,4 @@
-"""The states of a trace as they are to be shown: all or some variables, and what was asked for beside them."""
+"""The displayed projection of a trace's states: selected variables and user-supplied expressions."""
 
 from __future__ import annotations
 
@@ -7,48 +7,45 @@ from dataclasses import dataclass, replace
 from itertools import accumulate
 
 from quorate.data.trace import Data, Trace
-from quorate_reports.text.values import Change, changes
+from quorate_reports.text.values import Change, diff_states
 
-TIME = "time"
-"""What the number of ticks is called."""
+TIME_VAR = "time"
+"""The name of the pseudo-variable that counts clock ticks."""
 
 
 @dataclass(frozen=True)
-class View:
-    """The states of a trace as they are to be shown, one for each step.
+class StateView:
+    """The states of a trace as they are displayed, one per step.
 
-    `full` shows all of a state at every step, and not only what changed. Values in `always` are shown at every step:
-    those of expressions. `clock` has the time in each state, if the trace has any; it says what every timer does.
+    If `full` is set, every step shows the complete state instead of its changes. `pinned` names the expressions that
+    are shown at every step. `clock` is the time in each state, if any passes; it replaces the timers' countdowns.
     """
 
     states: tuple[Mapping[str, Data], ...]
     full: bool = False
-    always: frozenset[str] = frozenset()
+    pinned: frozenset[str] = frozenset()
     clock: tuple[int, ...] = ()
 
     @classmethod
-    def whole(cls, trace: Trace) -> View:
-        """A view of all there is."""
-        return cls(tuple(map(trace.shown, range(len(trace.steps)))), clock=clock_of(trace))
+    def default(cls, trace: Trace) -> StateView:
+        """Return the view of all displayable variables of a trace."""
+        return cls(tuple(map(trace.shown, range(len(trace.steps)))), clock=elapsed_ticks(trace))
 
-    def changes(self, number: int) -> tuple[Change, ...]:
-        """What the step to a state changes, of what is shown and not there always.
-
-        Where time passes that is the time, and which timers are due.
-        """
-        found = changes(self.states[number - 1], self.states[number])
+    def changes_at(self, number: int) -> tuple[Change, ...]:
+        """Return the unpinned changes of step `number` or, for a clock tick, the new time and the expired timers."""
+        changes = diff_states(self.states[number - 1], self.states[number])
         if self.clock and self.clock[number] > self.clock[number - 1]:
             before, now = map(str, self.clock[number - 1 : number + 1])
-            return (Change(TIME, TIME, before, now), *(change for change in found if change.new == "0"))
-        return tuple(change for change in found if change.variable not in self.always)
+            return (Change(TIME_VAR, TIME_VAR, before, now), *(change for change in changes if change.new == "0"))
+        return tuple(change for change in changes if change.variable not in self.pinned)
 
-    def of(self, trace: Trace) -> Trace:
-        """The trace with these states."""
+    def apply_to(self, trace: Trace) -> Trace:
+        """Return a copy of `trace` whose states are replaced by the states of this view."""
         steps = zip(trace.steps, self.states, strict=True)
         return replace(trace, steps=tuple(replace(step, state=state) for step, state in steps))
 
 
-def clock_of(trace: Trace) -> tuple[int, ...]:
-    """How many ticks have passed in each state of a trace; nothing if none does, or a variable is called so."""
+def elapsed_ticks(trace: Trace) -> tuple[int, ...]:
+    """Return the tick count in each state, or () if no time passes or the model has a variable named `time`."""
     ticks = [int(step.is_tick) for step in trace.steps]
-    return tuple(accumulate(ticks)) if any(ticks) and TIME not in trace.steps[0].state else ()
+    return tuple(accumulate(ticks)) if any(ticks) and TIME_VAR not in trace.steps[0].state else ()

@@ -1,5 +1,5 @@
-"""A limit on time or states holds for every question, also before there is anything to search: here there are 10**12
-ways to begin. Native Python once made all initial states first, whatever the question and its limits were."""
+"""Time and state limits apply to every analysis, even while it enumerates 10**12 initial states. Regression: all
+initial states were first computed in Python, regardless of the limits."""
 
 import pytest
 
@@ -47,7 +47,7 @@ QUESTIONS = {
 
 
 def ended(question):
-    """How the answer to a question ends; what has found nothing has no code."""
+    """Run an analysis and return its exit code. For a result without one, derive the code from its findings."""
     try:
         answer = question()
     except QuorateError as refused:
@@ -57,6 +57,6 @@ def ended(question):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("question", QUESTIONS)
-def test_a_limit_holds_from_the_beginning(question):
-    # what z3 can prove needs no initial state
+def test_limits_apply_while_enumerating_initial_states(question):
+    # HOLDS is allowed because z3 can prove the invariant without enumerating initial states.
     assert ended(QUESTIONS[question]) in (Exit.INCONCLUSIVE, Exit.USAGE, Exit.HOLDS)

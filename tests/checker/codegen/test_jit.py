@@ -1,4 +1,4 @@
-"""Machine code from LLVM modules: structured building, the object cache in health and in sickness, threads."""
+"""The LLVM JIT: the structured IR builder, the object cache and its failure modes, and thread safety."""
 
 import ctypes
 import gc
@@ -12,7 +12,7 @@ import pytest
 
 from quorate.codegen.llvm import backend
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.jit import NO_OPTIMIZE, Compiled, compile_module, load_cached
+from quorate.codegen.llvm.jit import NO_OPTIMIZE, CompiledModule, compile_module, load_cached
 from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Module, boolean, i64
 from quorate.data.errors import InternalError
 
@@ -20,12 +20,12 @@ I = ctypes.c_int64  # noqa: E741
 
 
 def sum_below(extra: int = 0) -> Module:
-    """`f(n)` is extra plus the sum of the even numbers below n, but -1 as soon as 100 is met."""
+    """Build `f(n)`, which returns `extra` plus the sum of the even numbers below n, or -1 if n exceeds 100."""
     module = Module()
     b, (n,) = begin_function(module, "f", I64, n=I64)
     total = b.variable(I64, i64(extra))
     with b.for_range(0, n) as i, b.region("odd") as next_one:
-        b.if_leave(b.trunc(i, I1), next_one)
+        b.branch_if(b.trunc(i, I1), next_one)
         with b.if_(b.icmp_signed("==", i, i64(100))):
             b.ret(i64(-1))
         total.add(i)
@@ -38,7 +38,7 @@ def optimizer_on(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv(NO_OPTIMIZE, raising=False)
 
 
-def call(compiled: Compiled, argument: int) -> int:
+def call(compiled: CompiledModule, argument: int) -> int:
     return compiled.function("f", I, [I])(argument)
 
 
@@ -47,13 +47,13 @@ def test_loops_regions_and_early_returns() -> None:
     assert [call(compiled, n) for n in (0, 1, 5, 100, 101)] == [0, 0, 6, sum(range(0, 100, 2)), -1]
 
 
-def test_a_while_loop_with_a_break_and_both_arms() -> None:
-    """The steps of the Collatz sequence, at most 200: 27 is known to take 111 (Lagarias 1985)."""
+def test_while_loop_with_break_and_if_else() -> None:
+    """Count Collatz steps, up to 200. Starting from 27 takes 111 steps (Lagarias 1985)."""
     module = Module()
     b, (start,) = begin_function(module, "f", I64, start=I64)
     value, steps = b.variable(I64, start), b.variable(I64, i64(0))
     with b.region("stop") as stop, b.while_(lambda: b.icmp_signed("!=", value.get(), i64(1))):
-        b.if_leave(b.icmp_signed(">=", steps.get(), i64(200)), stop)
+        b.branch_if(b.icmp_signed(">=", steps.get(), i64(200)), stop)
         with b.if_else(b.trunc(value.get(), I1)) as (odd, even):
             with odd:
                 value.set(b.add(b.mul(value.get(), i64(3)), i64(1)))
@@ -65,7 +65,7 @@ def test_a_while_loop_with_a_break_and_both_arms() -> None:
     assert [call(compiled, n) for n in (1, 2, 27, 0)] == [0, 1, 111, 200]
 
 
-def test_code_behind_a_jump_does_nothing() -> None:
+def test_unreachable_code_after_a_return_has_no_effect() -> None:
     module = Module()
     b, (n,) = begin_function(module, "f", I64, n=I64)
     with b.if_else(b.icmp_signed("<", n, i64(0))) as (negative, other):
@@ -82,11 +82,11 @@ def test_code_behind_a_jump_does_nothing() -> None:
 
 
 def test_memory_and_bit_counts() -> None:
-    """Each element of an array becomes its number of ones shifted left by 8, plus the index of its lowest one."""
+    """Replace each array element with (popcount << 8) + the number of trailing zeros."""
     module = Module()
     b, (array, n) = begin_function(module, "f", VOID, array=POINTER, n=I64)
     with b.for_range(0, n) as i:
-        b.prefetch(b.at(array, i))
+        b.prefetch(b.gep(array, i))
         value = b.load_at(array, i)
         b.store_at(array, i, b.add(b.shl(b.popcount(value), i64(8)), b.trailing_zeros(value)))
     b.ret_void()
@@ -97,7 +97,7 @@ def test_memory_and_bit_counts() -> None:
 
 
 def test_calls_into_the_c_library_are_linked() -> None:
-    """LLVM turns a loop that clears memory into a call of memset (bzero on macOS), far from the loaded code."""
+    """LLVM turns a zeroing loop into a call to memset (bzero on macOS), whose address is far from the JIT code."""
     module = Module()
     b, (array, n) = begin_function(module, "f", VOID, array=POINTER, n=I64)
     with b.for_range(0, n) as i:
@@ -128,16 +128,16 @@ def test_a_callable_outlives_its_module() -> None:
 def test_cached_code_is_found_by_its_key_only(tmp_path: Path) -> None:
     assert load_cached("one", tmp_path) is None
     compile_module(lambda: sum_below(1000), "one", tmp_path)
-    found = load_cached("one", tmp_path)
-    assert found is not None
-    assert call(found, 5) == 1006
+    cached = load_cached("one", tmp_path)
+    assert cached is not None
+    assert call(cached, 5) == 1006
     assert load_cached("two", tmp_path) is None
     assert load_cached("one", None) is None
 
 
 @pytest.mark.parametrize("part", backend.CompileTarget._fields)
 def test_code_for_another_target_is_not_loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, part: str) -> None:
-    """A cache that was shared with an emulated CPU ended in SIGILL, because its key came from /proc/cpuinfo."""
+    """Regression: a cache shared with an emulated CPU caused SIGILL, because its key came from /proc/cpuinfo."""
     compile_module(sum_below, "one", tmp_path)
     other = backend.host_target()._replace(**{part: "other"})
     monkeypatch.setattr(backend, "host_target", lambda: other)
@@ -153,7 +153,7 @@ def test_skipping_the_optimizer_does_not_poison_the_cache(tmp_path: Path, monkey
     assert compile_module(sum_below, "one", tmp_path).object_code != unoptimized
 
 
-def test_a_stack_frame_of_many_pages() -> None:
+def test_function_with_a_multi_page_stack_frame_runs() -> None:
     """On Windows such a function calls `__chkstk`, which the JIT has to resolve."""
     text = """define i64 @f(i64 %n) nounwind {
         %frame = alloca [8192 x i64]
@@ -181,10 +181,10 @@ def test_a_child_forked_while_another_thread_compiles_can_use_llvm() -> None:
         child = os.fork()
         if child == 0:
             try:
-                # a deadlock ends in SIGALRM
+                # Turn a deadlock into SIGALRM.
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)
                 signal.alarm(20)
-                os._exit(call(Compiled(compiled.object_code), 5))
+                os._exit(call(CompiledModule(compiled.object_code), 5))
             finally:
                 os._exit(1)
         statuses.append(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
@@ -199,7 +199,7 @@ def test_the_cache_is_used_instead_of_compiling(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("damage", ["empty", "shortened", "flipped", "foreign"])
-def test_a_damaged_entry_is_compiled_again_and_healed(tmp_path: Path, damage: str) -> None:
+def test_corrupt_cache_entry_is_recompiled_and_replaced(tmp_path: Path, damage: str) -> None:
     compile_module(sum_below, "one", tmp_path)
     (entry,) = tmp_path.iterdir()
     intact = entry.read_bytes()
@@ -211,8 +211,8 @@ def test_a_damaged_entry_is_compiled_again_and_healed(tmp_path: Path, damage: st
     assert load_cached("one", tmp_path) is not None
 
 
-def test_a_cache_that_cannot_be_written_is_done_without(tmp_path: Path) -> None:
-    """A file stands where the folder should be: that stops even a privileged user."""
+def test_unwritable_cache_is_ignored(tmp_path: Path) -> None:
+    """A file in place of the cache directory makes writes fail even for root."""
     blocked = tmp_path / "file"
     blocked.write_text("")
     assert call(compile_module(sum_below, "one", blocked), 5) == 6
@@ -220,7 +220,7 @@ def test_a_cache_that_cannot_be_written_is_done_without(tmp_path: Path) -> None:
     assert load_cached("one", blocked) is None
 
 
-def test_a_disk_that_fills_up_leaves_nothing_behind(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_disk_leaves_no_partial_cache_entry(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(*_: object) -> None:
         raise OSError(28, "No space left on device")
 
@@ -229,8 +229,7 @@ def test_a_disk_that_fills_up_leaves_nothing_behind(tmp_path: Path, monkeypatch:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_two_threads_compile_load_and_run(tmp_path: Path) -> None:
-    """Each thread compiles its own modules and loads what both share."""
+def test_concurrent_threads_share_one_cache(tmp_path: Path) -> None:
     results: dict[int, list[int]] = {}
 
     def work(number: int) -> None:
@@ -249,11 +248,11 @@ def test_two_threads_compile_load_and_run(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_code_that_the_cycle_collector_finds_is_given_back_cleanly() -> None:
-    """Finalised in arbitrary order, an engine once outlived its LLVM context, and took the process with it."""
+def test_compiled_code_in_a_reference_cycle_is_freed_safely() -> None:
+    """Regression: finalizers ran in arbitrary order, so an engine outlived its LLVM context and crashed."""
     compiled = compile_module(sum_below, "", None)
     for _ in range(50):
-        holder: dict[str, object] = {"code": Compiled(compiled.object_code)}
+        holder: dict[str, object] = {"code": CompiledModule(compiled.object_code)}
         holder["self"] = holder
         del holder
     gc.collect()

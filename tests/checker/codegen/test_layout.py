@@ -1,4 +1,4 @@
-"""The packed form of random types: each value has one encoding, no two share one, and it comes back as it was."""
+"""Property-based tests of state packing: the encoding is canonical and injective, and it round-trips."""
 
 import pickle
 
@@ -7,12 +7,12 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 import quorate as declare
-from quorate.analyses.conformance.observation_masks import UnlikeAll, known
+from quorate.analyses.conformance.observation_masks import NoMatchingValue, known_bits
 from quorate.codegen.packing.codec import StateCodec, decode, encode
-from quorate.codegen.packing.layout import narrow, state_layout, width, words
+from quorate.codegen.packing.layout import is_narrow, state_layout, width, word_count
 from quorate.data.errors import LoadError, ParameterError
-from quorate.execution.partial_state_match import fits
-from quorate.language.collections import must_be_ordered
+from quorate.execution.partial_state_match import partially_matches
+from quorate.language.collections import require_ordered
 from quorate.language.declarations import Resolver
 from quorate.language.state import State
 from quorate.language.types import (
@@ -67,7 +67,7 @@ def deeper(inner):
 
 
 def networks(inner):
-    """Bags of messages of several kinds."""
+    """Return a strategy for bag networks with up to three message types."""
     fields = st.dictionaries(st.sampled_from("abcd"), inner, max_size=4)
     messages = st.lists(fields, min_size=1, max_size=3).map(
         lambda all_: [named(declare.Message(**given), f"M{n}") for n, given in enumerate(all_)]
@@ -77,19 +77,19 @@ def networks(inner):
 
 @st.composite
 def types(draw, others=networks):
-    """Types that have a packed form."""
+    """Draw a type that can be packed."""
     declared = st.recursive(scalars, deeper, max_leaves=6)
     try:
         kind = Resolver({}).type(draw(declared | others(declared)))
         kind = kind.contents if isinstance(kind, NetworkType) else kind
-        words(kind)
+        word_count(kind)
     except (LoadError, ParameterError):
         assume(False)
     return kind
 
 
 def values(draw, kind):
-    """A value of a type, canonical."""
+    """Draw a canonical value of a type."""
     match kind:
         case OptionType():
             return draw(st.none()) if draw(st.booleans()) else values(draw, kind.of)
@@ -114,38 +114,38 @@ def values(draw, kind):
 def test_round_trip(kind, data):
     value = values(data.draw, kind)
     number = encode(kind, value)
-    assert number.bit_length() <= (width(kind) if narrow(kind) else 64 * words(kind))
+    assert number.bit_length() <= (width(kind) if is_narrow(kind) else 64 * word_count(kind))
     assert decode(kind, number) == value
 
 
 @pytest.mark.slow
 @FEW
 @given(types(), st.data())
-def test_equal_values_are_equal_bits(kind, data):
-    one, other = values(data.draw, kind), values(data.draw, kind)
-    assert (encode(kind, one) == encode(kind, other)) == (one == other)
+def test_encodings_are_equal_exactly_when_values_are(kind, data):
+    first, second = values(data.draw, kind), values(data.draw, kind)
+    assert (encode(kind, first) == encode(kind, second)) == (first == second)
 
 
 @pytest.mark.slow
 @FEW
 @given(types(others=lambda _: st.nothing()), st.data())
-def test_ranks_are_in_order(kind, data):
+def test_rank_inverts_unrank_and_matches_encoding_order(kind, data):
     try:
-        must_be_ordered(kind, "it")
+        require_ordered(kind, "it")
     except ParameterError:
-        assume(False)  # bags, sets with a capacity, and what has them in it
+        assume(False)  # bags, sets with a capacity, and types that contain them
     ranks = [data.draw(st.integers(0, kind.cardinality - 1)) for _ in range(2)]
-    one, other = map(kind.unrank, ranks)
-    assert [kind.rank(one), kind.rank(other)] == ranks
-    assert kind.check(one) == one
-    if narrow(kind):
-        assert (encode(kind, one) < encode(kind, other)) == (ranks[0] < ranks[1])
+    first, second = map(kind.unrank, ranks)
+    assert [kind.rank(first), kind.rank(second)] == ranks
+    assert kind.check(first) == first
+    if is_narrow(kind):
+        assert (encode(kind, first) < encode(kind, second)) == (ranks[0] < ranks[1])
 
 
 @pytest.mark.slow
 @FEW
 @given(st.lists(types(), min_size=1, max_size=4), st.data())
-def test_states(kinds, data):
+def test_state_codec_round_trip(kinds, data):
     variables = tuple((f"v{n}", kind) for n, kind in enumerate(kinds))
     layout = state_layout(variables)
     codec = StateCodec(variables, layout)
@@ -156,7 +156,7 @@ def test_states(kinds, data):
 
 
 def seen_of(draw, data):
-    """A value as a log has it, or a part of it."""
+    """Draw a possibly partial observation of a value, in the format of a log."""
     match data:
         case {"#map": pairs}:
             return {str(key): seen_of(draw, item) for key, item in pairs if draw(st.booleans())}
@@ -173,31 +173,31 @@ def seen_of(draw, data):
 
 @pytest.mark.slow
 @given(types(), st.data())
-def test_what_is_seen_of_a_value_is_known_of_its_bits(kind, data):
-    """Machine code compares bits, where Python compares values."""
-    one, other = values(data.draw, kind), values(data.draw, kind)
-    # of the second it may be known already where to look
-    for seen in (seen_of(data.draw, kind.to_data(one)), seen_of(data.draw, kind.to_data(other))):
-        bits = known(kind, seen)
-        for value in (one, other):
-            is_like = encode(kind, value) & bits.mask == bits.value
-            assert is_like >= fits(kind.to_data(value), seen)
-            if bits.is_all:
-                assert is_like == fits(kind.to_data(value), seen)
+def test_observation_mask_accepts_every_matching_value(kind, data):
+    """Compiled code matches observations by bit mask, whereas Python compares values."""
+    first, second = values(data.draw, kind), values(data.draw, kind)
+    # The second observation may reuse field offsets cached for the first.
+    for observation in (seen_of(data.draw, kind.to_data(first)), seen_of(data.draw, kind.to_data(second))):
+        bits = known_bits(kind, observation)
+        for value in (first, second):
+            mask_matches = encode(kind, value) & bits.mask == bits.value
+            assert mask_matches >= partially_matches(kind.to_data(value), observation)
+            if bits.is_exact:
+                assert mask_matches == partially_matches(kind.to_data(value), observation)
 
 
 @pytest.mark.slow
 @FEW
 @given(types(), types(), st.data())
-def test_what_no_value_is_like_is_known_too(kind, elsewhere, data):
-    seen = seen_of(data.draw, elsewhere.to_data(values(data.draw, elsewhere)))
+def test_observation_mask_is_sound_for_an_observation_of_another_type(kind, elsewhere, data):
+    observation = seen_of(data.draw, elsewhere.to_data(values(data.draw, elsewhere)))
     value = values(data.draw, kind)
     try:
-        bits = known(kind, seen)
-    except UnlikeAll:
-        assert not fits(kind.to_data(value), seen)
+        bits = known_bits(kind, observation)
+    except NoMatchingValue:
+        assert not partially_matches(kind.to_data(value), observation)
     else:
-        assert fits(kind.to_data(value), seen) <= (encode(kind, value) & bits.mask == bits.value)
+        assert partially_matches(kind.to_data(value), observation) <= (encode(kind, value) & bits.mask == bits.value)
 
 
 UNORDERED = [
@@ -208,21 +208,20 @@ UNORDERED = [
 
 
 @pytest.mark.parametrize("kind", UNORDERED)
-def test_what_has_no_order_is_no_key(kind):
+def test_unordered_type_is_refused_as_key_or_element(kind):
     holders = [declare.Map(kind, bool), declare.Set(kind), declare.Set(kind, capacity=1), declare.Bag(kind, 1)]
     for holder in holders:
         with pytest.raises(ParameterError):
             Resolver({}).type(holder)
 
 
-def test_a_type_that_was_hashed_is_the_same_as_one_that_was_not():
-    """Types keep their hash, and the name of a record or node type is part of it; in another process, text hashes
-    otherwise."""
+def test_cached_type_hash_does_not_affect_equality_or_pickling():
+    """A type caches its hash, which depends on its name, and string hashes differ between processes."""
 
     def made(name):
-        return RecordType(n=IntType(0, 2)).named(name)
+        return RecordType(n=IntType(0, 2)).with_name(name)
 
-    asked = made("One")
-    hash(asked)
-    assert {made("Other"), made("One")} == {asked.named("Other"), asked}
-    assert pickle.dumps(asked) == pickle.dumps(made("One"))
+    hashed = made("One")
+    hash(hashed)
+    assert {made("Other"), made("One")} == {hashed.named("Other"), hashed}
+    assert pickle.dumps(hashed) == pickle.dumps(made("One"))

@@ -1,4 +1,4 @@
-"""A step invariant is not asked in full of every step: what it says must be what Python says of all of them."""
+"""Optimized step invariant checks must agree with evaluating the invariant in Python on every step."""
 
 from types import SimpleNamespace
 
@@ -6,8 +6,8 @@ import pytest
 
 import quorate
 from quorate import Int, Map, Model, Node, action, require, step_invariant
-from quorate.codegen.pointwise_step_invariants import depends_on_cells, only_key
-from quorate.codegen.step_invariants import asked_beforehand, map_of_each
+from quorate.codegen.pointwise_step_invariants import is_pointwise, only_written_key
+from quorate.codegen.step_invariants import pre_state_quantifiers, quantified_map
 from quorate.compiler.compile import compile_model
 from quorate.data.verdict import Holds, Violated
 
@@ -31,7 +31,7 @@ class Levels(Model):
 
 
 def steps():
-    """All steps between reachable states, by hand."""
+    """Yield every reachable step of `Levels`, computed independently of Quorate."""
     todo, seen = [(0, 0, 0)], {(0, 0, 0)}
     while todo:
         old = todo.pop()
@@ -49,7 +49,7 @@ def steps():
                 todo.append(new)
 
 
-# each: is it asked by key, how many quantifiers are asked beforehand, and does it compare cells alone
+# Step invariants under test. The parametrization below lists the optimizations that apply to each.
 def rises_by_one_or_falls(old, new):
     return all(new.has[i] in (0, old.has[i], old.has[i] + 1) for i in old.N)
 
@@ -107,17 +107,17 @@ def something_changes(old, new):
     ],
     ids=lambda value: getattr(value, "__name__", ""),
 )
-def test_a_step_invariant_says_what_python_says_of_all_steps(condition, by_key, beforehand, by_cells):
+def test_step_invariant_verdict_matches_python(condition, by_key, beforehand, by_cells):
     class Asked(Levels):
         properties = [step_invariant(condition)]
 
     system = compile_model(Asked())
     condition_ir = system.properties[0].condition
-    cells, known = map_of_each(condition_ir), asked_beforehand(condition_ir)
+    cells, hoisted = quantified_map(condition_ir), pre_state_quantifiers(condition_ir)
     assert (cells is not None) == by_key
-    assert len(known) == beforehand
-    assert (cells is not None and depends_on_cells(condition_ir, cells, known)) == by_cells
-    # one of the two actions changes a single cell
-    assert [only_key(one, 0) is not None for one in system.actions] == [True, False]
+    assert len(hoisted) == beforehand
+    assert (cells is not None and is_pointwise(condition_ir, cells, hoisted)) == by_cells
+    # Only `fill` writes a single map entry.
+    assert [only_written_key(compiled, 0) is not None for compiled in system.actions] == [True, False]
     verdict = quorate.check(Asked()).properties[0].verdict
     assert isinstance(verdict, Holds if all(condition(old, new) for old, new in steps()) else Violated)

@@ -1,7 +1,5 @@
-"""WebAssembly of the kernel's LLVM text: nothing is translated by guessing.
-
-What the code does is tested where it runs, in Python for browsers: `make test-browser`.
-"""
+"""Translation of LLVM IR to WebAssembly, which must reject every unsupported construct. The translated code is run by
+`make test-browser`."""
 
 from types import SimpleNamespace
 
@@ -25,7 +23,7 @@ ret i64 %.1
 """
 
 
-def test_a_function_becomes_a_library():
+def test_function_compiles_to_a_wasm_module():
     assert object_code(FUNCTION.format("%.1 = add i64 %a, 1")).startswith(MAGIC)
 
 
@@ -41,16 +39,16 @@ def test_a_function_becomes_a_library():
         "%.1 = getelementptr i64, ptr %a, i32 1",
         "%.1 = load volatile i64, ptr %a",
         "fence seq_cst",
-        # all its calls would share the array
+        # Recursive calls would share the stack array.
         "%.2 = alloca [2 x i64], align 8\n%.1 = call i64 @f(i64 %a)",
         "store atomic i64 %a, ptr %a",
         "switch i64 %a, label %entry.0 []",
-        # the upper bits of a small number are zero in its register, so that it has no sign
+        # Narrow integers are zero-extended in their registers, so signed operations would be wrong.
         "%.2 = trunc i64 %a to i8\n%.3 = ashr i8 %.2, 1\n%.1 = zext i8 %.3 to i64",
         "%.2 = trunc i64 %a to i8\n%.3 = icmp slt i8 %.2, 1\n%.1 = zext i1 %.3 to i64",
     ],
 )
-def test_what_is_not_known_is_an_error(line):
+def test_unsupported_instruction_is_an_error(line):
     with pytest.raises(InternalError, match="there is no WebAssembly"):
         object_code(FUNCTION.format(line))
 
@@ -61,8 +59,8 @@ def test_what_is_not_known_is_an_error(line):
     [TwoPhaseCommit(resource_managers=7), ManagerCrashes(resource_managers=2), Raft(servers=2, in_flight=1), Gossip()],
     ids=lambda model: type(model).__name__,
 )
-def test_all_that_a_check_compiles_is_known(model, monkeypatch, tmp_path):
-    """Loops once got a hint for LLVM, and the browser refused half of the shipped models."""
+def test_all_ir_generated_by_a_check_is_translatable(model, monkeypatch, tmp_path):
+    """Regression: LLVM loop hints made the browser build reject half of the bundled models."""
     texts = []
 
     def translated(text, *, quick, unroll):
@@ -76,7 +74,7 @@ def test_all_that_a_check_compiles_is_known(model, monkeypatch, tmp_path):
     assert len(texts) > 2
 
 
-def test_a_loop_with_two_ways_in_is_an_error():
+def test_irreducible_loop_is_an_error():
     text = """define i64 @f(i1 %a) nounwind {
 entry.0:
 br i1 %a, label %one.1, label %two.2

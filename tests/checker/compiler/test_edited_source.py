@@ -1,4 +1,4 @@
-"""A model that was edited after Python read it, or typed: what is compiled must be what Python runs."""
+"""The compiled source must be the code that Python runs, even after a file edit or in a notebook cell."""
 
 import importlib
 import linecache
@@ -31,7 +31,7 @@ class Count(Model):
 
 @pytest.fixture
 def edited(tmp_path, monkeypatch):
-    """Import a model as any module, and edit it: to the same length, within the same second."""
+    """Import a model, then edit its file without changing the size or modification time."""
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
 
@@ -48,18 +48,18 @@ def edited(tmp_path, monkeypatch):
     del sys.modules["count_up"]
 
 
-def test_a_model_that_is_imported_again_is_the_new_one(edited):
+def test_reloaded_model_uses_the_edited_source(edited):
     assert check(importlib.reload(edited).Count()).verdict.name == "violated"
 
 
-def test_a_model_that_is_not_imported_again_is_refused(edited):
+def test_edited_model_is_refused_without_a_reload(edited):
     with pytest.raises(LoadError, match="edited") as caught:
         check(edited.Count())
     assert "reload" in caught.value.hint
 
 
 def typed(text, name):
-    """Run a text as notebooks and Python's own prompt do: they keep it in linecache, under a name without a file."""
+    """Execute source as notebooks and the REPL do, registering it in `linecache` under a name with no file."""
     linecache.cache[name] = (len(text), None, text.splitlines(keepends=True), name)
     module = types.ModuleType("typed")
     exec(compile(text, name, "exec"), vars(module))
@@ -70,7 +70,7 @@ CELLS = ["<ipython-input-1-0a1b2c>", "/tmp/ipykernel_71/2385.py", "<python-input
 
 
 @pytest.mark.parametrize("name", CELLS)
-def test_a_model_in_a_cell_is_checked_as_it_was_typed_last(name):
+def test_notebook_model_uses_the_source_of_its_own_cell(name):
     old = typed(TEXT.format(top=3), name)
     assert check(old()).states.distinct == 4
     new = typed(TEXT.format(top=7), f"{name[:-1]}0{name[-1]}")
@@ -78,15 +78,15 @@ def test_a_model_in_a_cell_is_checked_as_it_was_typed_last(name):
     assert check(old()).states.distinct == 4
 
 
-def test_a_cell_whose_text_another_has_replaced_is_refused():
-    """Some notebooks give all cells one name."""
+def test_model_is_refused_if_its_cell_source_was_overwritten():
+    """Some notebooks use the same file name for every cell."""
     old = typed(TEXT.format(top=3), CELLS[0])
     typed(TEXT.format(top=7), CELLS[0])
     with pytest.raises(LoadError, match="edited"):
         check(old())
 
 
-def test_a_mistake_in_a_cell_has_its_place():
+def test_diagnostic_in_a_cell_has_a_source_span():
     model = typed(TEXT.format(top=3).replace("init=0", "init=10"), CELLS[0])
     with pytest.raises(LoadError) as caught:
         check(model())
@@ -94,8 +94,8 @@ def test_a_mistake_in_a_cell_has_its_place():
     assert (diagnostic.span.path, diagnostic.span.text()) == (CELLS[0], "10")
 
 
-def test_a_mistake_in_a_declaration_has_the_place_where_it_is_now(edited):
-    """The place was looked up in the text as it was at the first check."""
+def test_declaration_error_is_located_in_the_edited_source(edited):
+    """Regression: the span was looked up in the source cached by the first check."""
     path = Path(edited.__file__)
     path.write_text("# above\n" * 3 + path.read_text().replace("Int(0, 9", "Int(9, 0"))
     with pytest.raises(LoadError) as caught:

@@ -1,4 +1,4 @@
-"""What an action says has one digest, however it is written, and another as soon as anything that it reads changes."""
+"""An action's fingerprint ignores formatting and changes whenever anything that the action depends on changes."""
 
 import itertools
 import re
@@ -6,7 +6,7 @@ import re
 import pytest
 
 from quorate.compiler.compile import compile_model
-from quorate.compiler.fingerprint import Fingerprints
+from quorate.compiler.fingerprint import Fingerprinter
 from quorate.language.loading.finder import find_model
 
 TEXT = '''
@@ -81,7 +81,7 @@ OTHER = {
 
 @pytest.fixture(scope="module")
 def digest(tmp_path_factory):
-    """The digest of the action `go` in a text."""
+    """Return a function that computes the fingerprint of the action `go` in a model's source."""
     folder, numbers = tmp_path_factory.mktemp("texts"), itertools.count()
 
     def make(text):
@@ -89,21 +89,21 @@ def digest(tmp_path_factory):
         path.write_text(text)
         model = find_model(f"{path}:Crossing")()
         go = next(action for action in model.actions if action.name == "go")
-        return Fingerprints(model).of(go.body, types=tuple(Fingerprints(model).argument_types(go)))
+        return Fingerprinter(model).fingerprint(go.body, types=tuple(Fingerprinter(model).argument_types(go)))
 
     return make
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("edit", [*SAME, *OTHER])
-def test_what_changes_it(digest, edit):
+def test_fingerprint_changes_only_for_relevant_edits(digest, edit):
     old, new = (SAME | OTHER)[edit]
     assert old in TEXT
     assert (digest(TEXT.replace(old, new)) == digest(TEXT)) == (edit in SAME)
 
 
-def test_it_is_the_same_on_another_day(digest):
-    """It is kept in files, for other versions of Python too."""
+def test_fingerprint_is_independent_of_file_name_and_line_numbers(digest):
+    """Fingerprints are stored on disk and reused, also by other Python versions."""
     assert digest(TEXT) == digest("\n" + TEXT)
 
 
@@ -133,7 +133,7 @@ class Reader(Model, Mixin):
 class Crossing(Reader):
     pass
 """
-# where a model can read a constant from; N is 1 before the edit, and 2 after it
+# Ways for a model to read a constant. N is 1 before the edit and 2 after it.
 SOURCES = {
     "a range": {"module": "SIZES = range(N)", "read": "max(k for k in SIZES)"},
     "a range in a dict": {"module": "SIZES = {0: range(N)}", "read": "len(SIZES[0])"},
@@ -166,8 +166,8 @@ SOURCES = {
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("source", SOURCES)
-def test_an_edit_that_changes_the_compiled_model_changes_it(source, digest, tmp_path):
-    """A value of an unknown type had an empty fingerprint, so `--resume` kept a stale "holds". The oracle is the IR."""
+def test_edit_that_changes_the_ir_changes_the_fingerprint(source, digest, tmp_path):
+    """Regression: values of unknown types had empty fingerprints, so `--resume` kept a stale "holds" verdict."""
     parts = {"module": "", "attribute": "", "parameter": "", "guard": "require"} | SOURCES[source]
     texts = [re.sub(r"\bN\b", number, READER.format(**parts)) for number in "12"]
     compiled = []

@@ -1,4 +1,4 @@
-"""One mistake gives one diagnostic. A property with a refused call was also said to return nothing."""
+"""One error gives one diagnostic. Regression: an unsupported call also caused a missing-return error."""
 
 import pytest
 

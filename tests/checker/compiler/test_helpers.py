@@ -1,4 +1,4 @@
-"""Helpers that change the state and return something, as Python programmers write them."""
+"""Helpers that both update the state and return a value, and messages with a custom recipient field."""
 
 from quorate import Bool, Int, Map, Message, Model, Network, Node, action, check, invariant, receive, require
 
@@ -25,7 +25,7 @@ class Numbers(Model):
 def test_a_helper_may_change_the_state_and_return_a_value():
     result = check(Numbers)
     assert result
-    # 0, 1 and 2 given
+    # `last` is 0, 1 or 2.
     assert result.states.distinct == 3
 
 
@@ -51,7 +51,7 @@ class Calls(Model):
         return not any(self.told[s] for s in self.Server)
 
 
-def test_a_message_is_received_by_whom_it_is_for():
+def test_receive_step_is_attributed_to_the_node_in_the_to_field():
     trace = check(Calls).trace
     last = trace.steps[-1]
     assert last.node == last.received["value"]["to"]

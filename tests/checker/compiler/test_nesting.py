@@ -1,5 +1,5 @@
-"""What stands deep inside one another: an `elif` chain of 250 branches once ended in an internal error, for all engines
-go down into a body by recursion. They go as deep as the compiler lets them, and it says so where it does not."""
+"""The compiler's nesting limit: every engine handles the deepest accepted code, and deeper code is refused. Regression:
+the engines are recursive, and an `elif` chain with 250 branches caused an internal error."""
 
 import pytest
 
@@ -61,15 +61,15 @@ def written(tmp_path):
 
 
 @pytest.mark.parametrize("kind", DEEP)
-def test_what_is_too_deep_is_one_mistake(kind, written):
+def test_excessive_nesting_gives_one_diagnostic(kind, written):
     with pytest.raises(LoadError) as caught:
         compile_model(written(DEEP[kind], 150))
     assert [diagnostic.code for diagnostic in caught.value.diagnostics] == ["Q101"]
 
 
 @pytest.mark.parametrize("kind", DEEP)
-def test_what_is_too_deep_for_python_is_one_mistake(kind, written):
-    """How deep that is differs between releases, and so does what they say of it."""
+def test_nesting_beyond_pythons_limit_gives_at_most_one_diagnostic(kind, written):
+    """Python's limit and error message vary between releases."""
     with pytest.raises(LoadError) as caught:
         compile_model(written(DEEP[kind], 20_000))
     assert len(caught.value.diagnostics) <= 1
@@ -77,7 +77,7 @@ def test_what_is_too_deep_for_python_is_one_mistake(kind, written):
 
 
 def deepest(make, written):
-    """The model with the most parts inside one another that the compiler accepts."""
+    """Return the most deeply nested model that the compiler accepts, found by bisection."""
     low, high = 10, 150
     while high - low > 1:
         middle = (low + high) // 2
@@ -91,7 +91,7 @@ def deepest(make, written):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", DEEP)
-def test_all_engines_go_as_deep_as_the_compiler(kind, written):
+def test_all_engines_handle_the_maximum_nesting_depth(kind, written):
     model = deepest(DEEP[kind], written)
     result = quorate.check(model, audit=True, z3_time=5)
     assert result.states.distinct >= 4
@@ -100,5 +100,5 @@ def test_all_engines_go_as_deep_as_the_compiler(kind, written):
     assert quorate.prove(model, max_time=5).properties
 
 
-def test_the_cure_for_a_long_chain(written):
+def test_long_chain_of_early_returns_is_accepted(written):
     assert quorate.check(written(returns, 250)).states.distinct == 251

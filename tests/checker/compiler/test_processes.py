@@ -1,4 +1,4 @@
-"""Mistakes in processes are refused where the author made them."""
+"""Compile errors in processes point at the user's source, not at generated code."""
 
 import pytest
 
@@ -53,7 +53,7 @@ REFUSED = {
 
 @pytest.fixture
 def errors(tmp_path):
-    """A function that gives the mistakes in a text."""
+    """Return a function that compiles a model's source and returns the diagnostics."""
 
     def found(text):
         (tmp_path / "model.py").write_text(text)
@@ -69,24 +69,24 @@ def errors(tmp_path):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("body", REFUSED)
-def test_a_mistake_has_its_place_in_the_method(errors, body):
+def test_error_span_is_in_the_process_method(errors, body):
     lines = "".join(f"        {line}\n" for line in body.splitlines())
-    found = errors(f"{MODEL}    @process(i=W)\n    def work(self, i):\n{lines}")
-    code, place = REFUSED[body]
-    assert [one.code for one in found] == [code], [one.render() for one in found]
-    assert found[0].span.text() == place
-    assert found[0].hint
+    diagnostics = errors(f"{MODEL}    @process(i=W)\n    def work(self, i):\n{lines}")
+    code, span_text = REFUSED[body]
+    assert [error.code for error in diagnostics] == [code], [error.render() for error in diagnostics]
+    assert diagnostics[0].span.text() == span_text
+    assert diagnostics[0].hint
 
 
-def test_a_step_is_not_overridden_alone(errors):
-    """The rest of the process would go on as before, and nobody would see why."""
+def test_overriding_a_single_process_step_is_refused(errors):
+    """The rest of the process would silently keep its inherited behavior."""
     text = '    @process(i=W)\n    def work(self, i):\n        yield "a"\n\n\n'
     text += "class N(M):\n    def a(self, i):\n        pass\n"
-    assert [(one.code, one.span.text()) for one in errors(MODEL + text)] == [("Q615", "a")]
+    assert [(error.code, error.span.text()) for error in errors(MODEL + text)] == [("Q615", "a")]
 
 
-def test_a_step_is_not_called_by_others(errors):
-    """Its process would go on, and nobody would see in a trace that it did."""
+def test_calling_a_process_step_from_an_action_is_refused(errors):
+    """The process would advance without the step appearing in the trace."""
     text = '    @process(i=W)\n    def work(self, i):\n        yield "a"\n        self.x = 1\n\n'
     text += "    @action(i=W)\n    def go(self, i):\n        self.a(i)\n"
-    assert [(one.code, one.span.text()) for one in errors(MODEL + text)] == [("Q615", "self.a(i)")]
+    assert [(error.code, error.span.text()) for error in errors(MODEL + text)] == [("Q615", "self.a(i)")]

@@ -1,4 +1,4 @@
-"""Constructs that were compiled to something other than what Python does. The oracle is the audit: native execution."""
+"""Regression tests for constructs that were miscompiled. The oracle is the audit, which runs them in Python."""
 
 import textwrap
 
@@ -49,7 +49,7 @@ class Base(Model):
 class Example(Base):
 {overrides}
 """
-# the body of an action that ends with x = 9 in Python, and other members of the class
+# (action body, other class members). Each case ends with x = 9 in Python.
 NINE = {
     "a keyword-only default": ("self.x = self.f()", "def f(self, *, LIMIT=9): return LIMIT"),
     "a keyword-only argument": ("self.x = self.f(LIMIT=9)", "def f(self, *, LIMIT=2): return LIMIT"),
@@ -70,7 +70,7 @@ NINE = {
     "unary plus of an IntEnum": ("self.x = 9 if +self.level == 1 else 1", ""),
     "identity of equal types": ("self.x = 1 if self.Small is self.Other else 9", "Other = Int(0, 3)"),
 }
-# the body of an action, other members of the class, and the error
+# (action body, other class members, expected error message)
 REFUSED = {
     "reading *args": ("self.x = self.f()", "def f(self, *LIMIT): return 1 if LIMIT else 9", "variadic parameter"),
     "a missing keyword": ("self.f()", "def f(self, *, a): pass", "f takes the arguments (*, a)"),

@@ -1,4 +1,4 @@
-"""Who takes part in a run: the nodes, on which of them each step happens, and what messages it takes and sends."""
+"""Participants of a trace: the lanes, the node that takes each step, and the messages sent and received."""
 
 import pytest
 
@@ -65,7 +65,7 @@ def violation(model, **options):
     return found
 
 
-def test_the_lanes_are_the_nodes_and_not_mere_values():
+def test_lanes_exclude_node_types_used_only_as_values():
     assert Participants(Shop()).lanes == ("c1", "s1", "s2")
 
 
@@ -85,13 +85,13 @@ class Led(Model):
         self.told[s] = True
 
 
-def test_a_variable_that_is_a_node_adds_no_lanes():
-    """It was taken for a type of its own: every node was drawn twice, and partitions were refused."""
+def test_node_valued_variable_adds_no_lanes():
+    """Regression: the variable counted as a second node type, which doubled the lanes and broke partitions."""
     assert Participants(Led()).lanes == ("s1", "s2")
     assert with_faults(Led, partition=1)().initial_states()
 
 
-def test_each_step_says_where_it_happens_and_what_it_takes_and_sends():
+def test_step_records_its_node_and_its_received_and_sent_messages():
     trace = violation(Shop())
     order = {"tag": "Order", "value": {"src": "c1", "dst": None, "ware": "w1"}}
     offer = {"tag": "Offer", "value": {"ware": "w1"}}
@@ -103,15 +103,15 @@ def test_each_step_says_where_it_happens_and_what_it_takes_and_sends():
     ]
 
 
-def test_a_step_that_no_node_takes_has_none():
+def test_step_without_a_participant_has_no_node():
     model = Shop()
     first = model.initial_states()[0]
     [sent, *_] = [step.state for step in model.successors(first)]
     [look] = [step for step in model.successors(sent) if step.action == "look"]
-    assert Participants(model).step(look).node is None
+    assert Participants(model).step_data(look).node is None
 
 
-def test_a_message_that_is_there_already_is_sent_all_the_same():
+def test_resent_message_is_recorded_even_if_already_in_the_network():
     class Nagging(Model):
         N = Node(1)
         Ask = Message(src=N)
@@ -132,7 +132,7 @@ def test_a_message_that_is_there_already_is_sent_all_the_same():
     assert [step.sent for step in violation(Nagging()).steps] == [(), (ask,), (ask,)]
 
 
-def test_where_no_node_has_messages_or_variables_those_that_act_take_part():
+def test_lanes_fall_back_to_node_types_of_action_arguments():
     class Holders(Model):
         Client = Node(2)
         Colour = Node(2)
@@ -152,7 +152,7 @@ def test_where_no_node_has_messages_or_variables_those_that_act_take_part():
     assert [step.node for step in trace.steps] == [None, "c1"]
 
 
-def test_nodes_of_one_name_are_told_apart_by_their_types():
+def test_nodes_with_the_same_name_are_prefixed_with_their_type():
     class Same(Model):
         Server = Node(1)
         Shard = Node(1)
@@ -195,15 +195,15 @@ class Locks(Model):
         self.network.send(self.Write(src=m.dst, dst=self.store))
 
 
-def test_who_sends_a_message_takes_the_step():
-    # the grant was drawn as a step of the client, with an arrow from it to itself
+def test_step_is_attributed_to_the_sender_of_its_message():
+    # Regression: the grant was drawn as a step of the client, with an arrow to itself.
     model = Locks()
     [start] = model.initial_states()
     [grant, *_] = model.successors(start)
     participants = Participants(model)
-    assert participants.step(grant).node == "service"
+    assert participants.step_data(grant).node == "service"
     [write] = [step for step in model.successors(grant.state) if step.action == "write"]
-    assert participants.step(write).node == "c1"
+    assert participants.step_data(write).node == "c1"
 
 
 class Claims(Locks):
@@ -215,11 +215,11 @@ class Claims(Locks):
         self.network.send(self.Grant(src=self.service, dst=c))
 
 
-def test_the_step_of_a_process_happens_at_its_node():
+def test_process_step_is_attributed_to_the_node_of_the_process():
     model = Claims()
     [start] = model.initial_states()
     [take, *_] = [step for step in model.successors(start) if step.action == "take"]
-    assert Participants(model).step(take).node == "c1"
+    assert Participants(model).step_data(take).node == "c1"
 
 
 def test_a_model_without_nodes_has_no_lanes():
@@ -250,20 +250,20 @@ def test_a_model_without_nodes_has_no_lanes():
         ("gossip", ("n1", "n2", "n3")),
     ],
 )
-def test_the_lanes_of_the_library(name, lanes):
+def test_lanes_of_the_bundled_models(name, lanes):
     assert Participants(find_model(name)()).lanes == lanes
 
 
-def test_faults_of_the_environment_are_told_from_the_steps_of_the_model():
+def test_injected_faults_are_distinguished_from_model_steps():
     model = with_faults(Shop, crash=1, partition=1, loss=1, duplication=1)()
-    who, failures, seen = Participants(model), {}, set()
+    participants, failures, seen = Participants(model), {}, set()
     frontier = model.initial_states()
     for _ in range(3):
         seen |= set(frontier)
         steps = [step for state in frontier for step in model.successors(state)]
         for step in steps:
-            made = who.step(step)
-            failures.setdefault(step.action, set()).add((made.failure, made.node is None, made.received is None))
+            info = participants.step_data(step)
+            failures.setdefault(step.action, set()).add((info.failure, info.node is None, info.received is None))
         frontier = list({step.state for step in steps} - seen)
     assert failures == {
         "order": {(None, False, True)},
@@ -280,7 +280,7 @@ def test_faults_of_the_environment_are_told_from_the_steps_of_the_model():
     }
 
 
-def test_a_network_that_loses_messages_by_itself_is_a_fault_too():
+def test_loss_in_a_lossy_network_is_marked_as_a_fault():
     class Losing(Shop):
         network = Network(Shop.Order, Shop.Offer, duplicates=False, capacity=3, loss=True)
 
@@ -289,6 +289,6 @@ def test_a_network_that_loses_messages_by_itself_is_a_fault_too():
     sent = model.successors(first)[0].state
     lost = [step for step in model.successors(sent) if step.action == "lose_network"]
     assert lost
-    made = [Participants(model).step(step) for step in lost]
-    assert {(step.failure, step.node) for step in made} == {("loss", None)}
-    assert {step.received["tag"] for step in made} == {"Order", "Offer"}
+    annotated = [Participants(model).step_data(step) for step in lost]
+    assert {(step.failure, step.node) for step in annotated} == {("loss", None)}
+    assert {step.received["tag"] for step in annotated} == {"Order", "Offer"}

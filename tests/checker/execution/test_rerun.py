@@ -1,4 +1,4 @@
-"""A saved counterexample taken again in an edited model: it still happens, is blocked, is gone, or nobody knows."""
+"""Replay of a saved counterexample in an edited model: it still occurs, is blocked, is gone, or is undecided."""
 
 import dataclasses
 
@@ -154,7 +154,6 @@ class Other(Model):
 
 
 def violation(model, name=None):
-    """The trace of what a check finds."""
     result = check(model, properties=[name] if name else None, deadlock=name is None)
     assert isinstance(result.verdict, Violated)
     return result.verdict.trace
@@ -178,12 +177,12 @@ def violation(model, name=None):
         (Other, Undecided, Exit.INCONCLUSIVE),
     ],
 )
-def test_what_comes_of_a_trace_in_an_edited_model(edited, outcome, code):
+def test_rerun_outcome_for_an_invariant_violation(edited, outcome, code):
     again = rerun(edited(), violation(Lock()))
     assert (type(again.outcome), again.exit_code) == (outcome, code)
 
 
-def test_a_blocked_step_names_the_guard_that_is_false_and_where():
+def test_blocked_step_reports_the_false_guard_and_its_location():
     blocked = rerun(Guarded(), violation(Lock())).outcome
     assert (blocked.number, blocked.action, blocked.cut) == (4, "take", False)
     assert blocked.reason == "len(self.holders) == 0 (it is 1)"
@@ -191,21 +190,21 @@ def test_a_blocked_step_names_the_guard_that_is_false_and_where():
     assert len(blocked.trace.steps) == 4
 
 
-def test_a_bound_that_cuts_the_step_is_told_apart():
+def test_step_blocked_by_a_bound_or_constraint_is_marked_as_pruned():
     cut = rerun(Cut(), violation(Lock())).outcome
     assert (cut.number, cut.cut, cut.reason) == (4, True, "len(self.holders) == 0 (it is 1)")
     dropped = rerun(Dropped(), violation(Lock())).outcome
     assert (dropped.number, dropped.cut, dropped.span) == (4, True, None)
 
 
-def test_a_choice_that_there_is_no_more_blocks():
+def test_argument_value_that_no_longer_exists_blocks_the_step():
     trace = violation(Lock())
     taken = [dataclasses.replace(step, arguments={"c": "c9"}) if step.arguments else step for step in trace.steps]
     again = rerun(Lock(), dataclasses.replace(trace, steps=tuple(taken)))
     assert (type(again.outcome), again.outcome.number, again.outcome.span) == (Blocked, 1, None)
 
 
-def test_the_trace_of_now_is_what_is_shown():
+def test_outcome_holds_the_trace_from_the_edited_model():
     trace = violation(Lock())
     same = rerun(Lock(), trace)
     assert same.outcome.trace == trace
@@ -216,11 +215,11 @@ def test_the_trace_of_now_is_what_is_shown():
     assert (failing.kind, failing.fault.action, len(failing.steps)) == ("fault", "take", 4)
 
 
-def test_where_the_run_leaves_the_recorded_one_is_told():
+def test_divergence_from_the_recorded_trace_is_reported():
     assert rerun(Replacing(), violation(Lock())).divergence == Divergence(4, ("holders",))
 
 
-def test_variables_gained_and_lost_are_told_and_the_others_compared():
+def test_added_and_removed_variables_are_reported_without_divergence():
     trace = violation(Lock())
     larger = rerun(Larger(), trace)
     assert (larger.gained, larger.lost, larger.divergence) == (("shut",), (), None)
@@ -228,7 +227,7 @@ def test_variables_gained_and_lost_are_told_and_the_others_compared():
     assert (smaller.gained, smaller.lost, smaller.divergence) == ((), ("looked",), None)
 
 
-# -- steps, deadlocks, faults, witnesses
+# -- step invariants, deadlocks, runtime errors and witnesses
 
 
 class Clock(Model):
@@ -321,18 +320,18 @@ class GoodCondition(Clock):
         (BadCondition, Clock, Undecided, Exit.INCONCLUSIVE),
     ],
 )
-def test_steps_deadlocks_and_faults(saved, edited, outcome, code):
+def test_rerun_outcome_for_step_invariants_deadlocks_and_runtime_errors(saved, edited, outcome, code):
     again = rerun(edited(), violation(saved()))
     assert (type(again.outcome), again.exit_code) == (outcome, code)
 
 
-def test_a_number_too_large_for_the_kernel_is_not_seen_natively():
+def test_kernel_integer_overflow_is_undecided_in_python():
     trace = violation(Overwound())
     fault = dataclasses.replace(trace.fault, kind="overflow")
     assert type(rerun(Overwound(), dataclasses.replace(trace, fault=fault)).outcome) is Undecided
 
 
-def test_a_witness_is_good_news():
+def test_reproduced_witness_is_a_success_and_blocked_one_inconclusive():
     [full] = [item for item in check(Clock()).properties if item.name == "full"]
     still = rerun(Clock(), full.witness)
     assert (type(still.outcome), still.exit_code) == (Still, Exit.HOLDS)
@@ -368,14 +367,14 @@ class Idle(Post):
         self.got = set()
 
 
-def test_a_message_that_is_not_on_its_way_blocks():
+def test_receive_is_blocked_if_the_message_was_not_sent():
     trace = violation(Post(), "unread")
     assert type(rerun(Post(), trace).outcome) is Still
     blocked = rerun(Idle(), trace).outcome
     assert (type(blocked), blocked.action, blocked.number) == (Blocked, "read", 2)
 
 
-def test_a_lost_message_is_a_step_like_others():
+def test_message_loss_is_replayed_like_any_other_step():
     model = Post()
     first = model.initial_states()[0]
     sent = model.successors(first)[0].state
@@ -389,7 +388,7 @@ def test_a_lost_message_is_a_step_like_others():
     assert type(rerun(Idle(), trace).outcome) is Blocked
 
 
-# -- runs that never end
+# -- liveness
 
 
 class Ring(Model):
@@ -462,7 +461,7 @@ class Door(Ring):
         ("out", Easy, Gone, Exit.HOLDS),
     ],
 )
-def test_a_lasso_is_gone_round_and_its_fairness_looked_at_again(name, edited, outcome, code):
+def test_lasso_is_replayed_and_its_fairness_rechecked(name, edited, outcome, code):
     trace = violation(Ring(), name)
     assert trace.returns()
     again = rerun(edited(), trace)
@@ -492,7 +491,7 @@ class Ending(Ring):
         self.n = 0
 
 
-def test_a_run_that_stops_may_do_so_unless_fairness_forbids_it():
+def test_stuttering_counterexample_remains_unless_fairness_forbids_it():
     trace = violation(Ending(), "back")
     assert not trace.returns()
     assert rerun(Ending(), trace).exit_code == Exit.LIVENESS
@@ -532,12 +531,12 @@ class Bounded(Trap):
     ("edited", "outcome", "code"),
     [(Trap, Still, Exit.LIVENESS), (Ladder, Gone, Exit.HOLDS), (Bounded, Undecided, Exit.INCONCLUSIVE)],
 )
-def test_a_state_out_of_reach_is_looked_for_again(edited, outcome, code):
+def test_recoverability_is_rechecked_in_the_edited_model(edited, outcome, code):
     again = rerun(edited(), violation(Trap(), "home"))
     assert (type(again.outcome), again.exit_code) == (outcome, code)
 
 
-# -- others
+# -- counterexamples to induction, imported traces and injected faults
 
 
 class Even(Model):
@@ -577,12 +576,12 @@ class Stopped(Even):
         self.n += 2
 
 
-def test_a_counterexample_to_induction_starts_anywhere():
+def test_counterexample_to_induction_is_replayed_from_its_own_state():
     result = prove(Even())
     cti = result.properties[0].proof.cti.trace
     still = rerun(Even(), cti)
     assert (type(still.outcome), still.exit_code) == (Still, Exit.INCONCLUSIVE)
-    # a new invariant excludes the first state, once it is proved: that is for a proof to say
+    # The new invariant excludes the first state only once it is proved, which a rerun does not attempt.
     excluded = rerun(Evener(), cti)
     assert (type(excluded.outcome), excluded.exit_code) == (Still, Exit.INCONCLUSIVE)
     assert "even" in excluded.outcome.trace.reasons[-1]
@@ -604,7 +603,7 @@ class Wary(Ring):
 
 
 @pytest.mark.parametrize("actions", [True, False])
-def test_a_run_of_another_tool_is_held_against_every_property(actions):
+def test_imported_trace_is_checked_against_every_property(actions):
     assert type(rerun(Ring(), run_of(0, 1, 2, actions=actions)).outcome) is Gone
     still = rerun(Wary(), run_of(0, 1, 2, actions=actions)).outcome
     assert (type(still), still.trace.property, still.trace.kind) == (Still, "not_two", "invariant")
@@ -613,12 +612,12 @@ def test_a_run_of_another_tool_is_held_against_every_property(actions):
     assert [step.action for step in lasso.outcome.trace.steps] == [None, "turn", "turn", "turn"]
 
 
-def test_without_actions_the_states_are_what_must_be_led_to():
+def test_trace_without_actions_is_blocked_if_no_step_reaches_its_state():
     blocked = rerun(Ring(), run_of(0, 2, actions=False)).outcome
     assert (type(blocked), blocked.number) == (Blocked, 1)
 
 
-def test_faults_are_steps_too():
+def test_injected_faults_are_replayed_as_steps():
     faulty = with_faults(Lasting, crash=1)
     trace = violation(faulty(), "none_is_down")
     assert any(step.action == "crash" for step in trace.steps)
@@ -646,6 +645,6 @@ class Lasting(Model):
     "change",
     [{"kind": "strange"}, {"kind": "fault", "property": None}, {"property": "exclusiv"}, {"kind": "eventually"}],
 )
-def test_what_is_of_no_known_kind_is_never_called_gone(change):
+def test_trace_of_unknown_kind_or_property_is_undecided(change):
     again = rerun(Lock(), dataclasses.replace(violation(Lock()), **change))
     assert (type(again.outcome), again.exit_code) == (Undecided, Exit.INCONCLUSIVE)

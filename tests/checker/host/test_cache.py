@@ -1,4 +1,4 @@
-"""The digest of the checker's own code, by which it knows what an earlier version has left in the cache."""
+"""Tests for the cache directory and for the source digest that invalidates entries of other Quorate versions."""
 
 import os
 from pathlib import Path
@@ -11,7 +11,7 @@ from quorate.host import cache
 
 @pytest.fixture
 def digest(tmp_path, monkeypatch):
-    """That of a folder of source files, as a new process finds it."""
+    """Yield a function that digests a temporary source folder, bypassing the in-process memo."""
     monkeypatch.setattr(cache, "__file__", str(tmp_path / "host/cache.py"))
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     (tmp_path / "search/deep").mkdir(parents=True)
@@ -24,8 +24,8 @@ def digest(tmp_path, monkeypatch):
     cache._folder_digest.cache_clear()
 
 
-def test_it_changes_with_each_file(digest, tmp_path):
-    """Also if the file is as long as before."""
+def test_source_digest_changes_when_any_file_changes(digest, tmp_path):
+    """This includes edits that leave the file size unchanged."""
     seen = set()
     for name, text in [("a.py", "1"), ("deep/b.py", "1"), ("a.py", "2"), ("deep/b.py", "3")]:
         (tmp_path / "search" / name).write_text(text)
@@ -33,8 +33,8 @@ def test_it_changes_with_each_file(digest, tmp_path):
     assert len(seen) == 4
 
 
-def test_it_is_of_what_the_files_say_and_not_of_when_they_were_written(digest, tmp_path):
-    """A cache that goes from one checkout to the next is still good."""
+def test_source_digest_ignores_modification_times(digest, tmp_path):
+    """A cache must stay valid when it is copied to another checkout."""
     file = tmp_path / "search/a.py"
     file.write_text("1")
     before = digest()
@@ -42,7 +42,7 @@ def test_it_is_of_what_the_files_say_and_not_of_when_they_were_written(digest, t
     assert digest() == before
 
 
-def test_files_that_nobody_wrote_are_not_read_again(digest, tmp_path, monkeypatch):
+def test_unmodified_files_are_not_read_again(digest, tmp_path, monkeypatch):
     (tmp_path / "search/a.py").write_text("1")
     before = digest()
     monkeypatch.setattr(Path, "read_bytes", lambda path: pytest.fail(f"{path} is read"))

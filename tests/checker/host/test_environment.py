@@ -1,4 +1,4 @@
-"""What Quorate needs of a computer may be missing: a home, memory that can run code, asserts."""
+"""Tests for restricted environments: no home directory, no executable memory, no llvmlite, and `python -O`."""
 
 import os
 import subprocess
@@ -34,8 +34,8 @@ class Tap(Model):
         self.drops += 1
 
 
-def test_a_user_without_a_home_has_no_cache(monkeypatch, tmp_path):
-    """A check ended with an internal error, or made a folder named ~."""
+def test_check_runs_uncached_without_a_home_directory(monkeypatch, tmp_path):
+    """Regression test: the check raised an internal error or created a directory named `~`."""
     monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
     monkeypatch.setattr(os.path, "expanduser", lambda path: path)
     monkeypatch.chdir(tmp_path)
@@ -44,7 +44,7 @@ def test_a_user_without_a_home_has_no_cache(monkeypatch, tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
-def test_memory_that_cannot_run_code(monkeypatch):
+def test_denied_executable_memory_is_a_usage_error(monkeypatch):
     def denied():
         raise PermissionError(13, "cannot allocate executable memory")
 
@@ -55,29 +55,29 @@ def test_memory_that_cannot_run_code(monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("llvmlite", ["raise ImportError('not installed')", "raise OSError('no shared library')"])
-def test_an_unsupported_platform_gets_one_message(llvmlite, tmp_path):
+def test_missing_llvmlite_prints_one_message_and_no_traceback(llvmlite, tmp_path):
     (tmp_path / "llvmlite.py").write_text(llvmlite)
     (tmp_path / "counter.py").write_text(ASSERTS)
     program = [sys.executable, "-m", "quorate", "check", "counter.py"]
-    done = subprocess.run(program, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == UsageError.exit_code
-    assert done.stderr.count("needs llvmlite") == 1
-    assert "Traceback" not in done.stderr
+    process = subprocess.run(program, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert process.returncode == UsageError.exit_code
+    assert process.stderr.count("needs llvmlite") == 1
+    assert "Traceback" not in process.stderr
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("level", ["1", "2"])
-def test_asserts_are_a_part_of_the_model_whatever_python_leaves_out(level, tmp_path):
-    """Native Python took the step at which the compiled model fails: an internal error."""
+def test_model_asserts_are_never_silently_stripped_by_python_o(level, tmp_path):
+    """Regression test: under -O, Python skipped an assert that the compiled model failed, causing an internal error."""
     (tmp_path / "counter.py").write_text(ASSERTS)
-    found = "from quorate.language.loading.finder import find_model; print(quorate.check(find_model('counter.py')).exit_code)"
-    imported = "import counter; quorate.check(counter.Counter)"
+    via_finder = "from quorate.language.loading.finder import find_model; print(quorate.check(find_model('counter.py')).exit_code)"
+    via_import = "import counter; quorate.check(counter.Counter)"
     runs = [
         subprocess.run(
             [sys.executable, *(["-O"] * int(level)), "-c", f"import quorate; {line}"],
             cwd=tmp_path, capture_output=True, text=True, check=False,
         )
-        for line in (found, imported)
+        for line in (via_finder, via_import)
     ]  # fmt: skip
     assert runs[0].stdout.strip() == str(quorate.data.errors.Exit.ASSERTION), runs[0].stderr
     assert "LoadError" in runs[1].stderr.splitlines()[-2]

@@ -1,4 +1,4 @@
-"""What differs between operating systems, as far as Linux can test it. `tests/platforms` runs whole commands."""
+"""Tests for OS-specific behavior that can be simulated on Linux. `tests/platforms` runs complete commands."""
 
 import ast
 import ctypes
@@ -25,13 +25,13 @@ from quorate.host import cgroups, files, memory, shell
         ("-1.5", "'-1.5'", '"-1.5"'),
     ],
 )
-def test_quoting_for_the_shells_of_windows(word, powershell, cmd):
+def test_quoting_for_powershell_and_cmd(word, powershell, cmd):
     assert (shell.quote(word, "powershell"), shell.quote(word, "cmd")) == (powershell, cmd)
 
 
 def test_a_posix_shell_runs_the_printed_command(tmp_path):
     (folder := tmp_path / "it's here").mkdir()
-    command = shell.with_variable("SEED", "a b;$c", shell.join(["sh", "-c", 'echo "$SEED"; pwd']))
+    command = shell.with_env_var("SEED", "a b;$c", shell.join_command(["sh", "-c", 'echo "$SEED"; pwd']))
     output = subprocess.check_output(shell.in_folder(str(folder), command), shell=True, text=True)
     assert output.splitlines() == ["a b;$c", str(folder)]
 
@@ -40,20 +40,20 @@ def test_a_posix_shell_runs_the_printed_command(tmp_path):
     ("name", "expected"),
     [("powershell", "$env:N='1:2'; pytest; $env:N=$null"), ("cmd", 'set "N=1:2" & pytest & set "N="')],
 )
-def test_a_variable_is_unset_after_its_command(monkeypatch, name, expected):
+def test_environment_variable_is_unset_after_the_command(monkeypatch, name, expected):
     """A leftover QUORATE_SCHEDULE would make every later test run a single schedule."""
-    monkeypatch.setattr(shell, "users_shell", lambda: name)
-    assert shell.with_variable("N", "1:2", "pytest") == expected
+    monkeypatch.setattr(shell, "detect_shell", lambda: name)
+    assert shell.with_env_var("N", "1:2", "pytest") == expected
 
 
 def test_device_names_are_avoided_on_windows_only(monkeypatch):
     names = ["aux", "NUL.svg", "com1", "consistent", "auxiliary"]
-    assert list(map(files.allowed_name, names)) == names
+    assert list(map(files.safe_file_name, names)) == names
     monkeypatch.setattr(files, "WINDOWS", True)
-    assert list(map(files.allowed_name, names)) == ["_aux", "_NUL.svg", "_com1", "consistent", "auxiliary"]
+    assert list(map(files.safe_file_name, names)) == ["_aux", "_NUL.svg", "_com1", "consistent", "auxiliary"]
 
 
-def test_windows_retries_to_replace_a_file_that_is_open(tmp_path, monkeypatch):
+def test_replacing_an_open_file_is_retried_on_windows(tmp_path, monkeypatch):
     refusals, replace = [PermissionError()], Path.replace
 
     def refuse_once(source, target):
@@ -68,19 +68,19 @@ def test_windows_retries_to_replace_a_file_that_is_open(tmp_path, monkeypatch):
     assert (tmp_path / "whole").read_bytes() == b"new"
 
 
-def test_memory_is_committed_in_steps_and_does_not_move():
-    reserved = memory.Memory(5 * memory.HUGE_PAGE + 8)
+def test_reserved_memory_is_committed_incrementally_in_place():
+    reserved = memory.ReservedMemory(5 * memory.HUGE_PAGE + 8)
     assert reserved.committed == 0
     reserved.commit(1)
     ctypes.c_uint64.from_address(reserved.address).value = 7
     assert reserved.committed == memory.HUGE_PAGE
     reserved.commit(1 << 40)
-    with reserved.words("Q") as words:
+    with reserved.view("Q") as words:
         assert (reserved.committed, words[0], words[-1]) == (reserved.size, 7, 0)
     reserved.close()
 
 
-def test_the_limit_of_a_container_holds_where_psutil_knows_nothing(monkeypatch):
+def test_cgroup_memory_limit_applies_when_psutil_fails(monkeypatch):
     def without_proc():
         raise FileNotFoundError
 
@@ -104,14 +104,14 @@ def uses_the_locale(call):
 
 
 @pytest.mark.slow
-def test_the_source_names_its_encodings_and_keeps_unix_in_the_host_package(repository):
-    faults = []
+def test_source_has_explicit_encodings_and_no_unix_apis_outside_host(repository):
+    violations = []
     for path in [*(repository / "checker").rglob("*.py"), *(repository / "reports").rglob("*.py")]:
         text = path.read_text("utf-8")
         if any(word in text for word in ("open(", "_text(", "subprocess.")):
             calls = [node for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Call)]
-            faults += [f"{path}:{call.lineno}" for call in calls if uses_the_locale(call)]
+            violations += [f"{path}:{call.lineno}" for call in calls if uses_the_locale(call)]
         if path.parent.name != "host":
             unix = ("import fcntl", "import resource", "import mmap", "os.sysconf", '"/proc')
-            faults += [f"{path}: {word}" for word in unix if word in text]
-    assert faults == []
+            violations += [f"{path}: {word}" for word in unix if word in text]
+    assert violations == []

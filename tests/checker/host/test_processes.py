@@ -1,4 +1,4 @@
-"""Killing a check once left its z3 process running for minutes: no process of ours outlives the one that started it."""
+"""Tests for child processes and pools. No child may outlive its parent, as z3 once did after a check was killed."""
 
 import ast
 import os
@@ -10,15 +10,15 @@ from pathlib import Path
 import pytest
 
 from quorate.host.pool import WorkerDied, run_jobs
-from quorate.host.processes import ProcessTree, start, stop
+from quorate.host.processes import ProcessTree, start_child, stop_child
 
 ROOT = Path(__file__).parents[3]
 STARTING = {"Process", "ProcessPoolExecutor", "Pool", "fork", "forkpty"}
-"""What starts a Python process. Only `quorate.host.processes` may call it."""
+"""Names of callables that start a Python process. Only `quorate.host.processes` may call them."""
 
 BEGIN = """
 import z3
-from quorate.host.processes import start
+from quorate.host.processes import start_child
 
 def compute(pipe):
     print("begun", flush=True)
@@ -50,24 +50,24 @@ def wait(pipe):
         (["solve"], False),
     ],
 )
-def test_a_process_ends_with_the_one_that_started_it(tasks, may_fork):
+def test_children_exit_when_their_parent_is_killed(tasks, may_fork):
     started = f"[start(task, may_fork={may_fork}) for task in ({', '.join(tasks)},)]"
-    begin = f"{BEGIN}\nstarted = {started}\nstarted[0][0].join()"
-    with subprocess.Popen([sys.executable, "-c", begin], stdout=subprocess.PIPE, text=True) as process:
+    script = f"{BEGIN}\nstarted = {started}\nstarted[0][0].join()"
+    with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, text=True) as process:
         for _ in tasks:
             assert process.stdout.readline() == "begun\n"
         process.kill()
-        # they share the pipe, so this ends when the last of them has ended
+        # The children inherit stdout, so this returns only after all of them have exited.
         assert process.communicate(timeout=60) == ("", None)
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Ctrl-C is no signal there")
 def test_a_spawned_process_ignores_ctrl_c_while_it_starts():
-    process, pipe = start(lambda pipe: pipe.send(pipe.recv()), may_fork=False)
+    process, pipe = start_child(lambda pipe: pipe.send(pipe.recv()), may_fork=False)
     os.kill(process.pid, signal.SIGINT)
     pipe.send("echo")
     assert pipe.recv() == "echo"
-    stop(process, pipe)
+    stop_child(process, pipe)
 
 
 def test_a_process_tree_includes_descendants_outside_the_process_group():
@@ -89,10 +89,10 @@ def test_an_interrupted_pool_stops_the_running_job_and_starts_no_other():
             pass
         return "stopped"
 
-    news = []
-    results = run_jobs(work, ["first", "second"], 1, lambda: bool(news), lambda *told: news.append(told))
+    reports = []
+    results = run_jobs(work, ["first", "second"], 1, lambda: bool(reports), lambda *told: reports.append(told))
     assert dict(results) == {"first": "stopped", "second": None}
-    assert news == [("first", "begun")]
+    assert reports == [("first", "begun")]
 
 
 def test_a_pool_names_the_job_whose_worker_died():
@@ -102,32 +102,32 @@ def test_a_pool_names_the_job_whose_worker_died():
 
 
 @pytest.mark.slow
-def test_a_worker_of_a_pool_may_prove():
-    """Python refused its children, and a check in a pool ended with an AssertionError."""
-    asked = """
+def test_prove_works_inside_a_multiprocessing_pool_worker():
+    """Regression test: multiprocessing raised AssertionError because daemonic workers may not have children."""
+    script = """
 from multiprocessing import get_context
 from quorate import prove
 from quorate_models.two_phase_commit import TwoPhaseCommit
 with get_context("fork").Pool(1) as pool:
     print(pool.apply(prove, [TwoPhaseCommit(resource_managers=2)]).exit_code)
 """
-    done = subprocess.run([sys.executable, "-c", asked], capture_output=True, text=True, timeout=300)
-    assert done.stdout == "0\n", done.stderr
+    process = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, timeout=300)
+    assert process.stdout == "0\n", process.stderr
 
 
 @pytest.mark.slow
-def test_every_process_is_started_so():
-    places = set()
+def test_only_the_processes_module_starts_python_processes():
+    file_names = set()
     for path in sorted([*ROOT.glob("checker/**/*.py"), *ROOT.glob("reports/**/*.py")]):
         text = path.read_text()
         if not any(name in text for name in STARTING):
             continue
         nodes = list(ast.walk(ast.parse(text)))
-        # psutil.Process only describes a process
+        # psutil.Process inspects a process and does not start one.
         functions = [n.func for n in nodes if isinstance(n, ast.Call) and ast.unparse(n.func) != "psutil.Process"]
         called = {getattr(function, "attr", getattr(function, "id", "")) for function in functions}
-        # a Markov process starts nothing
-        own = {n.name for n in nodes if isinstance(n, ast.ClassDef)}
-        if called & STARTING - own:
-            places.add(path.name)
-    assert places == {"processes.py"}
+        # Ignore classes defined in the same file, such as one for a Markov process.
+        local_classes = {n.name for n in nodes if isinstance(n, ast.ClassDef)}
+        if called & STARTING - local_classes:
+            file_names.add(path.name)
+    assert file_names == {"processes.py"}

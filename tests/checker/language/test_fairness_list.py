@@ -1,5 +1,5 @@
-"""Entries of `fairness = [...]`, and mistakes in them. A mistake there ended in an internal error; and a check advised
-a fairness for one place of a process, which nobody could declare."""
+"""Regression tests for `fairness = [...]`. Invalid entries caused an internal error, and a check suggested fairness for
+a single process step, which could not be declared."""
 
 import re
 
@@ -59,17 +59,17 @@ def letters(tmp_path):
 @pytest.mark.parametrize(
     "text", ['weak("sleep")', 'weak("write"), strong("write")', 'weak("wrote")', 'weak("write", per="k")', "weak(), 3"]
 )
-def test_a_mistake_has_its_place(letters, text):
+def test_invalid_fairness_entry_is_reported_with_span_and_hint(letters, text):
     with pytest.raises(LoadError) as refused:
         letters(text)()
-    [mistake] = refused.value.diagnostics
-    assert mistake.code == "Q011"
-    assert mistake.hint
-    assert "weak(" in mistake.span.text()
+    [diagnostic] = refused.value.diagnostics
+    assert diagnostic.code == "Q011"
+    assert diagnostic.hint
+    assert "weak(" in diagnostic.span.text()
 
 
-def test_the_fairness_that_is_advised_for_a_place_of_a_process_can_be_declared(letters):
-    # one person's letters are answered for ever, and the other's never
+def test_suggested_fairness_for_a_process_step_can_be_declared(letters):
+    # Without extra fairness, one person is answered forever while the other starves.
     reasons = check(letters("")()).verdict.trace.explanation
     advice = re.search(r"fairness = \[(.*)\]", reasons)[1]
     assert isinstance(check(letters(advice)()).verdict, Holds)

@@ -1,4 +1,4 @@
-"""Finding models: by shipped name, by file, by dotted path; and what is said when there is none."""
+"""Tests for loading a model by bundled name, file path or dotted path, and for the errors when that fails."""
 
 import importlib
 import inspect
@@ -15,10 +15,10 @@ from quorate.language.loading.finder import (
     find_function,
     find_invariant,
     find_model,
-    shipped_models,
-    shipped_names,
+    find_variants,
+    installed_model_names,
+    load_installed_models,
     split_spec,
-    variants,
 )
 
 MODEL = """
@@ -38,7 +38,7 @@ class Broken({name}):
 
 @pytest.fixture
 def write(tmp_path, monkeypatch):
-    """Write a file in the working folder; its path."""
+    """Change to a temporary directory, and return a function that writes a file there and returns its path."""
     monkeypatch.chdir(tmp_path)
 
     def put(path, text):
@@ -57,9 +57,9 @@ def top(model):
     return model().types["x"].cardinality - 1
 
 
-def test_the_shipped_names_are_those_of_the_package():
-    assert {"two-phase-commit", "paxos", "raft", "gossip"} <= {*shipped_names()}
-    assert [name for name, _ in shipped_models()] == list(shipped_names())
+def test_shipped_names_match_shipped_models():
+    assert {"two-phase-commit", "paxos", "raft", "gossip"} <= {*installed_model_names()}
+    assert [name for name, _ in load_installed_models()] == list(installed_model_names())
 
 
 @pytest.mark.parametrize(
@@ -73,17 +73,17 @@ def test_the_shipped_names_are_those_of_the_package():
         ("quorate_models.paxos", "Paxos"),
     ],
 )
-def test_a_model_is_found(spec, name):
+def test_model_is_found_by_shipped_name_or_dotted_path(spec, name):
     assert find_model(spec).__name__ == name
 
 
-def test_a_dotted_path_is_looked_for_in_the_current_folder_too(write, monkeypatch, tmp_path):
+def test_dotted_path_is_also_resolved_in_the_working_directory(write, monkeypatch, tmp_path):
     write("here_pkg/__init__.py", "")
     write("here_pkg/base.py", MODEL.format(name="Base", top=3))
     write("here_pkg/own.py", "from here_pkg.base import Base\n\nclass Own(Base):\n    pass\n")
     write("here_bare.py", MODEL.format(name="Bare", top=2))
-    # as in the installed command, whose folder is the first that Python looks in
-    monkeypatch.setattr(sys, "path", [place for place in sys.path if place not in ("", str(tmp_path))])
+    # Mimic the installed command, which does not have the working directory on sys.path.
+    monkeypatch.setattr(sys, "path", [entry for entry in sys.path if entry not in ("", str(tmp_path))])
     path = list(sys.path)
     for spec in ("here_pkg.own:Own", "here_pkg.own.Own", "here_pkg.own"):
         assert find_model(spec).__name__ == "Own"
@@ -93,22 +93,22 @@ def test_a_dotted_path_is_looked_for_in_the_current_folder_too(write, monkeypatc
     assert sys.path == path
 
 
-def test_a_file_with_one_model_needs_no_class(write):
+def test_class_name_is_optional_for_a_file_with_one_model(write):
     write("one.py", MODEL.format(name="One", top=3) + VARIANT.format(name="One"))
     assert find_model("one.py").__name__ == "One"
     assert find_model("./one.py:Broken").__name__ == "Broken"
-    assert [variant.__name__ for variant in variants(find_model("one.py"))] == ["Broken"]
+    assert [variant.__name__ for variant in find_variants(find_model("one.py"))] == ["Broken"]
 
 
-def test_a_file_that_imports_a_model_does_not_define_it(write):
+def test_locally_defined_model_is_preferred_to_an_imported_one(write):
     write("base.py", MODEL.format(name="Base", top=3))
     write("own.py", "from base import Base\n\nclass Own(Base):\n    pass\n")
     assert find_model("own.py").__name__ == "Own"
     assert find_model("own.py:Base").__name__ == "Base"
 
 
-def test_a_file_needs_no_ending_unless_a_shipped_model_has_its_name(write):
-    """A newcomer typed `quorate check fence2`, and was told that there is no such model."""
+def test_py_suffix_is_optional_unless_a_shipped_model_has_that_name(write):
+    """Regression test: `quorate check fence2` did not find fence2.py."""
     for name in ("fence2", "paxos"):
         write(f"{name}.py", MODEL.format(name="Fence", top=4))
     assert find_model("fence2") is find_model("fence2:Fence") is find_model("fence2.py")
@@ -116,7 +116,7 @@ def test_a_file_needs_no_ending_unless_a_shipped_model_has_its_name(write):
     assert find_model("./paxos.py").__name__ == "Fence"
 
 
-def test_several_models_are_listed(write):
+def test_error_for_a_file_with_several_models_lists_them(write):
     write("two.py", MODEL.format(name="First", top=1) + MODEL.format(name="Second", top=2))
     with pytest.raises(LoadError) as caught:
         find_model("two.py")
@@ -133,7 +133,7 @@ def test_two_files_of_the_same_name_do_not_clash(write):
     assert "model" not in sys.modules
 
 
-def test_a_file_does_not_change_where_python_looks(write):
+def test_loading_a_file_leaves_sys_path_unchanged(write):
     path = list(sys.path)
     find_model(write("m.py", MODEL.format(name="M", top=1)))
     with pytest.raises(LoadError):
@@ -157,8 +157,8 @@ class Colour(Enum):
 
 
 @pytest.mark.slow
-def test_a_file_is_one_module_by_whatever_way_it_is_asked_for(write, monkeypatch, tmp_path):
-    """A mapping that imported its model compared the model's enums with those of a second copy, and never found any."""
+def test_all_import_routes_to_a_file_yield_the_same_module(write, monkeypatch, tmp_path):
+    """Regression test: a mapping file imported a second copy of its model, so their enum members never matched."""
     write("model.py", f"from quorate import *\n{COLOURS}\nclass M(Model):\n    c = Var(Colour, init=Colour.WHITE)\n")
     write("colours.py", COLOURS)
     write("maps.py", "import colours\nimport model\n\ndef model_s(): return model\n\ndef colours_s(): return colours\n")
@@ -170,35 +170,35 @@ def test_a_file_is_one_module_by_whatever_way_it_is_asked_for(write, monkeypatch
     def module(spec, name):
         return sys.modules[find_model(spec).__module__] if name is None else find_function(f"{spec}:{name}")()
 
-    same = [
+    modules = [
         module("model.py", None),
         module("maps.py", "model_s"),
         module("./model.py", None),
         module("maps", "model_s"),
     ]
-    same.append(module(str(tmp_path / "model.py"), None))
-    assert len({id(one) for one in same}) == 1
+    modules.append(module(str(tmp_path / "model.py"), None))
+    assert len({id(loaded) for loaded in modules}) == 1
     assert find_model("model.py")().initial_states()[0]["c"] is module("maps.py", "model_s").Colour.WHITE
     write("lemmas.py", "from quorate import invariant\nimport colours\n\n@invariant\ndef white(m): return colours")
     assert find_invariant("lemmas.py", "white").predicate(None) is module("maps.py", "colours_s")
     write("again.py", "from inside.rules import Colour\n\ndef ours(): return Colour\n")
     assert module("again.py", "ours") is module("more.py", "ours").Colour
-    # also one that Python finds by itself, as an installation in place has it
+    # The same holds for a module that is already on sys.path, as in an editable install.
     monkeypatch.syspath_prepend(tmp_path / "installed")
     write("installed/placed/__init__.py", "")
     write("installed/placed/own.py", MODEL.format(name="Own", top=2))
     routes = ("placed.own:Own", "installed/placed/own.py")
     for first, second in (routes, routes[::-1]):
         write("uses.py", f"from placed.own import Own\n\ndef theirs(): return Own\n# {first} first")
-        found = find_model(first)
-        assert found is find_model(second) is module("uses.py", "theirs")
+        model = find_model(first)
+        assert model is find_model(second) is module("uses.py", "theirs")
         for name in [name for name in sys.modules if name.startswith(("placed", "_quorate_own"))]:
             del sys.modules[name]
 
 
 @pytest.mark.parametrize("spec", ["m.py", "m:M"])
-def test_an_edit_counts_also_within_a_second_and_to_the_same_length(write, monkeypatch, spec):
-    """Python takes a file whose bytecode it keeps for unchanged if it has the same length, and the same second."""
+def test_edit_with_the_same_size_and_mtime_is_detected(write, monkeypatch, spec):
+    """Python reuses cached bytecode if the source has the same size and the same mtime in whole seconds."""
     monkeypatch.setattr(sys, "dont_write_bytecode", False)
     monkeypatch.delitem(sys.modules, "m", raising=False)
     write("m.py", "from limits import TOP\n" + MODEL.format(name="M", top="TOP"))
@@ -206,7 +206,7 @@ def test_an_edit_counts_also_within_a_second_and_to_the_same_length(write, monke
         write("limits.py", f"TOP = {limit}\n")
         os.utime("limits.py", (1_700_000_000, 1_700_000_000))
         assert top(find_model(spec)) == limit
-        # as another program would, which leaves its bytecode behind
+        # Leave bytecode behind, as another program might.
         py_compile.compile("limits.py")
     monkeypatch.delitem(sys.modules, "m", raising=False)
     monkeypatch.delitem(sys.modules, "limits", raising=False)
@@ -215,8 +215,8 @@ def test_an_edit_counts_also_within_a_second_and_to_the_same_length(write, monke
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("source", [".sizes", "shop.sizes", "sizes", "."])
 @pytest.mark.parametrize("here", [".", "shop", "elsewhere"])
-def test_a_file_in_a_package_may_import_its_neighbours_in_any_way(write, monkeypatch, tmp_path, source, here):
-    """`quorate check shop/orders.py` once failed where `quorate check shop.orders` worked."""
+def test_file_in_a_package_can_import_siblings_in_any_style(write, monkeypatch, tmp_path, source, here):
+    """Regression test: `quorate check shop/orders.py` failed although `quorate check shop.orders` worked."""
     write("elsewhere/shop.py", "TOP = 1\n")
     write("shop/__init__.py", "from .sizes import TOP\n")
     write("shop/sizes.py", "TOP = 7\n")
@@ -224,19 +224,19 @@ def test_a_file_in_a_package_may_import_its_neighbours_in_any_way(write, monkeyp
     monkeypatch.chdir(tmp_path / here)
     spec = os.path.relpath(tmp_path / "shop/orders.py")
     before = set(sys.modules)
-    found = find_model(spec)
-    assert top(found) == 7
-    assert find_model(str(tmp_path / "shop/orders.py")) is found
+    model = find_model(spec)
+    assert top(model) == 7
+    assert find_model(str(tmp_path / "shop/orders.py")) is model
     assert not {"shop", "shop.sizes", "sizes"} & (set(sys.modules) - before)
 
 
-def test_a_model_may_come_through_a_pipe(write, monkeypatch, tmp_path):
+def test_model_can_be_read_from_stdin(write, monkeypatch, tmp_path):
     write("limits.py", "TOP = 5\n")
     for ending, works in (("    p = 1\n", True), ("    p = 1 / 0\n", False)):
         text = f"from limits import TOP\n{MODEL.format(name='Piped', top='TOP')}{ending}"
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(text.encode())))
         if works:
-            # as often as it is asked for, and with its text for the compiler and for messages
+            # Repeated loads return the same class, and its source stays available to the compiler and diagnostics.
             assert find_model("-") is find_model("-:Piped")
             assert top(find_model("-")) == 5
             assert inspect.getsource(find_model("-")).startswith("class Piped")
@@ -246,7 +246,7 @@ def test_a_model_may_come_through_a_pipe(write, monkeypatch, tmp_path):
             assert raised.value.diagnostics[0].span.source_line() == ending.rstrip()
 
 
-def test_a_file_is_found_however_its_accents_are_written(write):
+def test_file_name_lookup_ignores_unicode_normalization(write):
     names = ["h\u00f6he.py", "ho\u0308he.py"]
     for name, other in (names, names[::-1]):
         write(name, MODEL.format(name="M", top=3))
@@ -255,7 +255,7 @@ def test_a_file_is_found_however_its_accents_are_written(write):
         Path(name).unlink()
 
 
-def test_a_file_does_not_get_the_neighbours_of_another(write, monkeypatch, tmp_path):
+def test_sibling_module_wins_over_an_imported_module_of_the_same_name(write, monkeypatch, tmp_path):
     write("here/helper.py", "TOP = 1\n")
     write("there/helper.py", "TOP = 2\n")
     write("there/m.py", f"from helper import TOP\n{MODEL.format(name='M', top='TOP')}")
@@ -268,7 +268,7 @@ def test_a_file_does_not_get_the_neighbours_of_another(write, monkeypatch, tmp_p
         del sys.modules["helper"]
 
 
-def test_a_file_that_fails_leaves_nothing_behind(write):
+def test_failed_load_leaves_no_entries_in_sys_modules(write):
     before = set(sys.modules)
     with pytest.raises(LoadError):
         find_model(write("bad.py", "import sibling\n" + "raise ValueError('no')"))
@@ -286,28 +286,28 @@ def test_a_file_that_fails_leaves_nothing_behind(write):
         ("modle", "model"),
     ],
 )
-def test_a_wrong_name_suggests_the_nearest(write, spec, near):
+def test_misspelled_name_suggests_the_closest_match(write, spec, near):
     write("model.py", MODEL.format(name="M", top=1))
     with pytest.raises(LoadError) as caught:
         find_model(spec)
     assert near in caught.value.hint
 
 
-def test_the_variants_of_a_model_in_a_package_are_those_that_the_package_brings_together(write, monkeypatch, tmp_path):
+def test_variants_include_those_exported_by_the_package(write, monkeypatch, tmp_path):
     monkeypatch.syspath_prepend(tmp_path)
     write("layered/__init__.py", "from layered.bugs import Broken, Other\nfrom layered.second import Second")
     write("layered/first.py", MODEL.format(name="First", top=1) + VARIANT.format(name="First").replace("Broken", "Own"))
     write("layered/second.py", "from layered.first import First\n\nclass Second(First):\n    pass\n")
     bugs = "from layered.first import First\nfrom layered.second import Second\n" + VARIANT.format(name="First")
-    more = [
+    extra_variants = [
         VARIANT.format(name="First").replace("Broken", "Hidden"),
         VARIANT.format(name="Second").replace("Broken", "Other"),
     ]
-    write("layered/bugs.py", bugs + "".join(more))
+    write("layered/bugs.py", bugs + "".join(extra_variants))
     try:
-        assert [variant.__name__ for variant in variants(find_model("layered.first:First"))] == ["Own", "Broken"]
-        # what varies a model of its own is no variant of that one's base
-        assert [variant.__name__ for variant in variants(find_model("layered:Second"))] == ["Other"]
+        assert [variant.__name__ for variant in find_variants(find_model("layered.first:First"))] == ["Own", "Broken"]
+        # `Other` is a variant of the separate model `Second`, and not of its base class `First`.
+        assert [variant.__name__ for variant in find_variants(find_model("layered:Second"))] == ["Other"]
     finally:
         for name in [name for name in sys.modules if name.split(".")[0] == "layered"]:
             del sys.modules[name]
@@ -329,7 +329,7 @@ def test_the_variants_of_a_model_in_a_package_are_those_that_the_package_brings_
         "/",
     ],
 )
-def test_what_names_no_model_is_a_load_error(spec):
+def test_spec_that_names_no_model_raises_load_error(spec):
     with pytest.raises(LoadError):
         find_model(spec)
 
@@ -349,7 +349,7 @@ def test_what_names_no_model_is_a_load_error(spec):
         ("def f(): return f()\nf()\n", 1),
     ],
 )
-def test_a_file_that_does_not_load_says_where(write, text, line):
+def test_load_failure_reports_file_and_line(write, text, line):
     with pytest.raises(LoadError) as caught:
         find_model(write("bad.py", text))
     [diagnostic] = caught.value.diagnostics
@@ -360,12 +360,12 @@ def test_a_file_that_does_not_load_says_where(write, text, line):
 
 
 @pytest.mark.parametrize("content", [b"\x00\x01\x02", b"\xff\xfe\xfa", b"# coding: nonsense\n", b"", b"x = 1\n"])
-def test_what_holds_no_model_is_a_load_error(write, content):
+def test_file_without_a_model_raises_load_error(write, content):
     with pytest.raises(LoadError):
         find_model(write("bad.py", content))
 
 
-def test_a_folder_is_no_model(tmp_path):
+def test_plain_directory_raises_load_error(tmp_path):
     (tmp_path / "folder.py").mkdir()
     for path in (tmp_path, tmp_path / "folder.py", tmp_path / "folder.py" / "missing.py"):
         with pytest.raises(LoadError):
@@ -382,7 +382,7 @@ def test_a_folder_is_no_model(tmp_path):
         ("a:", ("a:", "")),
     ],
 )
-def test_a_spec_is_a_place_and_a_class(spec, parts):
+def test_spec_splits_into_location_and_class_name(spec, parts):
     assert split_spec(spec) == parts
 
 
@@ -411,7 +411,7 @@ def test_an_invariant_is_found_in_a_file_and_in_a_module(tmp_path, monkeypatch):
     ("place", "name", "error", "hint"),
     [
         ("lemmas.py", "count_agrees", ParameterError, "counts_agree"),
-        # a step invariant is no hypothesis about a state
+        # A step invariant is not a state predicate, so it cannot serve as a lemma.
         ("lemmas.py", "never_back", ParameterError, "counts_agree"),
         ("lemmas.py", "invariant", ParameterError, "counts_agree"),
         ("lemma.py", "counts_agree", LoadError, "lemmas.py"),
@@ -419,7 +419,7 @@ def test_an_invariant_is_found_in_a_file_and_in_a_module(tmp_path, monkeypatch):
         ("not a module", "counts_agree", LoadError, "pkg.mod:name"),
     ],
 )
-def test_what_is_no_invariant_is_refused_with_what_there_is(tmp_path, monkeypatch, place, name, error, hint):
+def test_failed_invariant_lookup_suggests_an_alternative(tmp_path, monkeypatch, place, name, error, hint):
     (tmp_path / "lemmas.py").write_text(LEMMAS)
     monkeypatch.chdir(tmp_path)
     with pytest.raises(error) as caught:
@@ -427,8 +427,8 @@ def test_what_is_no_invariant_is_refused_with_what_there_is(tmp_path, monkeypatc
     assert hint in caught.value.hint
 
 
-def test_a_file_that_is_no_model_does_not_hide_a_shipped_one(tmp_path, monkeypatch):
-    """In a folder with a program called paxos, the model of that name was refused as no Python file."""
+def test_non_python_file_does_not_shadow_a_shipped_model(tmp_path, monkeypatch):
+    """Regression test: an executable named `paxos` in the working directory made loading that model fail."""
     monkeypatch.chdir(tmp_path)
     (tmp_path / "paxos").write_bytes(b"\x7fELF")
     assert find_model("paxos").__name__ == "Paxos"

@@ -1,4 +1,4 @@
-"""What an @init may do with a variable that was left to it: assign it as a whole, or part by part."""
+"""Tests for `@init` methods that assign a variable declared with `init=...`, either whole or element by element."""
 
 import pytest
 
@@ -30,7 +30,7 @@ class Parts(Model):
         require(self.x < 0)
 
 
-def test_a_map_and_a_record_are_filled_part_by_part():
+def test_init_can_assign_map_entries_and_record_fields_individually():
     first, second = [state.to_data() for state in Parts().initial_states()][:2]
     assert [first["x"], second["x"]] == [3, 2]
     assert second["entry"] == {"a": 1, "b": {"#map": [["n1", 1], ["n2", 1]]}}
@@ -62,8 +62,8 @@ def no_collection_yet(self):
 @pytest.mark.parametrize(
     ("body", "told"), [(partly, "entry"), (too_early, "x"), (too_early_in_a_part, "n1"), (no_collection_yet, "n1")]
 )
-def test_what_has_no_value_is_named(body, told):
-    """`'Unset' object does not support item assignment` was all that a modeller was told."""
+def test_error_names_the_uninitialized_variable_or_entry(body, told):
+    """Regression test: the only message was "'Unset' object does not support item assignment"."""
     model = type("Wrong", (Parts,), {"start": init()(body), "__module__": __name__})
     with pytest.raises(LoadError) as caught:
         model().initial_states()

@@ -1,4 +1,4 @@
-"""A model in a package loads by the path of its file, or of the package, as it does by its dotted name."""
+"""Tests that a model inside a package loads by file path or package path, just as it does by dotted name."""
 
 import importlib
 import sys
@@ -37,15 +37,15 @@ def _in_a_folder(tmp_path, monkeypatch):
     "imports", ["from proto.limits import TOP", "from .limits import TOP", "from . import limits; TOP = limits.TOP"]
 )
 @pytest.mark.parametrize("spec", ["proto/model.py", "proto/", "./proto:Counter", "proto", "proto/__init__.py"])
-def test_a_package_that_re_exports_the_model(spec, imports, export):
-    """The `__init__.py` used to see the model's module half executed, which was reported as an ImportError."""
+def test_model_loads_from_a_package_that_reexports_it(spec, imports, export):
+    """Regression test: `__init__.py` saw a partially initialized model module and raised ImportError."""
     write({"proto/__init__.py": export, "proto/limits.py": "TOP = 2", "proto/model.py": MODEL.format(imports=imports)})
     assert find_model(spec).top == 2
     write({"proto/limits.py": "TOP = 33"})
     assert find_model(spec).top == 33
 
 
-def test_a_nested_package_and_a_module_next_to_it():
+def test_model_in_nested_package_can_import_a_top_level_module():
     imports = "from outer.limits import SOME\nfrom common import MORE\nTOP = SOME + MORE"
     write({
         "src/common.py": "MORE = 2",
@@ -70,14 +70,14 @@ def test_a_misspelled_model_is_compared_with_imported_models_too(spec):
     assert "DoubleVote" in caught.value.hint
 
 
-def test_a_shipped_module_with_subclasses_still_means_its_named_model():
+def test_shipped_module_with_subclasses_resolves_to_its_main_model():
     assert find_model("quorate_models.gossip") is find_model("gossip")
 
 
 @pytest.mark.parametrize("is_imported", [False, True])
 @pytest.mark.parametrize("model", ["mine/model.py", "mine/proto/model.py"])
-def test_a_plain_folder_on_the_path_does_not_hide_a_package_of_the_model(model, is_imported, monkeypatch):
-    """In Quorate's checkout, the folder `invariants` hid the package of that name in a copied protocol."""
+def test_namespace_package_on_sys_path_does_not_shadow_a_local_package(model, is_imported, monkeypatch):
+    """Regression test: the `invariants` folder of Quorate's checkout shadowed a copied protocol's own package."""
     files = {"elsewhere/rules/notes.txt": "", "mine/rules/__init__.py": "TOP = 2", "mine/proto/__init__.py": ""}
     write(files | {model: MODEL.format(imports="from rules import TOP")})
     monkeypatch.syspath_prepend("elsewhere")

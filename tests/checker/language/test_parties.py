@@ -1,4 +1,4 @@
-"""One party with a name takes part as a node does: in messages, pictures, proofs and faults."""
+"""Tests for `Party`, a named singleton actor, in messages, sequence diagrams, proofs and fault injection."""
 
 import pytest
 
@@ -74,14 +74,14 @@ class Closed(Shop):
         return not any(self.done.values())
 
 
-def test_its_states_are_counted_by_hand():
-    # a client has not asked, has a question or an answer on its way, is served or done; two are not served at once
+def test_party_model_state_count_matches_hand_count():
+    # A client is idle, has a request or reply in transit, is being served, or is done. Only one is served at a time.
     result = check(Shop)
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == 5 * 5 - 1
 
 
-def test_it_has_a_lane_and_takes_the_steps_of_nobody_else():
+def test_party_has_a_lane_and_owns_the_steps_that_belong_to_no_node():
     verdict = check(Closed).verdict
     assert isinstance(verdict, Violated)
     trace = verdict.trace
@@ -104,9 +104,9 @@ class Answering(Shop):
         return all(m.src == self.shop for m in self.network.of(self.Answer))
 
 
-def test_it_is_proved():
-    found = {one.name: one.verdict for one in prove(Answering).properties}
-    assert isinstance(found["only_the_shop_answers"], Proved)
+def test_invariant_about_a_party_is_proved():
+    verdicts = {prop.name: prop.verdict for prop in prove(Answering).properties}
+    assert isinstance(verdicts["only_the_shop_answers"], Proved)
 
 
 class Fair(Shop):
@@ -124,26 +124,26 @@ class Fair(Shop):
         return self.key == self.shop
 
 
-def test_it_may_be_called_otherwise_and_be_a_value():
+def test_party_can_have_a_display_name_and_be_stored_in_a_variable():
     trace = check(Fair).verdict.trace
     assert trace.lanes == ("c1", "c2", "corner shop")
     assert trace.steps[0].state["key"] == "corner shop"
     assert trace.steps[1].node == "corner shop"
 
 
-def test_some_are_parted_from_it():
-    parted = with_faults(Closed, partition=1)
-    trace = check(parted, properties=["nobody_is_served"]).verdict.trace
+def test_partition_can_separate_nodes_from_a_party():
+    faulty = with_faults(Closed, partition=1)
+    trace = check(faulty, properties=["nobody_is_served"]).verdict.trace
     assert len(trace.steps) == 5
-    model = parted()
+    model = faulty()
     [start] = model.initial_states()
-    asked = next(step.state for step in model.successors(start) if step.action == "ask")
-    away = [step.state for step in model.successors(asked) if step.action == "partition"]
-    begun = [any(step.action == "begin" for step in model.successors(state)) for state in away]
-    assert sorted(begun) == [False, True]
+    after_request = next(step.state for step in model.successors(start) if step.action == "ask")
+    partitioned = [step.state for step in model.successors(after_request) if step.action == "partition"]
+    can_begin = [any(step.action == "begin" for step in model.successors(state)) for state in partitioned]
+    assert sorted(can_begin) == [False, True]
 
 
-def test_its_crash_is_refused_with_a_cure():
+def test_crashing_a_party_is_rejected_with_a_hint():
     with pytest.raises(ParameterError) as refused:
         with_faults(Shop, crash={"shop": 1})
     assert "Node(1)" in refused.value.hint
@@ -188,18 +188,18 @@ class InOrder(Service):
 
 
 @pytest.mark.parametrize("symmetry", [True, False])
-def test_links_between_nodes_of_different_types_keep_the_order(symmetry):
+def test_fifo_links_between_different_node_types_preserve_order(symmetry):
     result = check(InOrder(Server=1), symmetry=symmetry)
     assert isinstance(result.verdict, Holds)
-    # of a client's two questions each is not asked, on its way, answered or heard of, and the second is no further than
-    # the first; the clients have nothing to do with each other
+    # Each of a client's two requests is unsent, in transit, answered or acknowledged, and the second never overtakes
+    # the first. That gives 10 states per client, and the clients are independent.
     assert result.states.distinct == 10**2
-    # two servers overtake each other
+    # With two servers, the replies can arrive out of order.
     assert isinstance(check(InOrder, symmetry=symmetry).verdict, Violated)
 
 
 @pytest.mark.slow
-def test_all_engines_have_the_same_states_of_such_links():
+def test_engines_agree_on_state_count_with_client_server_fifo_links():
     model = Service()
     seen, todo = set(model.initial_states()), model.initial_states()
     while todo:
@@ -237,7 +237,7 @@ class Registry(Model):
         return not self.known
 
 
-def test_of_several_an_argument_says_whose_step_it_is():
+def test_argument_selects_which_of_several_parties_owns_a_step():
     trace = check(Registry).verdict.trace
     assert trace.lanes == ("provider", "registry", "consumer")
     assert [step.node for step in trace.steps] == [None, "provider", "consumer"]

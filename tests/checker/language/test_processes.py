@@ -1,4 +1,4 @@
-"""Processes under faults, and in subclasses."""
+"""Tests for `@process` methods combined with faults, subclassing, fairness and random choices."""
 
 import importlib
 
@@ -27,7 +27,7 @@ from quorate import (
 
 
 def payments(*, durable):
-    """Two steps of a node that may crash in between."""
+    """Return a model with a two-step process whose node may crash between the steps."""
 
     class Payments(Model):
         Worker = Node(1)
@@ -43,16 +43,16 @@ def payments(*, durable):
 
 
 @pytest.mark.parametrize("durable", [False, True])
-def test_a_crash_sends_a_process_back_unless_it_is_durable(durable):
-    found = {(state.work, state.paid) for state in reached(payments(durable=durable)())}
-    places = {(str(next(iter(work.values()))), next(iter(paid.values()))) for work, paid in found}
-    # who has paid and begins again pays twice
-    again = {("pay", 1), ("note", 2), ("done", 2)}
-    assert places == {("pay", 0), ("note", 1), ("done", 1), *(() if durable else again)}
+def test_crash_restarts_a_process_unless_it_is_durable(durable):
+    values = {(state.work, state.paid) for state in reached(payments(durable=durable)())}
+    outcomes = {(str(next(iter(work.values()))), next(iter(paid.values()))) for work, paid in values}
+    # A process that restarts after paying pays twice.
+    after_restart = {("pay", 1), ("note", 2), ("done", 2)}
+    assert outcomes == {("pay", 0), ("note", 1), ("done", 1), *(() if durable else after_restart)}
 
 
 def reached(model):
-    """All states, by native Python."""
+    """Return all reachable states, computed in Python without the compiler."""
     todo = model.initial_states()
     seen = set(todo)
     for state in todo:
@@ -81,17 +81,17 @@ class Letters(Model):
             self.read[n] += 1 if m.src != n and stamp else 0
 
 
-def test_a_letter_that_comes_twice_is_read_twice():
-    """The step that receives it has an argument whose type has no name, and that ranges over a set."""
+def test_process_receives_a_duplicated_message_twice():
+    """The receiving step also has an argument of an unnamed type that ranges over a set variable."""
     once, twice = (
-        max(max(state.read.values()) for state in reached(made()))
-        for made in (Letters, with_faults(Letters, duplication=1))
+        max(max(state.read.values()) for state in reached(model_class()))
+        for model_class in (Letters, with_faults(Letters, duplication=1))
     )
     assert (once, twice) == (1, 2)
     assert check(with_faults(Letters, duplication=1), z3_time=0, keep_going=True).states.distinct > 10
 
 
-def test_a_subclass_may_give_a_process_another_fairness_and_other_places():
+def test_subclass_can_override_process_fairness_and_steps():
     class Other(Letters):
         @process(n=Letters.Node, fair="weak")
         def live(self, n):
@@ -107,8 +107,8 @@ def test_a_subclass_may_give_a_process_another_fairness_and_other_places():
 
 
 @pytest.mark.parametrize(("asked", "strength"), [("somebody", "weak"), ("everybody", "strong")])
-def test_the_fairness_that_is_missing_is_that_of_the_whole_process(asked, strength):
-    """Nobody can declare that of a single step. What is advised is tried, and helps."""
+def test_missing_fairness_is_suggested_for_the_whole_process(asked, strength):
+    """`@process` declares fairness for all of its steps. Applying the suggestion must make the property hold."""
 
     class Door(Model):
         Guest = Node(2)
@@ -137,23 +137,23 @@ def test_the_fairness_that_is_missing_is_that_of_the_whole_process(asked, streng
     class Advised(Asked):
         visit = process(g=Door.Guest, fair=strength)(Door.visit.body)
 
-    found = check(Asked)
-    assert f'fair="{strength}" on visit' in " ".join(found.verdict.trace.reasons)
+    result = check(Asked)
+    assert f'fair="{strength}" on visit' in " ".join(result.verdict.trace.reasons)
     assert check(Advised).verdict.name == "holds"
 
 
-def test_it_is_said_where_a_process_waits_that_cannot_take_a_step():
+def test_why_reports_the_current_label_of_a_blocked_process():
     model = Letters()
     [attempt, *_] = why(model, model.initial_states()[0], "write")
     assert attempt.state is not None
     [start] = [state for state in reached(model) if {*state.live.values()} == {"write", "read_one"}][:1]
-    blocked = [one.blocked for one in why(model, start, "write") if one.blocked is not None]
+    blocked = [outcome.blocked for outcome in why(model, start, "write") if outcome.blocked is not None]
     assert [str(reason.text).partition(" == ")[2] for reason in blocked] == ['"write"']
     assert [reason.remark for reason in blocked] == ["it is read_one"]
 
 
-def test_a_process_that_was_edited_and_loaded_again_is_the_new_one(tmp_path, monkeypatch):
-    """Its steps were once made of the text that Python had kept for messages."""
+def test_reloaded_process_uses_the_edited_source(tmp_path, monkeypatch):
+    """Regression test: the steps were built from stale source that Python had cached for tracebacks."""
     text = """
 from quorate import Int, Model, Node, process
 
@@ -177,7 +177,7 @@ class Edited(Model):
     assert [action.name for action in module.Edited().actions] == ["begin", "take_a_break"]
 
 
-def test_a_process_waits_for_a_message_of_several_types():
+def test_process_can_receive_a_union_of_message_types():
     class Calls(Model):
         Caller = Node(2)
         Ask = Message(src=Caller, dst=Caller)
@@ -207,7 +207,7 @@ def test_a_process_waits_for_a_message_of_several_types():
 
 
 @pytest.mark.slow
-def test_a_process_draws_what_is_random():
+def test_process_can_make_a_random_choice():
     class Coin(Model):
         Side = Random(Bool())
         heads = Int(0, 2, init=0)
@@ -223,12 +223,12 @@ def test_a_process_draws_what_is_random():
         def two_heads(self):
             return self.heads == 2
 
-    # of the eight ways in which three tosses end, four have two heads or more
+    # Four of the eight outcomes of three tosses have at least two heads.
     [answer] = how_likely(Coin).answers
     assert answer.greatest.low == pytest.approx(0.5)
 
 
-def test_a_process_chooses_from_what_a_subclass_declares():
+def test_process_choice_uses_the_type_overridden_by_a_subclass():
     class Small(Model):
         Worker = Node(1)
         Job = Int(1, 2)
@@ -242,4 +242,4 @@ def test_a_process_chooses_from_what_a_subclass_declares():
     class Large(Small):
         Job = Int(1, 5)
 
-    assert [max(state.last for state in reached(made())) for made in (Small, Large)] == [2, 5]
+    assert [max(state.last for state in reached(model_class())) for model_class in (Small, Large)] == [2, 5]

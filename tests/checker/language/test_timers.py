@@ -1,4 +1,4 @@
-"""Timers: the action that lets time pass for them, with states counted by hand."""
+"""Tests for `Timer` variables and the generated `tick` action. Expected state counts are derived by hand."""
 
 import pytest
 
@@ -23,8 +23,8 @@ class Alarms(Model):
                    for i in self.N for j in self.N)  # fmt: skip
 
 
-def test_time_waits_for_a_timer_that_is_due():
-    """Both at 2, 1 and 0; then one is off, or the other, or both: nothing more can happen."""
+def test_tick_is_disabled_while_a_timer_is_due():
+    """The six states are both timers at 2, 1 or 0, either timer off, and both off (the terminal state)."""
     result = check(Alarms)
     assert result.states.distinct == 6
     assert result.states.terminal == 1
@@ -33,7 +33,7 @@ def test_time_waits_for_a_timer_that_is_due():
 
 
 def reached(model):
-    """All reachable states, by the native successors."""
+    """Return all reachable states, computed in Python without the compiler."""
     seen = dict.fromkeys(model.initial_states())
     for state in (todo := list(seen)):
         new = [step.state for step in model.successors(state) if step.state not in seen]
@@ -55,14 +55,14 @@ class Nested(Model):
         self.one = None
 
 
-def test_timers_in_maps_of_maps_run_too():
+def test_tick_advances_timers_in_nested_maps():
     model = Nested()
     [first] = model.initial_states()
     [step] = model.successors(first)
     assert step.action == "tick"
     assert step.state.one == 0
     assert {left for row in step.state.links.values() for left in row.values()} == {2}
-    # due; off; and the links at 1 and 0
+    # The states are: initial, `one` due, `one` off, links at 1, and links at 0.
     assert check(Nested).states.distinct == len(reached(model)) == 5
 
 
@@ -77,13 +77,13 @@ class MoreTimers(Alarms):
     late = Timer(1, init=1)
 
 
-def test_a_model_may_say_itself_how_time_passes():
+def test_subclass_can_override_tick_or_add_timers():
     assert check(OwnTime).states.distinct == 1
     [step] = MoreTimers().successors(MoreTimers().initial_states()[0])
     assert step.state.late == 0
 
 
-def test_time_passes_in_an_environment_that_fails():
+def test_tick_action_is_kept_under_fault_injection():
     class Durable(Alarms):
         kept = Map(Alarms.N, Timer(2), init=1, durable=True)
 
@@ -91,7 +91,7 @@ def test_time_passes_in_an_environment_that_fails():
 
 
 @pytest.mark.parametrize("kind", [Set(Timer(2), init=set()), Option(Map(Node(2), Timer(1)), init=None)])
-def test_a_timer_that_no_tick_would_reach_is_refused(kind):
+def test_timer_inside_a_set_or_option_is_rejected(kind):
     class Still(Model):
         these = kind
 

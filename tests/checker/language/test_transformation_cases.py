@@ -1,4 +1,4 @@
-"""Constructs that a transformation once mistranslated or ignored: each is now handled, or refused."""
+"""Regression tests for constructs that a model transformation once mistranslated or silently ignored."""
 
 import enum
 
@@ -27,12 +27,12 @@ from quorate import (
     with_faults,
 )
 from quorate.data.errors import LoadError, UsageError
-from quorate.search.scenario_search import Along
+from quorate.search.scenario_search import ScenarioRestriction
 from quorate_invariants import mutual_exclusion
 
 
 def reachable(model):
-    """Return all states, by the native methods."""
+    """Return all reachable states, computed in Python without the compiler."""
     seen = set(model.initial_states())
     pending = list(seen)
     while pending:
@@ -76,7 +76,7 @@ def test_a_crash_resets_to_the_initial_values_at_the_given_parameters():
     [start] = model.initial_states()
     for step in model.successors(start):
         assert {name for name in model.variables if step.state[name] != start[name]} == {"crashed", "down"}
-    # the start; one of three nodes down; all up again
+    # The initial state, three states with one node down, and the state after the restart.
     assert check(model).states.distinct == 5
 
 
@@ -88,7 +88,7 @@ def test_a_crash_resets_to_the_initial_values_at_the_given_parameters():
         (lambda n, v: Map(n, Int(0, 1, durable=True), init=0), "durable=True has no effect"),
     ],
 )
-def test_a_variable_that_a_crash_cannot_reset_is_named(declare, cause):
+def test_error_names_the_variable_that_a_crash_cannot_reset(declare, cause):
     class Terms(Model):
         N = Node(2)
         V = Version(3)
@@ -99,7 +99,7 @@ def test_a_variable_that_a_crash_cannot_reset_is_named(declare, cause):
     assert "term" in str(refused.value)
 
 
-def test_a_subclass_cannot_change_what_an_inherited_crash_resets():
+def test_redeclaring_a_variable_reset_by_an_inherited_crash_is_rejected():
     class Later(with_faults(Initial, crash=1)):
         truth = Map(Initial.N, Bool(), init=True)
 
@@ -133,23 +133,23 @@ def talk(default, nodes=2, capacity=2, duplicates=False):
 
 @pytest.mark.parametrize("default", Order)
 @pytest.mark.parametrize(("order", "fault"), [(Order.ANY, "duplicate_word"), (Order.FIFO, "repeat_hear")])
-def test_network_faults_follow_the_order_that_a_parameter_chooses(default, order, fault):
+def test_network_faults_follow_a_parameterized_delivery_order(default, order, fault):
     model = with_faults(talk(default), duplication=1, loss=1)(order=order)
     assert [action.name for action in model.actions] == ["say", "hear", fault, "lose_word"]
-    # every message that was sent or duplicated is heard, lost or in transit
+    # In a terminal state, every sent or duplicated message has been delivered or lost.
     ends = {(s.heard, s.duplicated, s.lost) for s in reachable(model) if not model.successors(s)}
     assert ends == {(1, 0, 0), (0, 0, 1), (2, 1, 0), (1, 1, 1)}
 
 
 @pytest.mark.parametrize("default", Order)
-def test_loss_is_refused_only_at_parameters_at_which_the_network_is_a_set(default):
+def test_loss_is_rejected_only_when_parameters_make_the_network_a_set(default):
     faulty = with_faults(talk(default, duplicates=True), loss=1)
     assert "lose_word" in {action.name for action in faulty(order=Order.FIFO).actions}
     with pytest.raises(UsageError, match="keeps every message"):
         faulty(order=Order.ANY)
 
 
-def test_duplication_has_the_capacity_that_grows_with_the_nodes():
+def test_duplication_uses_the_capacity_for_the_actual_node_count():
     model = with_faults(talk(Order.ANY, nodes=1, capacity=1), duplication=1)(N=2)
     assert max(state.heard for state in reachable(model)) == 2
 
@@ -180,7 +180,7 @@ class Mixed(Model):
         pass
 
 
-def test_a_node_that_is_down_receives_no_message_of_a_union_or_with_an_optional_dst():
+def test_crashed_node_receives_no_union_or_optional_dst_message():
     model = with_faults(Mixed, crash={"Server": 1})()
     states = reachable(model)
     steps = (step for state in states if state.down for step in model.successors(state))
@@ -210,7 +210,7 @@ def test_tick_advances_the_timers_of_all_bases(bases):
     assert set(step.state.values()) == {1}
 
 
-def test_tick_leaves_a_variable_that_is_no_longer_a_timer():
+def test_tick_ignores_a_timer_redeclared_as_an_integer():
     class Counter(Egg):
         egg = Int(0, 2, init=2)
 
@@ -234,7 +234,7 @@ def test_a_subclass_does_not_silently_replace_an_inherited_tick():
 # -- scenarios
 
 
-def test_a_scenario_counts_the_copies_in_a_bag():
+def test_scenario_matches_bag_multiplicities():
     class Coins(Model):
         N = Node(1)
         Purse = Message(src=N, dst=N, coins=Bag(Int(1, 2), 3))
@@ -248,7 +248,7 @@ def test_a_scenario_counts_the_copies_in_a_bag():
         def take(self, m):
             pass
 
-    model = Along(Coins(), "pay, take(coins=[1, 1, 2])").model
+    model = ScenarioRestriction(Coins(), "pay, take(coins=[1, 1, 2])").model
     paid = model.successors(model.initial_states()[0])
     assert {step.arguments["middle"]: actions_taken(model, step.state) for step in paid} == {1: {"take"}, 2: set()}
 
@@ -256,7 +256,7 @@ def test_a_scenario_counts_the_copies_in_a_bag():
 # -- property templates
 
 
-def test_a_template_is_refused_if_a_subclass_changes_the_shape_of_its_variable():
+def test_changing_the_type_of_a_template_variable_is_rejected():
     class Lock(Model):
         N = Node(2)
         holds = Set(N, init=set())
@@ -313,7 +313,7 @@ def test_an_override_of_a_step_is_not_silently_discarded():
     assert refused.value.diagnostics[0].code == "Q615"
 
 
-def test_a_process_receives_from_a_union_only_what_is_addressed_to_it():
+def test_process_receives_only_union_messages_addressed_to_its_node():
     class Mail(Model):
         N = Node(2)
         Letter = Message(dst=N)
@@ -387,7 +387,7 @@ def capture_outlives_a_yield(self):
         (capture_outlives_a_yield, "Q614"),
     ],
 )
-def test_what_a_process_cannot_translate_is_refused_at_its_line(body, code):
+def test_unsupported_process_syntax_is_reported_in_the_user_file(body, code):
     with pytest.raises(LoadError) as refused:
         type("Odd", (Model,), {"Job": Int(0, 1), "last": Int(0, 3, init=0), "work": process(body)})
     [diagnostic] = refused.value.diagnostics

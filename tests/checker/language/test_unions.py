@@ -1,4 +1,4 @@
-"""Records of several types: what is counted by hand is found, and proved; what cannot be is refused."""
+"""Tests for unions of record types in searches, proofs and diagnostics."""
 
 import pytest
 
@@ -71,17 +71,17 @@ class Unpaid(Desk):
         return all(one is None or one.paid for one in self.got.values())
 
 
-def test_all_states_are_found():
-    # the box is empty, has a question of two persons with two numbers, or a bill for one of them, paid or not: 9.
-    # each person has nothing, or a bill that is paid or not: 3 * 3
+def test_union_state_count_matches_hand_count():
+    # The box is empty or holds one of 4 questions or 4 bills, which gives 9 values. Each of the two persons has no
+    # bill, a paid bill or an unpaid bill, which gives 3 * 3.
     result = check(Desk)
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == 81
-    apart = check(Desk, symmetry=False)
-    assert apart.states.distinct == 81
+    unreduced = check(Desk, symmetry=False)
+    assert unreduced.states.distinct == 81
 
 
-def test_a_trace_names_the_types_and_happens_again():
+def test_trace_tags_union_values_and_can_be_replayed():
     verdict = check(Unpaid).verdict
     assert isinstance(verdict, Violated)
     trace = verdict.trace
@@ -90,10 +90,10 @@ def test_a_trace_names_the_types_and_happens_again():
     assert isinstance(rerun(Unpaid(), trace).outcome, Still)
 
 
-def test_it_is_proved_for_any_number_of_persons():
-    found = {one.name: one.verdict for one in prove(Unpaid).properties}
-    assert isinstance(found["only_bills_are_got"], Proved)
-    assert isinstance(found["all_is_paid"], Violated)
+def test_prove_decides_invariants_over_unions():
+    verdicts = {prop.name: prop.verdict for prop in prove(Unpaid).properties}
+    assert isinstance(verdicts["only_bills_are_got"], Proved)
+    assert isinstance(verdicts["all_is_paid"], Violated)
 
 
 class Post(Model):
@@ -137,12 +137,12 @@ class Together(Post):
         require(False)
 
 
-def test_a_step_receives_messages_of_several_types():
+def test_action_can_receive_a_union_of_message_types():
     assert check(Together).states.distinct == 9
 
 
-def test_a_network_carries_what_a_union_has():
-    # nothing, a yes or a no on its way; none of them, a yes or a no was the last
+def test_network_can_be_declared_with_a_union():
+    # The network and `last` each hold nothing, a Yes or a No.
     result = check(Post)
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == 9
@@ -172,22 +172,22 @@ class Kept(Model):
         return all(isinstance(one, self.Old) and one.at < self.now for one in self.seen)
 
 
-def test_versions_stand_in_records_of_several_types():
-    # Nothing was written: the row is empty, New, or Old with the only version. Something was: the row is empty, New, or
-    # Old with the version that is seen, with one before it, or with the new one
+def test_union_members_can_have_version_fields():
+    # Before any write, `row` is empty, New, or Old with the only version. After a write, it is empty, New, or Old with
+    # the seen version, an older one or the current one.
     result = check(Kept)
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == 3 + 5
 
 
 @pytest.mark.parametrize("other", [Int(0, 1), Node(2), Bool()])
-def test_a_union_is_of_records(other):
+def test_union_with_a_non_record_type_is_rejected(other):
     with pytest.raises(DeclarationError) as refused:
         Record(a=Bool()) | other
     assert refused.value.code == "Q003"
 
 
-def test_a_record_of_several_types_has_a_name():
+def test_union_of_anonymous_records_is_rejected():
     class Nameless(Model):
         x = Var(Record(a=Bool()) | Record(b=Bool()) | None, init=None)
 
@@ -225,11 +225,11 @@ class Unasked(Mixed):
         return self.held is None or self.held.key == 0
 
 
-def test_a_field_of_different_kinds_is_read_after_asking():
+def test_field_with_conflicting_types_requires_isinstance_narrowing():
     assert check(Mixed).states.distinct == 5
     with pytest.raises(LoadError) as refused:
         check(Unasked)
-    assert [one.code for one in refused.value.diagnostics] == ["Q315"]
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q315"]
 
 
 class Wrong(Mixed):
@@ -276,15 +276,15 @@ class M(Model):
         ("match m:\n            case self.Ask(other=1):\n                self.n = 1", "Q204"),
     ],
 )
-def test_a_mistake_is_refused_with_a_cure(statement, code, tmp_path):
+def test_union_misuse_is_reported_with_a_hint(statement, code, tmp_path):
     path = tmp_path / "wrong.py"
     path.write_text(MODEL.format(statement=statement))
-    [mistake] = [one for one in lint(str(path)) if one.severity == "error"]
-    assert mistake.code == code
-    assert mistake.hint
+    [error] = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
+    assert error.code == code
+    assert error.hint
 
 
-def test_a_field_of_another_type_is_a_model_error():
+def test_reading_a_field_of_another_union_member_is_a_model_error():
     verdict = check(Wrong).verdict
     assert isinstance(verdict, Violated)
     assert verdict.trace.fault.kind == "range"
@@ -318,9 +318,9 @@ class Cache(Model):
         return all(not isinstance(one, self.Entry) or k in one.users for k, one in self.of.items())
 
 
-def test_parts_of_what_may_be_missing_are_changed_in_place():
+def test_fields_of_optional_and_union_values_can_be_mutated_in_place():
     model = Cache()
-    # counted by native Python, which stores what it is told to
+    # The reference count comes from running the model in Python.
     seen, todo = set(model.initial_states()), model.initial_states()
     while todo:
         new = {step.state for step in model.successors(todo.pop())} - seen

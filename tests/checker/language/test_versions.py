@@ -1,4 +1,4 @@
-"""Versions grow for ever: the search is finite all the same, traces show them growing, and they are only compared."""
+"""Tests for `Version`, an unbounded counter that has a finite state space because only relative order is stored."""
 
 import pytest
 
@@ -26,7 +26,7 @@ from quorate import (
     step_invariant,
 )
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import Rules
+from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.compiler.lint import lint
 from quorate.data.errors import QuorateError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
@@ -60,8 +60,8 @@ class Register(Model):
         return all(self.read[c] is None or self.read[c] <= self.version for c in self.Client)
 
 
-def test_it_holds_without_a_bound():
-    """Each client has nothing, the newest, or an older one; but not both an older one: one of them has just written."""
+def test_unbounded_versions_give_a_finite_unpruned_state_space():
+    """Each client holds no version, the newest or an older one. The last writer cannot hold an older one."""
     result = check(Register)
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == 3 * 3 - 1
@@ -83,7 +83,7 @@ class Stale(Register):
         return len(self.writes) < 3
 
 
-def test_a_trace_shows_them_growing():
+def test_trace_shows_increasing_version_numbers():
     result = check(Stale, properties=["two_at_most"])
     assert isinstance(result.verdict, Violated)
     assert [step.state["version"] for step in result.verdict.trace.steps] == [0, 0, 1, 1, 2, 2, 3]
@@ -109,8 +109,8 @@ class Clock(Model):
         return self.rang is not None
 
 
-def test_a_loop_goes_on_with_other_versions():
-    """`tick` is fair, and is taken, though it comes back to the same state but for the time."""
+def test_lasso_may_close_with_different_version_numbers():
+    """The fair action `tick` counts as taken, although it changes only the version number."""
     result = check(Clock)
     assert isinstance(result.verdict, Violated)
     trace = result.verdict.trace
@@ -167,18 +167,18 @@ class Stamps(Model):
         return self.commit is None or self.commit <= self.now + 1
 
 
-def test_one_may_be_added():
-    """Nothing is written; or the commit is one later than the last reading, as late, or earlier."""
+def test_version_declared_with_plus_supports_adding_one():
+    """The four states are `commit` unset, one ahead of `now`, equal to it, and behind it."""
     result = check(Stamps, keep_going=True)
     assert result.states.distinct == 4
-    found = {one.name: one.verdict for one in result.properties}
-    assert isinstance(found["one_ahead_at_most"], Holds)
-    assert [step.action for step in found["no_tie"].trace.steps] == [None, "write", "read"]
+    verdicts = {prop.name: prop.verdict for prop in result.properties}
+    assert isinstance(verdicts["one_ahead_at_most"], Holds)
+    assert [step.action for step in verdicts["no_tie"].trace.steps] == [None, "write", "read"]
 
 
-def test_a_step_that_needs_one_too_many_is_cut():
-    """Of the letters on their way and the one that is known two are there at most: none, one, or two on their way, and
-    with one known, urgent or not, either none, or one that is older or younger."""
+def test_step_that_exceeds_the_version_capacity_is_pruned():
+    """At most two ids are live. With no known letter, 0 to 2 letters are in transit. With a known letter (urgent or
+    not), either none is in transit, or one that is older or newer."""
     result = check(Mail)
     assert isinstance(result.verdict, HoldsWithinBounds)
     assert result.states.distinct == 3 + 2 * (1 + 2)
@@ -229,12 +229,12 @@ class M(Model):
         ("self.time = self.time + 1", "Q301"),
     ],
 )
-def test_a_mistake_is_refused_with_a_cure(statement, code, tmp_path):
+def test_invalid_version_operation_is_reported_with_a_hint(statement, code, tmp_path):
     path = tmp_path / "wrong.py"
     path.write_text(MODEL.format(statement=statement, declaration="", arguments="", names=""))
-    [mistake] = [one for one in lint(str(path)) if one.severity == "error"]
-    assert mistake.code == code
-    assert mistake.hint
+    [error] = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
+    assert error.code == code
+    assert error.hint
 
 
 @pytest.mark.parametrize(
@@ -251,16 +251,16 @@ def test_a_mistake_is_refused_with_a_cure(statement, code, tmp_path):
         ("", "(v=Random(Ver))", "Q011"),
     ],
 )
-def test_so_is_a_declaration(declaration, arguments, code, tmp_path):
+def test_invalid_version_declaration_is_reported_with_a_hint(declaration, arguments, code, tmp_path):
     path = tmp_path / "wrong.py"
     names = ", v" if arguments else ""
     path.write_text(MODEL.format(statement="self.n = 0", declaration=declaration, arguments=arguments, names=names))
-    mistakes = [one for one in lint(str(path)) if one.severity == "error"]
-    assert [mistake.code for mistake in mistakes] == [code]
-    assert mistakes[0].hint
+    errors = [diagnostic for diagnostic in lint(str(path)) if diagnostic.severity == "error"]
+    assert [error.code for error in errors] == [code]
+    assert errors[0].hint
 
 
-def test_a_saved_loop_still_happens():
+def test_lasso_with_versions_can_be_replayed():
     trace = check(Clock).verdict.trace
     assert isinstance(rerun(Clock(), trace).outcome, Still)
 
@@ -276,10 +276,10 @@ class Odds(Clock):
     [
         lambda: prove(Register),
         lambda: how_likely(Odds),
-        lambda: Rules(Register()).words.refuse_unknown(Event(1, None, {}, {"version": 3}, "")),
+        lambda: MonitorAutomaton(Register()).interpreter.validate_names(Event(1, None, {}, {"version": 3}, "")),
     ],
     ids=["prove", "chance", "an event"],
 )
-def test_who_knows_no_versions_says_so(asked):
+def test_analyses_without_version_support_raise_an_error(asked):
     with pytest.raises(QuorateError, match=r"Ver|Time"):
         asked()

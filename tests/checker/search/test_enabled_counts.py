@@ -1,4 +1,4 @@
-"""`enabled` counts states. An action that takes several message types was counted once for each type in a state."""
+"""Regression test: `enabled` must count each state once, even for an action that receives several message types."""
 
 from collections import Counter
 
@@ -35,7 +35,7 @@ class Mail(Model):
 
 @pytest.fixture(scope="module")
 def expected():
-    """The number of states in which each action is enabled, by a search in plain Python."""
+    """Return the number of states in which each action is enabled, computed by a search in Python."""
     model, enabled = Mail(), Counter()
     seen = set(model.initial_states())
     frontier = list(seen)
@@ -50,9 +50,9 @@ def expected():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", ["plain", "threads", "symmetry", "store"])
-def test_a_state_is_counted_once(mode, expected, tmp_path, monkeypatch):
+def test_enabled_count_includes_each_state_once(mode, expected, tmp_path, monkeypatch):
     if mode == "symmetry":
-        monkeypatch.setattr(reduction, "LARGE", 1)
-        monkeypatch.setattr(reduction, "HUGE", 1)
+        monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+        monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1)
     options = {"threads": {"threads": 2}, "store": {"store": tmp_path / "levels"}}.get(mode, {})
     assert {action.name: action.enabled for action in check(Mail(), **options).actions} == expected

@@ -1,4 +1,4 @@
-"""How many states the search finds at each depth, against a plain breadth-first search by native Python."""
+"""Tests of the number of states at each depth against a reference breadth-first search in Python."""
 
 import pytest
 
@@ -27,27 +27,27 @@ class Grid(Model):
 
 
 def natively(model):
-    """The states of each level."""
+    """Return the size of each BFS level, computed in Python."""
     level = model.initial_states()
     seen, sizes = set(level), []
     while level:
         sizes.append(len(level))
-        found = [step.state for state in level for step in model.successors(state)]
-        level = [state for state in dict.fromkeys(found) if state not in seen]
+        successors = [step.state for state in level for step in model.successors(state)]
+        level = [state for state in dict.fromkeys(successors) if state not in seen]
         seen |= set(level)
     return tuple(sizes)
 
 
-def test_the_levels_are_those_of_a_plain_search():
+def test_level_sizes_match_reference_bfs():
     result = quorate.check(Grid(), properties=[])
     assert result.levels == natively(Grid())
     assert len(result.levels) == result.states.depth
 
 
 @pytest.mark.parametrize("limits", [{"max_depth": 3}, {"max_states": 5}, {}])
-def test_a_search_that_ends_early_has_the_levels_so_far(limits):
+def test_early_stop_reports_the_levels_explored_so_far(limits):
     result = quorate.check(Grid(), **limits)
     assert sum(result.levels) == result.states.distinct
-    whole = natively(Grid())
-    assert result.levels[:-1] == whole[: len(result.levels) - 1]
-    assert result.levels[-1] <= whole[len(result.levels) - 1]
+    all_levels = natively(Grid())
+    assert result.levels[:-1] == all_levels[: len(result.levels) - 1]
+    assert result.levels[-1] <= all_levels[len(result.levels) - 1]

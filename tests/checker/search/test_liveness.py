@@ -1,4 +1,4 @@
-"""The check of temporal properties: limits, faults, explanations, and what the other engines do with them."""
+"""Tests for liveness checking: limits, model errors, fairness hints and interaction with other analyses."""
 
 import itertools
 
@@ -87,12 +87,12 @@ def verdicts(result):
     return {item.name: item.verdict for item in result.properties}
 
 
-def test_the_names_and_verdicts_of_a_small_model(cache):
+def test_liveness_property_names_and_verdicts_for_a_counter(cache):
     result = check(Counter(), cache_dir=cache)
     assert {name: type(verdict) for name, verdict in verdicts(result).items()} == {
-        # resets may come in time, for ever; counting between them is all that weak fairness asks for
+        # Weak fairness allows an execution that always resets before n reaches 3.
         "high": Violated,
-        # counting comes to the limit; nothing makes a reset happen there, so the run may stop
+        # `reset` is not fair, so an execution may stutter at the limit forever.
         "low_again": Violated,
         "settles": Violated,
         "back_to_zero": Holds,
@@ -101,7 +101,7 @@ def test_the_names_and_verdicts_of_a_small_model(cache):
     assert result.exit_code == Exit.LIVENESS
 
 
-def test_a_leads_to_in_a_class_body_has_the_name_of_its_attribute(cache):
+def test_leads_to_is_named_after_its_class_attribute(cache):
     class Named(Counter):
         properties = []
         served = leads_to(asked, answered)
@@ -109,10 +109,10 @@ def test_a_leads_to_in_a_class_body_has_the_name_of_its_attribute(cache):
     assert list(verdicts(check(Named(), cache_dir=cache))) == ["served"]
 
 
-# -- what other engines do with them
+# -- interaction with other analyses
 
 
-def test_a_safety_violation_comes_first_and_leaves_runs_open(cache):
+def test_safety_violation_leaves_liveness_inconclusive(cache):
     class Both(Counter):
         properties = [high, small]
 
@@ -121,7 +121,7 @@ def test_a_safety_violation_comes_first_and_leaves_runs_open(cache):
     assert isinstance(verdicts(result)["high"], Inconclusive)
 
 
-def test_a_search_that_keeps_going_decides_runs_too_and_safety_is_the_verdict(cache):
+def test_keep_going_decides_liveness_but_exits_with_the_safety_code(cache):
     class Both(Counter):
         properties = [high, small]
 
@@ -130,7 +130,7 @@ def test_a_search_that_keeps_going_decides_runs_too_and_safety_is_the_verdict(ca
     assert result.exit_code == Exit.SAFETY
 
 
-def test_proofs_leave_properties_of_runs_out_and_refuse_one_by_name():
+def test_prove_skips_temporal_properties_and_rejects_explicit_ones():
     class Both(Counter):
         properties = [high, small]
 
@@ -141,7 +141,7 @@ def test_proofs_leave_properties_of_runs_out_and_refuse_one_by_name():
         quorate.bounded_check(Both(limit=4), properties=["high"], max_depth=3)
 
 
-def test_the_audit_of_a_model_with_temporal_properties_agrees(cache):
+def test_audit_supports_models_with_temporal_properties(cache):
     class Both(Counter):
         properties = [high, small]
 
@@ -151,11 +151,11 @@ def test_the_audit_of_a_model_with_temporal_properties_agrees(cache):
 # -- limits
 
 
-def test_a_lasso_found_in_a_part_of_the_states_is_one(cache):
-    found = verdicts(check(Counter(limit=900), max_states=50, cache_dir=cache))
-    assert isinstance(found["high"], Violated)
-    # a run may count on behind the budget
-    assert isinstance(found["low_again"], Inconclusive)
+def test_lasso_in_a_partial_state_graph_is_a_violation(cache):
+    by_name = verdicts(check(Counter(limit=900), max_states=50, cache_dir=cache))
+    assert isinstance(by_name["high"], Violated)
+    # An execution may continue beyond the explored states.
+    assert isinstance(by_name["low_again"], Inconclusive)
 
 
 class Climb(Counter):
@@ -166,7 +166,7 @@ class Climb(Counter):
 
 
 @pytest.mark.parametrize("budget", [{"max_states": 20}, {"max_depth": 20}])
-def test_what_comes_true_before_a_budget_runs_out_holds(cache, budget):
+def test_eventually_holds_if_satisfied_within_the_search_budget(cache, budget):
     class Climbing(Climb):
         properties = [high, settles]
 
@@ -176,11 +176,11 @@ def test_what_comes_true_before_a_budget_runs_out_holds(cache, budget):
 
 
 @pytest.mark.parametrize("stop", ["time", "interrupt", "memory"])
-def test_a_search_that_is_stopped_leaves_runs_open(cache, stop):
-    asked_before = itertools.count()
+def test_stopped_search_leaves_liveness_inconclusive(cache, stop):
+    polls = itertools.count()
     budget = {
         "time": {"max_time": 1e-9},
-        "interrupt": {"interrupted": lambda: next(asked_before) > 0},
+        "interrupt": {"interrupted": lambda: next(polls) > 0},
         "memory": {"max_memory": 1000},
     }[stop]
     result = check(Counter(), cache_dir=cache, **budget)
@@ -188,25 +188,25 @@ def test_a_search_that_is_stopped_leaves_runs_open(cache, stop):
     assert result.exit_code == Exit.INCONCLUSIVE
 
 
-def test_no_room_for_the_graph_leaves_runs_open_and_says_so(cache):
+def test_no_memory_for_the_state_graph_is_reported_as_inconclusive(cache):
     needed = check(Counter(limit=900), cache_dir=cache).memory_bytes
     result = check(Counter(limit=900), max_memory=needed - 1000, cache_dir=cache)
     assert all(isinstance(verdict, Inconclusive) and "graph" in verdict.reason for verdict in verdicts(result).values())
     assert result.states.distinct == 901
 
 
-def test_ctrl_c_while_the_graph_is_made_leaves_runs_open(cache):
-    times = itertools.count()
-    needed = 0
+def test_interrupt_during_graph_construction_is_inconclusive(cache):
+    first_polls = itertools.count()
+    last_poll = 0
 
     def count():
-        nonlocal needed
-        needed = next(times)
+        nonlocal last_poll
+        last_poll = next(first_polls)
         return False
 
     check(Counter(), cache_dir=cache, interrupted=count)
-    asked_again = itertools.count()
-    result = check(Counter(), cache_dir=cache, interrupted=lambda: next(asked_again) >= needed)
+    second_polls = itertools.count()
+    result = check(Counter(), cache_dir=cache, interrupted=lambda: next(second_polls) >= last_poll)
     assert all(isinstance(verdict, Inconclusive) for verdict in verdicts(result).values())
     assert result.states.left_on_queue == 0
 
@@ -221,18 +221,18 @@ class Bounded(Climb):
         self.n += 1
 
 
-def test_a_bound_that_cannot_matter_leaves_a_full_verdict(cache):
+def test_property_holds_unconditionally_if_the_bound_is_irrelevant(cache):
     result = check(Bounded(), cache_dir=cache)
     assert isinstance(verdicts(result)["high"], Holds)
     assert isinstance(verdicts(result)["settles"], Inconclusive)
     assert isinstance(result.verdict, Inconclusive)
-    # and says which bound that is
+    # The explanation names the irrelevant bound.
     explanations = {item.name: item.explanation for item in result.properties}
     assert "self.n < 4" in explanations["high"]
     assert explanations["settles"] is None
 
 
-def test_a_bound_behind_the_last_thing_asked_leaves_a_bounded_verdict(cache):
+def test_leads_to_in_a_pruned_search_holds_only_within_bounds(cache):
     class Asked(Bounded):
         properties = [leads_to(asked, answered)]
 
@@ -259,14 +259,16 @@ class Unattended(Model):
         return self.x == 2
 
 
-def test_a_run_may_stop_where_nothing_is_due(cache):
-    """Two users had been told that this holds, since a run went on wherever a step was possible. In TLA+ it is
-    violated: `Init /\\ [][begin \\/ end]_x /\\ WF_x(end)` is true of the behaviour x = 0, 0, 0, ..., all of whose steps
-    stutter and in which `end` is never enabled; and `<>(x = 2)` is false of it."""
+def test_execution_may_stutter_forever_when_no_fair_action_is_enabled(cache):
+    """Regression test: the property was reported to hold because any enabled action was assumed to be taken.
+
+    In TLA+, the behavior that stutters forever at x = 0 never enables the fair action `end`. It therefore satisfies
+    `Init /\\ [][begin \\/ end]_x /\\ WF_x(end)` and violates `<>(x = 2)`.
+    """
     result = check(Unattended(), cache_dir=cache)
     assert isinstance(result.verdict, Violated)
     trace = result.verdict.trace
-    # it stops where nothing is due, and not where something is
+    # The lasso stutters at x = 0, and not at x = 1, where the fair action `end` is enabled.
     assert ([step.state["x"] for step in trace.steps], trace.loop) == ([0], 0)
     assert trace.reasons[-1] == 'with fair="weak" on begin it would hold'
     assert rerun(Unattended(), trace).outcome.trace.loop == 0
@@ -289,12 +291,12 @@ class Attended(Unattended):
         return self.x > 0
 
 
-def test_a_verdict_names_the_fairness_that_it_rests_on(cache):
-    """What the property can do without is not named: `doze` changes nothing, and `begun` does not need an end."""
-    found = {item.name: item for item in check(Attended(), cache_dir=cache).properties}
-    assert isinstance(found["ended"].verdict, Holds)
-    assert found["ended"].fairness == (FairAction("begin", "weak"), FairAction("end", "weak"))
-    assert found["begun"].fairness == (FairAction("begin", "weak"),)
+def test_verdict_lists_only_the_fairness_assumptions_it_needs(cache):
+    """`doze` is never needed because it changes nothing, and `begun` does not depend on `end`."""
+    by_name = {item.name: item for item in check(Attended(), cache_dir=cache).properties}
+    assert isinstance(by_name["ended"].verdict, Holds)
+    assert by_name["ended"].fairness == (FairAction("begin", "weak"), FairAction("end", "weak"))
+    assert by_name["begun"].fairness == (FairAction("begin", "weak"),)
 
 
 def test_a_premise_that_is_never_true_is_vacuous(cache):
@@ -304,7 +306,7 @@ def test_a_premise_that_is_never_true_is_vacuous(cache):
     assert isinstance(check(Idle(), cache_dir=cache).verdict, Vacuous)
 
 
-# -- conditions that fail
+# -- runtime errors in conditions
 
 
 @eventually
@@ -312,7 +314,7 @@ def inverse(m):
     return 10 // (3 - m.n) == 7
 
 
-def test_a_condition_that_fails_is_a_fault_with_the_way_there(cache):
+def test_error_in_a_temporal_condition_is_reported_with_a_trace(cache):
     class Failing(Counter):
         properties = [inverse]
 
@@ -323,7 +325,7 @@ def test_a_condition_that_fails_is_a_fault_with_the_way_there(cache):
     assert trace.steps[-1].state["n"] == 3
 
 
-# -- what is said
+# -- fairness hints
 
 
 def reasons(model, cache):
@@ -348,7 +350,7 @@ class Weak(Climb):
         self.other = 1 - self.other
 
 
-def test_the_least_fairness_that_would_help_is_named(cache):
+def test_weak_fairness_is_suggested_when_sufficient(cache):
     assert reasons(Weak(), cache)[-1] == 'with fair="weak" on count it would hold'
 
 
@@ -365,7 +367,7 @@ class Strong(Weak):
         self.n += 1
 
 
-def test_strong_fairness_is_named_where_weak_does_not_suffice(cache):
+def test_strong_fairness_is_suggested_when_weak_is_insufficient(cache):
     assert reasons(Strong(), cache)[-1] == 'with fair="strong" on count it would hold'
 
 
@@ -386,9 +388,8 @@ class Each(Model):
         self.done[i] = 1 if self.done[i] == 2 else self.done[i] + 1
 
 
-def test_fairness_for_each_argument_is_named_where_the_whole_does_not_suffice(cache):
-    """Each client alone can go to and fro between 1 and 2 for ever; with fairness for each, both may still never be at
-    2 together."""
+def test_per_argument_fairness_is_suggested_only_when_it_helps(cache):
+    """In `Each`, the clients alternate between 1 and 2, and may never both be at 2 even with per-client fairness."""
     assert reasons(Each(), cache)[-1] == "no fairness of actions would rule out such runs"
 
     class Stays(Each):
@@ -403,17 +404,17 @@ def test_fairness_for_each_argument_is_named_where_the_whole_does_not_suffice(ca
     assert reasons(Stays(), cache)[-1] == 'with fair="weak", fair_per=("i",) on work it would hold'
 
 
-def test_a_run_that_ends_has_no_remedy(cache):
+def test_no_fairness_is_suggested_for_a_terminating_execution(cache):
     class Short(Climb):
         properties = [low_again]
 
     assert "fair" not in " ".join(reasons(Short(), cache))
 
 
-# -- fairness of many choices
+# -- invalid fairness declarations
 
 
-def test_fairness_for_more_choices_than_can_be_told_apart_is_refused(cache):
+def test_fair_per_with_too_many_argument_combinations_is_rejected(cache):
     class Many(Model):
         n = Int(0, 1, init=0)
         properties = [low_again]
@@ -437,6 +438,6 @@ def test_fairness_for_more_choices_than_can_be_told_apart_is_refused(cache):
         lambda: leads_to(1, 2),
     ],
 )
-def test_a_mistaken_declaration_is_refused(declare):
+def test_invalid_fairness_or_leads_to_declaration_is_rejected(declare):
     with pytest.raises(quorate.data.errors.DeclarationError):
         declare()

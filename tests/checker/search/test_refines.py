@@ -1,4 +1,4 @@
-"""`refines`: what a model above allows, and what is said of mappings.
+"""Tests for refinement checking with `refines()` and for errors in refinement mappings.
 
 Voting refines consensus, and Paxos refines voting (Lamport's TLA+ Examples, PaxosHowToWinATuringAward).
 """
@@ -59,15 +59,15 @@ class Forgetful(ForgetfulAcceptor):
 
 
 @pytest.mark.slow
-def test_paxos_refines_voting_and_that_consensus(cache):
+def test_paxos_refines_voting_and_voting_refines_consensus(cache):
     assert isinstance(check(Votes(ballots=2), cache_dir=cache).verdict, Holds)
     result = check(Messages(), cache_dir=cache)
-    # TLC's count (MCPaxosTiny)
+    # The state count is from TLC (MCPaxosTiny).
     assert (type(result.verdict), result.states.distinct) == (Holds, 3_921)
 
 
 @pytest.mark.slow
-def test_an_acceptor_that_forgets_takes_a_step_of_its_own(cache):
+def test_forgetful_acceptor_violates_refinement_of_voting(cache):
     trace = check(Forgetful(), cache_dir=cache).verdict.trace
     assert (trace.kind, trace.property, trace.loop) == ("refines", "implements", None)
     assert trace.steps[-1].action == "accept"
@@ -117,19 +117,19 @@ class Lazy(Slow):
         self.lifted = 0
 
 
-def test_variables_and_parameters_of_one_name_are_one(cache):
+def test_default_mapping_matches_variables_and_parameters_by_name(cache):
     assert isinstance(check(Slow(), cache_dir=cache).verdict, Holds)
 
     class Other(Slow):
         follows = refines(Ring(size=3))
 
-    # place 3 is none there, and the types say so
+    # `place` can be 3, which is outside its type in the abstract model.
     with pytest.raises(LoadError) as refused:
         check(Other(), cache_dir=cache)
-    assert [one.code for one in refused.value.diagnostics] == ["Q617"]
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q617"]
 
 
-def test_what_is_fair_above_must_not_be_put_off(cache):
+def test_refinement_must_satisfy_fairness_of_the_abstract_model(cache):
     result = check(Lazy(), cache_dir=cache)
     assert result.exit_code == Exit.LIVENESS
     assert (result.verdict.trace.loop, len(result.verdict.trace.steps)) == (1, 2)
@@ -148,7 +148,7 @@ class Bounded(Ring):
         self.place = (self.place + 1) % self.size
 
 
-def test_bounds_of_either_model_leave_something_open(cache):
+def test_bound_in_either_model_weakens_the_refinement_verdict(cache):
     class Below(Bounded):
         follows = refines(Ring)
 
@@ -159,7 +159,7 @@ def test_bounds_of_either_model_leave_something_open(cache):
     assert isinstance(check(Above(), cache_dir=cache).verdict, Inconclusive)
 
 
-def test_a_mapping_that_has_no_value_is_a_fault(cache):
+def test_out_of_range_mapping_value_is_a_model_error(cache):
     class Far(Ring):
         def as_ring(self):
             return {"place": 2 * self.place}
@@ -185,7 +185,7 @@ class Lamp(Model):
         self.phase[r] = Phase.ON if self.phase[r] == Phase.OFF else Phase.OFF
 
 
-def test_enums_and_nodes_are_shared(cache):
+def test_mapping_shares_enum_and_node_types_between_models(cache):
     class House(Model):
         Room = Node(2)
         lit = Var(Room | None, init=None)
@@ -202,7 +202,7 @@ def test_enums_and_nodes_are_shared(cache):
     assert isinstance(check(House(), cache_dir=cache).verdict, Holds)
 
 
-def test_what_cannot_be_refined_is_refused(cache):
+def test_invalid_refines_arguments_and_versioned_models_are_rejected(cache):
     for wrong in (lambda: refines("Ring"), lambda: refines(Ring, "place")):
         with pytest.raises(DeclarationError) as refused:
             wrong()
@@ -221,4 +221,4 @@ def test_what_cannot_be_refined_is_refused(cache):
 
     with pytest.raises(LoadError) as refused:
         check(Copy(), cache_dir=cache)
-    assert [one.code for one in refused.value.diagnostics] == ["Q617"]
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q617"]

@@ -1,4 +1,4 @@
-"""A search that keeps one state for all that differ only in which node is which: models small enough to count."""
+"""Tests for symmetry reduction on small models, compared with unreduced searches and hand counts."""
 
 import pytest
 
@@ -17,19 +17,19 @@ from quorate import (
     require,
     step_invariant,
 )
-from quorate.compiler.build import Build
-from quorate.host.deadline import OutOfPatience, Patience, go_on
+from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline, DeadlineExceeded, check_deadline
 from quorate.language.loading.finder import find_model
 from quorate.search.symmetry import reduction, smt_check
-from quorate.smt.encoding import Encoding
+from quorate.smt.encoding import ModelEncoding
 
 
 @pytest.fixture(autouse=True)
 def from_the_first_state_on(monkeypatch):
-    monkeypatch.setattr(reduction, "LARGE", 1)
-    # z3 is asked at once, too
-    monkeypatch.setattr(reduction, "HUGE", 1)
-    monkeypatch.setattr(reduction, "ASKING_SHARE", float("inf"))
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+    # Also run the z3 symmetry check immediately.
+    monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1)
+    monkeypatch.setattr(reduction, "SMT_TIME_FRACTION", float("inf"))
 
 
 class Relay(Model):
@@ -64,13 +64,13 @@ class Relay(Model):
 
 
 @pytest.mark.parametrize("name", ["nobody_is_done", "the_tired_rest", "all_had_a_turn", None])
-def test_a_trace_is_a_real_run_and_as_short(name):
-    """Without a property, a third turn is one more than fits. Each trace has been taken again by native Python."""
-    every, kept = (check(Relay, properties=[name] if name else [], symmetry=way) for way in (False, True))
-    traces = [found.trace or found.properties[name].witness for found in (every, kept)]
-    assert kept.symmetry.nodes == ("N",)
+def test_symmetry_reduction_preserves_verdict_and_trace_length(name):
+    """With no property, the trace ends when a third turn overflows `taken`. `check` replays each trace in Python."""
+    full, reduced = (check(Relay, properties=[name] if name else [], symmetry=enabled) for enabled in (False, True))
+    traces = [result.trace or result.properties[name].witness for result in (full, reduced)]
+    assert reduced.symmetry.nodes == ("N",)
     assert len(traces[0]) == len(traces[1]) > 3
-    assert every.verdict.name == kept.verdict.name
+    assert full.verdict.name == reduced.verdict.name
 
 
 class First(Model):
@@ -106,11 +106,11 @@ class Chosen(Model):
 
 
 @pytest.mark.parametrize("model", [First, Chosen])
-def test_nodes_that_are_told_apart_are_all_looked_at(model):
-    found = check(model, properties=[])
-    assert not found.symmetry.nodes
-    assert found.symmetry.kept == found.states.distinct == (4 if model is First else 8)
-    assert found.symmetry.reason
+def test_asymmetric_model_is_searched_without_reduction(model):
+    result = check(model, properties=[])
+    assert not result.symmetry.nodes
+    assert result.symmetry.kept == result.states.distinct == (4 if model is First else 8)
+    assert result.symmetry.reason
 
 
 class Votes(Model):
@@ -135,40 +135,40 @@ class Votes(Model):
         self.vote[i] = None
 
 
-def test_z3_sees_that_the_order_of_a_loop_does_not_matter():
-    every, kept = (check(Votes, properties=[], symmetry=way) for way in (False, True))
-    assert kept.symmetry.nodes == ("N",)
-    assert kept.symmetry.kept < kept.states.distinct
-    assert (kept.states, kept.levels, kept.actions) == (every.states, every.levels, every.actions)
+def test_order_independent_loop_is_proved_symmetric_by_z3():
+    full, reduced = (check(Votes, properties=[], symmetry=enabled) for enabled in (False, True))
+    assert reduced.symmetry.nodes == ("N",)
+    assert reduced.symmetry.kept < reduced.states.distinct
+    assert (reduced.states, reduced.levels, reduced.actions) == (full.states, full.levels, full.actions)
 
 
-def test_what_z3_has_found_out_before_changes_nothing(monkeypatch):
-    """A check showed another trace once a search in a folder had asked z3 about the same model."""
+def test_cached_z3_result_does_not_change_whether_reduction_is_used(monkeypatch):
+    """Regression test: a check printed a different trace after a disk-based search had cached z3's result."""
     assert check(Votes, properties=[]).symmetry.nodes
-    monkeypatch.setattr(reduction, "HUGE", 1_000)
+    monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1_000)
     assert not check(Votes, properties=[]).symmetry.nodes
 
 
 @pytest.mark.parametrize("what", ["its share of the search", "Ctrl-C"])
-def test_asking_z3_comes_to_an_end(what, monkeypatch, tmp_path):
-    """A check stood still for minutes: it made a formula, to ask z3 whether nodes are interchangeable."""
-    made = []
+def test_z3_symmetry_check_stops_on_timeout_or_interrupt(what, monkeypatch, tmp_path):
+    """Regression test: a check hung for minutes while building the formula for the symmetry query."""
+    calls = []
 
     def without_an_end(*_):
-        made.append(what)
+        calls.append(what)
         while True:
-            go_on()
+            check_deadline()
 
-    monkeypatch.setattr(smt_check, "execute", without_an_end)
-    by_share = what != "Ctrl-C"
-    monkeypatch.setattr(reduction, "ASKING_SHARE", 0.001 if by_share else float("inf"))
-    monkeypatch.setattr(reduction, "ASKING_LEAST", 0.05)
-    result = check(Votes, cache_dir=tmp_path, interrupted=lambda: not by_share and bool(made))
-    assert made
-    assert result.states.distinct == 13 if by_share else result.verdict.cause == "interrupted"
+    monkeypatch.setattr(smt_check, "encode_action", without_an_end)
+    by_timeout = what != "Ctrl-C"
+    monkeypatch.setattr(reduction, "SMT_TIME_FRACTION", 0.001 if by_timeout else float("inf"))
+    monkeypatch.setattr(reduction, "MIN_SMT_SECONDS", 0.05)
+    result = check(Votes, cache_dir=tmp_path, interrupted=lambda: not by_timeout and bool(calls))
+    assert calls
+    assert result.states.distinct == 13 if by_timeout else result.verdict.cause == "interrupted"
 
 
-def test_a_formula_that_nobody_waits_for_is_not_made(tmp_path):
-    build = Build(find_model("paxos")(), tmp_path)
-    with pytest.raises(OutOfPatience), Patience(0.0).over():
-        Encoding(build, build.model.model_properties())
+def test_smt_encoding_aborts_when_the_deadline_has_passed(tmp_path):
+    build = ModelBuild(find_model("paxos")(), tmp_path)
+    with pytest.raises(DeadlineExceeded), Deadline(0.0).activate():
+        ModelEncoding(build, build.model.model_properties())

@@ -1,4 +1,4 @@
-"""Formulas about runs: their names and parts, what is refused, and what is said when one is false."""
+"""Tests for LTL formulas: naming, operand validation, verdicts and counterexamples."""
 
 import pytest
 
@@ -32,7 +32,7 @@ from quorate.data.errors import DeclarationError, Exit, UsageError
 from quorate.data.reasons.inconclusive import FormulaTooLong
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
 from quorate.execution.rerun_outcome import Gone, Still
-from quorate.language.source.parse_cache import run_text
+from quorate.language.source.parse_cache import exec_source
 
 
 class Shop(Model):
@@ -90,24 +90,24 @@ def verdicts(result):
     return {item.name: item.verdict for item in result.properties}
 
 
-def test_a_formula_is_promised_for_each_choice(cache):
-    found = verdicts(check(Shop(), keep_going=True, cache_dir=cache))
-    assert {name: type(verdict) for name, verdict in found.items()} == {
+def test_quantified_formula_yields_one_property_per_argument(cache):
+    by_name = verdicts(check(Shop(), keep_going=True, cache_dir=cache))
+    assert {name: type(verdict) for name, verdict in by_name.items()} == {
         "closes": Violated,
         "paid_until_served(o1)": Holds,
         "paid_until_served(o2)": Holds,
         "first_paid(o1)": Holds,
         "first_paid(o2)": Holds,
-        # one order may be served and stay
+        # An order may remain in `served` forever.
         "closes_now_and_then": Violated,
     }
 
 
-def test_a_violated_formula_has_a_lasso_that_runs_again(cache):
+def test_violated_formula_has_a_replayable_lasso(cache):
     result = check(Careless(), properties=["paid_until_served"], cache_dir=cache)
     trace = result.verdict.trace
     assert (trace.kind, trace.property, result.exit_code) == ("temporal", "paid_until_served(o1)", Exit.LIVENESS)
-    # o1 waits while o2 is served again and again
+    # o1 starves while o2 is served repeatedly.
     assert trace.loop is not None
     assert all("o1" in step.state["paid"]["#set"] for step in trace.steps[trace.loop :])
     assert isinstance(rerun(Careless(), trace).outcome, Still)
@@ -138,10 +138,10 @@ class Clock(Model):
     late_stays = always(implies(is_late, always(is_late)))
 
 
-def test_what_bounds_leave_of_a_formula(cache):
-    found = verdicts(check(Clock(), keep_going=True, cache_dir=cache))
-    assert {name: type(verdict) for name, verdict in found.items()} == {
-        # after three steps, whatever comes
+def test_formula_verdicts_in_a_search_pruned_by_a_bound(cache):
+    by_name = verdicts(check(Clock(), keep_going=True, cache_dir=cache))
+    assert {name: type(verdict) for name, verdict in by_name.items()} == {
+        # These two are violated after three steps, however the execution continues.
         "stays_early": Violated,
         "early_until_late": Violated,
         "gets_late": Inconclusive,
@@ -149,30 +149,30 @@ def test_what_bounds_leave_of_a_formula(cache):
         "late_stays": HoldsWithinBounds,
     }
     for name in ("stays_early", "early_until_late"):
-        trace = found[name].trace
+        trace = by_name[name].trace
         assert (trace.loop, len(trace.steps)) == (None, 4)
         assert isinstance(rerun(Clock(), trace).outcome, Still)
 
 
-def test_a_premise_that_is_never_true_says_nothing(cache):
+def test_formula_with_unreachable_premise_is_vacuous(cache):
     class Idle(Shop):
         @action(o=Shop.Order)
         def pay(self, o):
             require(o in self.served)
 
-    found = verdicts(check(Idle(), properties=["paid_until_served"], cache_dir=cache))
-    assert {type(verdict) for verdict in found.values()} == {Vacuous}
+    by_name = verdicts(check(Idle(), properties=["paid_until_served"], cache_dir=cache))
+    assert {type(verdict) for verdict in by_name.values()} == {Vacuous}
 
 
-def test_a_formula_that_is_too_long_is_left_open(cache):
+def test_oversized_formula_is_inconclusive(cache):
     text = "".join(f"def at_{number}(m):\n    return m.time == {number}\n\n\n" for number in range(20))
-    times = list(run_text(text, "<twenty times>", {}).values())[1:]
+    times = list(exec_source(text, "<twenty times>", {}).values())[1:]
 
     class Long(Clock):
         again_and_again = implies(and_(*map(always_eventually, times)), always_eventually(times[0]))
 
-    found = verdicts(check(Long(), properties=["again_and_again"], cache_dir=cache))
-    assert found["again_and_again"].why == FormulaTooLong()
+    by_name = verdicts(check(Long(), properties=["again_and_again"], cache_dir=cache))
+    assert by_name["again_and_again"].why == FormulaTooLong()
 
 
 @step_invariant
@@ -190,19 +190,19 @@ def small(m):
     return m.time < 9
 
 
-def test_what_stands_in_a_formula_speaks_of_states_or_runs():
+def test_operands_must_be_state_predicates_or_unquantified_formulas():
     assert always(small).conditions == (small.predicate,)
     assert str(always(can_come).formula) == "always(can_come)"
     for wrong in (lambda: always(grows), lambda: always(recoverable(small.predicate)), lambda: always(3)):
         with pytest.raises(DeclarationError) as refused:
             wrong()
         assert refused.value.code == "Q021"
-    each = always_eventually(Shop.is_paid, o=Shop.Order)
+    quantified = always_eventually(Shop.is_paid, o=Shop.Order)
     with pytest.raises(DeclarationError):
-        always(each)
+        always(quantified)
 
 
-def test_always_can_stand_above_a_function(cache):
+def test_always_works_as_a_decorator(cache):
     class Strict(Shop):
         @always(o=Shop.Order)
         def is_one_thing(self, o):
@@ -211,20 +211,20 @@ def test_always_can_stand_above_a_function(cache):
 
     result = check(Strict(), properties=["is_one_thing"], cache_dir=cache)
     assert {item.doc for item in result.properties} == {"No order is paid and served."}
-    found = verdicts(result)
-    assert {name: type(verdict) for name, verdict in found.items()} == {
+    by_name = verdicts(result)
+    assert {name: type(verdict) for name, verdict in by_name.items()} == {
         "is_one_thing(o1)": Holds,
         "is_one_thing(o2)": Holds,
     }
 
 
-def test_with_files_a_formula_is_refused(tmp_path):
+def test_disk_based_search_rejects_ltl_formulas(tmp_path):
     with pytest.raises(UsageError):
         check(Shop(), properties=["first_paid"], store=tmp_path / "states")
 
 
-def test_a_promise_has_the_name_that_it_is_assigned_to_beside_a_formula_of_the_same_function():
-    # `again` was called `low`, as if nobody had given it a name
+def test_properties_sharing_a_predicate_keep_their_attribute_names():
+    # Regression test: `again` was named `low`, after its predicate.
     class Turns(Model):
         is_low = Bool(init=True)
 
@@ -269,18 +269,18 @@ class Lamp(Model):
     stays_whole = always(implies(on, not_(broken)))
 
 
-def test_what_a_few_steps_refute_is_shown_by_these_steps():
-    # always(is_safe) was refuted by a loop, though one step says it all
-    found = {item.name: item.verdict.trace for item in check(Lamp()).properties}
-    assert {name: len(trace.steps) - 1 for name, trace in found.items()} == {
+def test_safety_formula_has_a_finite_counterexample():
+    # Regression test: always(p) was refuted with a lasso although a single step suffices.
+    traces = {item.name: item.verdict.trace for item in check(Lamp()).properties}
+    assert {name: len(trace.steps) - 1 for name, trace in traces.items()} == {
         "never_on": 1,
         "never_broken": 1,
         "stays_whole": 2,
     }
-    assert all(trace.loop is None for trace in found.values())
+    assert all(trace.loop is None for trace in traces.values())
 
 
-def test_a_condition_that_is_true_is_not_called_false():
-    # never_on was said to fail because `self.is_on` is false, where it is true
-    found = {item.name: item.verdict.trace.reasons[0] for item in check(Lamp()).properties}
-    assert found == {"never_on": "not_(on)", "never_broken": "not_(broken)", "stays_whole": "not_(broken)"}
+def test_explanation_keeps_the_negation_of_a_condition():
+    # Regression test: the explanation for `never_on` claimed that `self.is_on` was false when it was true.
+    reasons = {item.name: item.verdict.trace.reasons[0] for item in check(Lamp()).properties}
+    assert reasons == {"never_on": "not_(on)", "never_broken": "not_(broken)", "stays_whole": "not_(broken)"}

@@ -1,5 +1,5 @@
-"""Several threads find what one finds: the same states in the same order, the same counts, the same traces. So does a
-search that goes on with optimised code after any of its blocks."""
+"""Tests that state order, counts and traces depend on neither the thread count nor the point at which the search
+switches to optimized code."""
 
 import random
 import threading
@@ -21,11 +21,11 @@ from quorate_models.two_phase_commit import TwoPhaseCommit
 
 @pytest.fixture
 def in_small_batches(monkeypatch):
-    """Levels of small models in many blocks, and blocks in many batches."""
-    monkeypatch.setattr(batches, "BLOCK", 4)
-    monkeypatch.setattr(batches, "ROOM", 2)
+    """Shrink blocks and batches so that even a small model needs many of each."""
+    monkeypatch.setattr(batches, "BLOCK_SIZE", 4)
+    monkeypatch.setattr(batches, "MIN_BATCH_CAPACITY", 2)
     monkeypatch.setattr(expander, "BATCH_WORDS", 0)
-    monkeypatch.setattr(expander, "LEAST_AHEAD", 0)
+    monkeypatch.setattr(expander, "MIN_PARALLEL_BLOCKS", 0)
 
 
 def found(model, options, threads):
@@ -34,17 +34,17 @@ def found(model, options, threads):
 
 
 @pytest.mark.slow_after_first
-def test_more_threads_find_what_one_finds(in_small_batches, searched_in_memory):
+def test_result_is_independent_of_thread_count(in_small_batches, searched_in_memory):
     model, options = searched_in_memory
-    alone, two, three = (found(model, options, threads) for threads in (1, 2, 3))
-    assert alone == two == three
-    assert alone.states.generated > 100
-    # the others have ended with the check
-    assert [one.name for one in threading.enumerate() if one.name.startswith("quorate-expander")] == []
+    single, two, three = (found(model, options, threads) for threads in (1, 2, 3))
+    assert single == two == three
+    assert single.states.generated > 100
+    # The worker threads must have exited when the check returns.
+    assert [thread.name for thread in threading.enumerate() if thread.name.startswith("quorate-expander")] == []
 
 
-def test_threads_leave_scarce_memory_to_the_states():
-    """Batches of whole blocks once took most of such a limit. The count is TLC's."""
+def test_multithreaded_search_fits_in_a_tight_memory_limit():
+    """Regression test: batch buffers used up most of the limit. The state count is from TLC."""
     result = quorate.check(TwoPhaseCommit(resource_managers=7), threads=2, symmetry=False, max_memory=25_000_000)
     assert result.assert_holds().states.distinct == 296_448
 
@@ -53,12 +53,12 @@ NOTHING = pytest.mark.parametrize("searched", ["nothing"], indirect=True)
 
 
 @NOTHING
-def test_an_interrupt_ends_both(in_small_batches, searched):
-    (model, options), asked = searched, []
+def test_interrupt_stops_a_multithreaded_search(in_small_batches, searched):
+    (model, options), polls = searched, []
 
     def interrupted():
-        asked.append(True)
-        return len(asked) > 30
+        polls.append(True)
+        return len(polls) > 30
 
     result = quorate.check(model, threads=2, interrupted=interrupted, **options)
     assert result.verdict.name == "inconclusive"
@@ -66,26 +66,26 @@ def test_an_interrupt_ends_both(in_small_batches, searched):
 
 
 @NOTHING
-def test_what_goes_wrong_ahead_is_raised_where_it_is_asked_for(in_small_batches, searched, monkeypatch):
+def test_worker_thread_exception_propagates_to_the_caller(in_small_batches, searched, monkeypatch):
     model, options = searched
 
     def fail(self, batch, *, more):
         raise OSError("no more")
 
-    monkeypatch.setattr(batches.ExpanderThread, "hand_over", fail)
+    monkeypatch.setattr(batches.ExpanderThread, "finish_batch", fail)
     with pytest.raises(OSError, match="no more"):
         quorate.check(model, threads=2, **options)
 
 
 @NOTHING
-def test_a_search_needs_a_thread(searched):
+def test_zero_threads_is_a_usage_error(searched):
     with pytest.raises(UsageError, match="threads"):
         quorate.check(searched[0], threads=0)
 
 
 class Switching:
-    """Searches that begin with code that was compiled quickly. Their time is how often they have looked at the clock,
-    which is between any two blocks."""
+    """A harness for searches that start with unoptimized code. Its fake clock advances by one on each read, and the
+    search reads it between blocks."""
 
     def __init__(self, monkeypatch):
         self.monkeypatch, self.now = monkeypatch, 0
@@ -107,51 +107,51 @@ class Switching:
     def found(self, model, options, threads=1, *, long=float("inf")):
         """The result when a search is `long` after so much time."""
         self.now = 0
-        self.monkeypatch.setattr(bfs, "LONG_SECONDS", long)
+        self.monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", long)
         result = found(model, options, threads)
         assert self.kernel.code.quick == (long == float("inf"))
         return result
 
 
 @pytest.mark.slow_after_first
-def test_optimised_code_goes_on_where_the_other_was(in_small_batches, monkeypatch, searched_in_memory, request):
+def test_optimized_code_gives_same_result(in_small_batches, monkeypatch, searched_in_memory, request):
     model, options = searched_in_memory
     switching = Switching(monkeypatch)
-    alone = switching.found(model, options)
+    baseline = switching.found(model, options)
     end = switching.now - 1
     middle = random.Random(request.node.name).randrange(end // 3, end // 2)
-    for long in (1, middle, end):
-        assert switching.found(model, options, long=long) == alone
-    assert switching.found(model, options, threads=2, long=middle) == alone
+    for switch_time in (1, middle, end):
+        assert switching.found(model, options, long=switch_time) == baseline
+    assert switching.found(model, options, threads=2, long=middle) == baseline
 
 
 @NOTHING
-def test_an_interrupt_behind_the_switch(in_small_batches, monkeypatch, searched):
-    (model, options), switching, asked = searched, Switching(monkeypatch), []
+def test_interrupt_after_switch_to_optimized_code_gives_the_same_result(in_small_batches, monkeypatch, searched):
+    (model, options), switching, polls = searched, Switching(monkeypatch), []
 
     def switched():
-        asked.append(switching.kernel is not None and not switching.kernel.code.quick)
-        return asked[-1]
+        polls.append(switching.kernel is not None and not switching.kernel.code.quick)
+        return polls[-1]
 
-    cut = switching.found(model, options | {"interrupted": switched}, long=30)
-    again = iter([False] * (len(asked) - 1))
-    assert cut == switching.found(model, options | {"interrupted": lambda: next(again, True)})
-    assert cut.verdict.name == "inconclusive"
-    assert 0 < cut.states.left_on_queue < cut.states.distinct
+    result = switching.found(model, options | {"interrupted": switched}, long=30)
+    answers = iter([False] * (len(polls) - 1))
+    assert result == switching.found(model, options | {"interrupted": lambda: next(answers, True)})
+    assert result.verdict.name == "inconclusive"
+    assert 0 < result.states.left_on_queue < result.states.distinct
 
 
 @NOTHING
-def test_time_that_is_spent_compiling_is_no_time_of_the_search(searched, tmp_path, monkeypatch):
+def test_compile_time_does_not_count_toward_max_time(searched, tmp_path, monkeypatch):
     seconds = [0.0]
     clock = SimpleNamespace(perf_counter=lambda: seconds[0], process_time=time.process_time)
     monkeypatch.setattr(bfs, "time", clock)
-    monkeypatch.setattr(bfs, "LONG_SECONDS", 0.0)
-    optimise = Kernel.optimise
+    monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", 0.0)
+    optimise = Kernel.optimize
 
     def slowly(kernel):
         seconds[0] += 1000.0
         optimise(kernel)
 
-    monkeypatch.setattr(Kernel, "optimise", slowly)
+    monkeypatch.setattr(Kernel, "optimize", slowly)
     result = quorate.check(searched[0], properties=["full"], max_time=1.0, cache_dir=tmp_path)
     assert (seconds, result.states.left_on_queue) == ([1000.0], 0)

@@ -1,4 +1,4 @@
-"""Real database servers, each started for the tests in a folder of its own, on a local socket."""
+"""Fixtures that start real database servers in a temporary folder, listening on Unix sockets."""
 
 import os
 import pwd
@@ -12,7 +12,7 @@ import pytest
 
 
 def _program(name):
-    """A server's program: on the path, or where Debian keeps those of PostgreSQL."""
+    """Find an executable on PATH or in Debian's PostgreSQL folders, or return None."""
     places = sorted(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda place: int(place.parent.name))
     return shutil.which(name) or next(
         (str(place / name) for place in reversed(places) if (place / name).exists()), None
@@ -21,13 +21,13 @@ def _program(name):
 
 @pytest.fixture(scope="session")
 def orders(module):
-    """The module `client_orders`."""
+    """Load the helpers that compare transaction interleavings on a server and in the model."""
     return module("client_orders")
 
 
 @pytest.fixture(scope="session")
 def local_folder():
-    """A folder with a short path, as a socket needs it, and how to run a server in it, which refuses to be root."""
+    """Yield a folder with a path short enough for a socket, and subprocess options that run a server as non-root."""
     folder, options = Path(tempfile.mkdtemp(prefix="quorate-")), {"check": True, "capture_output": True}
     if os.geteuid() == 0:
         somebody = pwd.getpwnam("nobody")
@@ -39,7 +39,7 @@ def local_folder():
 
 @pytest.fixture(scope="session")
 def postgres(local_folder):
-    """The address of a PostgreSQL that nobody else uses."""
+    """Start a private PostgreSQL server and yield its connection string."""
     initdb, control = _program("initdb"), _program("pg_ctl")
     if initdb is None or control is None:
         pytest.skip("there is no PostgreSQL here (apt-get install postgresql)")
@@ -56,7 +56,7 @@ def postgres(local_folder):
 
 @pytest.fixture(scope="session")
 def mariadb(local_folder):
-    """The socket of a MariaDB that nobody else uses. It knows no users: who can open the socket is one."""
+    """Start a private MariaDB server without authentication and yield its socket path."""
     server = shutil.which("mariadbd") or shutil.which("mariadbd", path="/usr/sbin")
     if server is None:
         pytest.skip("there is no MariaDB here (apt-get install mariadb-server-core)")

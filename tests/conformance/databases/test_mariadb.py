@@ -1,4 +1,4 @@
-"""Is the database of a model InnoDB? Every order of the statements of random transactions, on a real MariaDB."""
+"""Differential tests of the InnoDB model against a real MariaDB, over interleavings of random transactions."""
 
 import re
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -12,12 +12,12 @@ ERRORS = {1062: "unique", 1452: "foreign", 1451: "foreign", 1205: "locked", 1213
 
 
 class Connection:
-    """One client of the server, in a thread of its own: it does not wait for the answer to what it sends."""
+    """A client connection that sends statements from its own thread, so that the caller does not block."""
 
     def __init__(self, address, answers):
         self.answers, self.thread, self.sent = answers, ThreadPoolExecutor(1), None
         flags = pymysql.constants.CLIENT
-        # as Django has it, an UPDATE counts the rows that it finds
+        # As in Django, UPDATE counts matched rows rather than changed rows.
         self.db = pymysql.connect(
             unix_socket=address,
             autocommit=True,
@@ -26,7 +26,7 @@ class Connection:
         )
 
     def ask(self, sql):
-        """The rows that a statement gives at once."""
+        """Execute a statement synchronously and return its rows."""
         with self.db.cursor() as cursor:
             cursor.execute(sql)
             return cursor.fetchall()
@@ -47,27 +47,27 @@ class Connection:
         return self.sent is not None
 
     def answer(self):
-        """The result of what was sent, or None if there is none yet."""
+        """Return the result of the pending statement, or None if it is not available yet."""
         if self.sent is None or not self.sent.done():
             return None
         result, self.sent = self.sent.result(), None
         return result
 
     def close(self):
-        """End what is under way, and the thread."""
+        """Wait for the pending statement, then stop the thread and disconnect."""
         self.thread.shutdown()
         self.db.close()
 
 
 class Server:
-    """Connections for the clients, and one that looks on."""
+    """One connection per client, plus an observer connection."""
 
     def __init__(self, address, answers, clients):
         self.connections = {client: Connection(address, answers) for client in clients}
         self.onlooker = Connection(address, answers)
 
     def settle(self, told):
-        """Wait until each client has its answer, or waits for another one."""
+        """Wait until every client has a result or is blocked on a lock."""
         calm = 0
         while calm < 2:
             for client, one in self.connections.items():
@@ -86,7 +86,7 @@ class Server:
             wait(busy, 0.0005, "FIRST_COMPLETED")
 
     def give_up(self):
-        """End what is under way."""
+        """Cancel pending statements and roll back all transactions."""
         for one in self.connections.values():
             if one.is_busy:
                 self.onlooker.ask(f"KILL QUERY {one.db.thread_id()}")
@@ -95,12 +95,11 @@ class Server:
             one.ask("ROLLBACK")
 
     def close(self):
-        """Nobody needs the server any more."""
         for one in (self.onlooker, *self.connections.values()):
             one.close()
 
     def begin(self, level, has_unique):
-        """Make the tables."""
+        """Set the isolation level and create the tables."""
         for connection in self.connections.values():
             connection.ask(f"SET SESSION TRANSACTION ISOLATION LEVEL {level}")
         for sql in (
@@ -114,7 +113,7 @@ class Server:
             connection.ask("USE orders")
 
     def clear(self, rows):
-        """The tables as they are at first. A DELETE would leave its rows for a while, and new ones would meet them."""
+        """Reset the tables to `rows`. DELETE would leave unpurged rows that interfere with later inserts."""
         self.onlooker.ask("SET foreign_key_checks = 0")
         self.onlooker.ask("TRUNCATE parts")
         self.onlooker.ask("TRUNCATE t")
@@ -127,7 +126,7 @@ LEVELS = ["read committed", "repeatable read", "serializable"]
 def play(address, orders, clients, level, seed, most, *, is_new=False):
     with closing(Server(address, orders.Answer, clients)) as server:
         for connection in server.connections.values():
-            # what is on by default from 11.6 on
+            # Snapshot isolation is on by default since MariaDB 11.6.
             connection.ask(f"SET innodb_snapshot_isolation = {int(is_new)}")
         assert orders.compare(server, orders.NEW_MARIADB if is_new else orders.MARIADB, level, seed, most) > 0
 
@@ -135,18 +134,18 @@ def play(address, orders, clients, level, seed, most, *, is_new=False):
 @pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(3))
-def test_a_model_has_the_database_that_clients_see(mariadb, orders, level, seed):
+def test_model_matches_mariadb_with_two_clients(mariadb, orders, level, seed):
     play(mariadb, orders, (1, 2), level, seed, most=10)
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.full) for seed in range(100, 120))])
-def test_a_newer_one_refuses_what_has_changed(mariadb, orders, seed):
+def test_model_matches_mariadb_with_snapshot_isolation(mariadb, orders, seed):
     play(mariadb, orders, (1, 2), "repeatable read", seed, most=10, is_new=True)
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(100, 120))
-def test_three_clients_see_it_too(mariadb, orders, level, seed):
+def test_model_matches_mariadb_with_three_clients(mariadb, orders, level, seed):
     play(mariadb, orders, (1, 2, 3), level, seed, most=40)

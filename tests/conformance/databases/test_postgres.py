@@ -1,4 +1,4 @@
-"""Is the database of a model PostgreSQL? Every order of the statements of random transactions, on a real one."""
+"""Differential tests of the PostgreSQL model against a real server, over interleavings of random transactions."""
 
 import select
 
@@ -11,7 +11,7 @@ ERRORS = {"23505": "unique", "23503": "foreign", "55P03": "locked", "40P01": "de
 
 
 class Connection:
-    """One client of the server. It does not wait for the answer to what it sends."""
+    """A client connection that can send a statement without blocking on the result."""
 
     def __init__(self, address, answers):
         self.answers = answers
@@ -22,7 +22,7 @@ class Connection:
         self.is_busy = False
 
     def ask(self, sql):
-        """The rows that a statement gives at once."""
+        """Execute a statement synchronously and return its rows."""
         result = self.pg.exec_(sql.encode())
         assert result.status in (pq.ExecStatus.COMMAND_OK, pq.ExecStatus.TUPLES_OK), (sql, result.error_message)
         return [tuple(int(result.get_value(row, at)) for at in range(result.nfields)) for row in range(result.ntuples)]
@@ -32,7 +32,7 @@ class Connection:
         self.is_busy = True
 
     def answer(self, seconds):
-        """The result of what was sent, or None if there is none yet."""
+        """Return the result of the pending statement, or None if it is not available within `seconds`."""
         if not select.select([self.pg.socket], [], [], seconds)[0]:
             return None
         self.pg.consume_input()
@@ -49,7 +49,7 @@ class Connection:
         return self.answers(rows=rows if result.nfields else None, changed=result.command_tuples)
 
     def give_up(self):
-        """End what is under way."""
+        """Cancel the pending statement and roll back."""
         if self.is_busy:
             self.pg.get_cancel().cancel()
             while self.answer(1) is None:
@@ -58,14 +58,14 @@ class Connection:
 
 
 class Server:
-    """Connections for the clients, and one that looks on."""
+    """One connection per client, plus an observer connection."""
 
     def __init__(self, address, answers, clients):
         self.connections = {client: Connection(address, answers) for client in clients}
         self.onlooker = Connection(address, answers)
 
     def settle(self, told):
-        """Wait until each client has its answer, or waits for another one that is not in a deadlock with it."""
+        """Wait until every client has a result or is blocked on a lock, and no deadlock remains."""
         while True:
             for client, one in self.connections.items():
                 if one.is_busy and (result := one.answer(0.0005)) is not None:
@@ -86,12 +86,12 @@ class Server:
         return {by_pid.get(other) for (other,) in self.onlooker.ask(f"SELECT unnest(pg_blocking_pids({pid}))")}
 
     def give_up(self):
-        """End what is under way."""
+        """Cancel pending statements and roll back all transactions."""
         for one in self.connections.values():
             one.give_up()
 
     def begin(self, level, has_unique):
-        """Make the tables."""
+        """Set the isolation level and create the tables."""
         for connection in self.connections.values():
             connection.ask(f"SET default_transaction_isolation = '{level}'")
         self.onlooker.ask(
@@ -100,7 +100,7 @@ class Server:
         )
 
     def clear(self, rows):
-        """The tables as they are at first."""
+        """Reset the tables to `rows`."""
         self.onlooker.ask(f"TRUNCATE t, parts; INSERT INTO t VALUES {', '.join(map(str, rows))}")
 
 
@@ -110,7 +110,7 @@ LEVELS = ["read committed", "repeatable read", "serializable"]
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(5))
-def test_a_model_has_the_database_that_clients_see(postgres, orders, level, seed):
+def test_model_matches_postgres_with_two_clients(postgres, orders, level, seed):
     server = Server(postgres, orders.Answer, (1, 2))
     assert orders.compare(server, orders.POSTGRES, level, seed, most=20) > 0
 
@@ -118,6 +118,6 @@ def test_a_model_has_the_database_that_clients_see(postgres, orders, level, seed
 @pytest.mark.full
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("seed", range(120, 140))
-def test_three_clients_see_it_too(postgres, orders, level, seed):
+def test_model_matches_postgres_with_three_clients(postgres, orders, level, seed):
     server = Server(postgres, orders.Answer, (1, 2, 3))
     assert orders.compare(server, orders.POSTGRES, level, seed, most=100) > 0

@@ -1,6 +1,6 @@
-"""Is the database of a model SQLite? Every order of the statements of random transactions, on a real one in WAL mode.
+"""Differential tests of the SQLite model against `sqlite3` in WAL mode, over interleavings of random transactions.
 
-It comes with Python. One thread is enough: where SQLite would wait for a lock it is asked again after each other step.
+One thread suffices: a statement that would block on a lock is retried after each step of the other client.
 """
 
 import linecache
@@ -21,11 +21,11 @@ class Orders(Model):
     told = Map(Client, Seq(Int(-1, 99), 8), init=())
 """
 MOST = 20
-"""The orders of one program that are played."""
+"""The maximum number of interleavings to test per program."""
 
 
 def statement(draw, name):
-    """A random statement: its line in the model, its SQL, and what is noted of the answer."""
+    """Return a random statement: its model source, its SQL, and the expression to record (or None)."""
     key, v, u = draw.randint(1, 3), draw.randint(0, 3), draw.randint(0, 3)
     match draw.choice(["first", "count", "update", "update", "delete", "insert", "ignore"]):
         case "first":
@@ -46,7 +46,7 @@ def statement(draw, name):
 
 
 def program(draw, mode):
-    """The lines of a method, and its statements in SQL, with a BEGIN or COMMIT where there is one."""
+    """Return a random client program: the source lines of its method, and its SQL including BEGIN and COMMIT."""
     lines, sql = [], []
     for is_whole in draw.choice([[True], [False], [True, False], [False, True]]):
         lines += ["with self.db.atomic():"] * is_whole
@@ -62,7 +62,7 @@ def program(draw, mode):
 
 
 class Real:
-    """Two connections to one file, and one that looks on."""
+    """The SQLite side of the comparison: two client connections and an observer on one database file."""
 
     def __init__(self, path, programs):
         self.clients = [sqlite3.connect(path, timeout=0, isolation_level=None) for _ in range(3)]
@@ -77,11 +77,11 @@ class Real:
         self.has_asked = [False, False]
 
     def ready(self):
-        """Who has a statement to send."""
+        """Return the clients that can send a statement."""
         return [client for client in (0, 1) if self.left[client] and not self.waits[client]]
 
     def step(self, client):
-        """A client's next statement; then whoever waits is asked again."""
+        """Execute a client's next statement, then retry the other client if it is blocked."""
         self._ask(client)
         if self.waits[1 - client]:
             self._ask(1 - client)
@@ -95,7 +95,7 @@ class Real:
             answer = connection.execute(texts[0])
             rows = answer.fetchall()
         except sqlite3.OperationalError:
-            # the first statement of a transaction waits, the others fail
+            # Only the first statement of a transaction waits for a lock; later ones fail.
             self.waits[client] = not self.has_asked[client]
             if self.has_asked[client]:
                 self._fail(client, "busy")
@@ -116,19 +116,19 @@ class Real:
             self.clients[client].execute("ROLLBACK")
 
     def seen(self):
-        """What both were told, and what is committed."""
+        """Return the observable outcome: each client's results and the committed rows."""
         return self.told, self.errors, self.waits, self.clients[2].execute("SELECT * FROM t ORDER BY id").fetchall()
 
 
 class Inside:
-    """The same in the model."""
+    """The model side of the comparison."""
 
     def __init__(self, model):
         self.model, self.errors = model, [None, None]
         [self.state] = model.initial_states()
 
     def step(self, client):
-        """A client's next statement, and what follows by itself."""
+        """Execute a client's next statement, then all internal steps and unblocked statements."""
         self._take(client)
         while any(
             self._take(one) for one in (0, 1) if self._place(one).endswith("_waits") or "_step" in self._place(one)
@@ -155,7 +155,7 @@ class Inside:
 
 
 def orders(most):
-    """What chooses among those that are ready, for each order, or the first `most`."""
+    """Yield a choice function for each of up to `most` interleavings, in depth-first order."""
     chosen = []
     for _ in range(most):
         options, place = [], iter(chosen)
@@ -178,19 +178,19 @@ MODES = ["deferred", "immediate"]
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("seed", range(2))
-def test_a_model_has_the_sqlite_that_clients_see(tmp_path, mode, seed):
+def test_model_matches_sqlite(tmp_path, mode, seed):
     compare(tmp_path, mode, seed)
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("seed", range(100, 130))
-def test_more_programs_do_too(tmp_path, mode, seed):
+def test_model_matches_sqlite_on_many_programs(tmp_path, mode, seed):
     compare(tmp_path, mode, seed)
 
 
 def compare(tmp_path, mode, seed):
-    """Play the orders of one random program on both sides."""
+    """Assert that the model and SQLite agree on the interleavings of one random program."""
     draw = random.Random(seed)
     programs = [program(draw, mode) for _ in (0, 1)]
     text = HEAD.format(mode=mode)

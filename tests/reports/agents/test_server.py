@@ -1,4 +1,4 @@
-"""The tools of `quorate mcp`, as the SDK's own client uses them."""
+"""The tools of `quorate mcp`, called through the MCP SDK's client."""
 
 import asyncio
 import sys
@@ -11,13 +11,13 @@ from mcp import Client, StdioServerParameters
 
 from quorate_reports.agents.limited_process import ToolLimits
 from quorate_reports.agents.server import server
-from quorate_reports.agents.tool_results import MOST_LINES
+from quorate_reports.agents.tool_results import MAX_LINES
 
 TOOLS = {"check", "prove", "diff", "mutate", "explain", "check_log", "language_help", "new_model", "mend", "receipt"}
 
 
 def with_client(target, use):
-    """What `use` gives with a client."""
+    """Connect a client to `target` and return the result of `use(client)`."""
 
     async def whole():
         async with Client(target) as client:
@@ -26,8 +26,8 @@ def with_client(target, use):
     return asyncio.run(whole())
 
 
-async def ask(client, tool, most=MOST_LINES, **arguments):
-    """The answer of a tool, which is short."""
+async def ask(client, tool, most=MAX_LINES, **arguments):
+    """Call a tool and return its result, asserting that it has at most `most` lines and a next step."""
     result = await client.call_tool(tool, arguments)
     assert not result.is_error, result.content
     answer = result.structured_content
@@ -37,9 +37,7 @@ async def ask(client, tool, most=MOST_LINES, **arguments):
 
 
 @pytest.mark.slow
-def test_from_an_empty_folder_to_a_receipt(tmp_path):
-    """A found bug, a mended model and a receipt, over standard input and output."""
-
+def test_workflow_from_new_model_to_receipt_over_stdio(tmp_path):
     async def use(client):
         assert {tool.name for tool in (await client.list_tools()).tools} == TOOLS
         assert (await ask(client, "new_model", file="jobs.py"))["verdict"] == "good"
@@ -59,7 +57,7 @@ def test_from_an_empty_folder_to_a_receipt(tmp_path):
 
 @pytest.fixture
 def project(tmp_path):
-    """A project folder, with a file beside it that is nobody's business."""
+    """An empty project folder with a symlink to an outside file that must never run."""
     (tmp_path / "secret.py").write_text("raise SystemExit('it was run')")
     folder = tmp_path / "project"
     folder.mkdir()
@@ -70,7 +68,7 @@ def project(tmp_path):
 OUTSIDE = ["../secret.py", "link.py", "link.py:Jobs", "/etc/passwd", "--help", "-p", "os:path", "", ".", "a\0b.py"]
 
 
-def test_what_is_not_in_the_project_is_refused(project):
+def test_paths_outside_project_are_rejected(project):
     async def use(client):
         for name in OUTSIDE:
             for tool in ("check", "explain", "mend", "prove", "mutate", "receipt"):
@@ -96,7 +94,7 @@ def test_what_is_not_in_the_project_is_refused(project):
         pytest.param("while True: print('x' * 1000)", ToolLimits(seconds=3), "longer than 3 s", marks=pytest.mark.full),
     ],
 )
-def test_a_model_runs_under_limits(project, text, limits, said):
+def test_tool_call_enforces_time_and_memory_limits(project, text, limits, said):
     async def use(client):
         (project / "endless.py").write_text(text)
         ended = await ask(client, "check", model="endless.py")
@@ -106,7 +104,7 @@ def test_a_model_runs_under_limits(project, text, limits, said):
     with_client(server(project, limits), use)
 
 
-def test_the_language_is_told_in_parts(project):
+def test_language_help_differs_by_topic(project):
     async def use(client):
         parts = [
             await ask(client, "language_help", 50, topic=name) for name in ("example", "types", "messages", "rest")

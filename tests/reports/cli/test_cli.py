@@ -1,4 +1,4 @@
-"""The command line as a script sees it: exit codes, JSON keys, files, and clean failures."""
+"""The command line's interface to scripts: exit codes, JSON keys, output files, and error handling."""
 
 import errno
 import json
@@ -14,15 +14,15 @@ from quorate.data.errors import Exit, InternalError, LoadError, UsageError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, Inconclusive
-from quorate.language.loading.finder import shipped_names
+from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.error_handling import guarded
+from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.text.console import TextPage
 
-SHIPPED = set(shipped_names())
+SHIPPED = set(installed_model_names())
 
-# Every key of the design's JSON of `check`.
+# The keys that the JSON output of `check` guarantees.
 KEYS = {"model", "parameters", "verdict", "states", "seconds", "memory_bytes", "actions", "properties", "reproduce"}
 STATES = {"generated", "distinct", "depth", "terminal", "cut"}
 SECONDS = {"total", "load", "compile", "explore"}
@@ -67,7 +67,7 @@ def test_exit_codes_of_check(quorate, models, arguments, code):
 
 
 @pytest.mark.parametrize("arguments", [[], ["--bogus"], ["bogus"], ["check"], ["show"], ["show", "missing.json"]])
-def test_a_wrong_command_is_a_usage_error(quorate, arguments):
+def test_invalid_command_line_is_usage_error(quorate, arguments):
     assert quorate(*arguments).code == Exit.USAGE
 
 
@@ -83,14 +83,14 @@ def test_a_wrong_command_is_a_usage_error(quorate, arguments):
     ],
 )
 @pytest.mark.usefixtures("models")
-def test_a_word_that_is_no_command_is_understood(quorate, words, meant):
+def test_unknown_command_suggests_intended_command(quorate, words, meant):
     outcome = quorate(*words)
     assert outcome.code == Exit.USAGE
     assert outcome.err.rpartition("did you mean")[2].strip(" :?\n") == meant
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_each_command_has_help_of_80_columns(quorate, name):
+def test_command_help_lists_all_flags_within_80_columns(quorate, name):
     for words in ([name, "--help"], ["help", name]):
         outcome = quorate(*words)
         assert (outcome.code, outcome.err) == (0, "")
@@ -103,14 +103,14 @@ def long_flags(name):
     return [flag[2:] for flag in flags if flag.startswith("--")]
 
 
-def test_the_commands_are_listed_in_80_columns(quorate):
+def test_command_list_fits_80_columns(quorate):
     for words in ([], ["help"], ["--help"]):
         listed = quorate(*words).out
         assert max(map(len, listed.splitlines())) <= 80
         assert all(f" {name} " in listed for name in COMMANDS)
 
 
-def test_a_wrong_name_suggests_the_nearest(quorate, models):
+def test_misspelled_name_suggests_closest_match(quorate, models):
     assert "raft" in quorate("check", "rafft").err
     assert "Counter" in quorate("check", f"{models}:Countr").err
     assert "limit" in quorate("check", f"{models}:Counter", "-p", "limt=2").err
@@ -121,7 +121,7 @@ def test_a_wrong_name_suggests_the_nearest(quorate, models):
 # -- JSON
 
 
-def test_json_of_check_has_the_keys_of_the_design(quorate, models):
+def test_check_json_has_required_keys(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe", "--format", "json")
     data = json.loads(outcome.out)
     assert data.keys() >= KEYS
@@ -136,8 +136,8 @@ def test_json_of_check_has_the_keys_of_the_design(quorate, models):
     assert data["exit_code"] == outcome.code == Exit.SAFETY
 
 
-def test_json_counts_are_those_of_a_counter(quorate, models):
-    # 0, 1, …, 9 by one step each: ten states in a row, the last without a step
+def test_check_json_has_exact_state_counts(quorate, models):
+    # The counter visits 0 to 9: a chain of ten states, of which the last is terminal.
     data = json.loads(quorate("check", f"{models}:Counter", "-p", "limit=9", "--format", "json").out)
     assert data["states"] == {
         "generated": 10, "distinct": 10, "left_on_queue": 0, "depth": 10, "terminal": 1, "cut": 0,
@@ -147,7 +147,7 @@ def test_json_counts_are_those_of_a_counter(quorate, models):
 
 
 @pytest.mark.slow
-def test_json_says_what_was_cut(quorate, models):
+def test_check_json_reports_steps_pruned_by_bound(quorate, models):
     data = json.loads(quorate("check", f"{models}:Bounded", "--format", "json").out)
     assert data["verdict"] == "holds within bounds"
     [cut] = data["cuts"]
@@ -155,7 +155,7 @@ def test_json_says_what_was_cut(quorate, models):
     assert cut["place"]["path"] == models
 
 
-def test_json_of_an_error_is_json_too(quorate, models):
+def test_load_error_is_reported_as_json(quorate, models):
     Path("bad.py").write_text("x = (\n")
     outcome = quorate("check", "bad.py", "--format", "json")
     data = json.loads(outcome.out)
@@ -164,9 +164,9 @@ def test_json_of_an_error_is_json_too(quorate, models):
     assert diagnostic["place"]["line"] == 1
 
 
-def test_what_a_model_prints_stays_out_of_the_report(quorate, models):
+def test_model_prints_are_redirected_to_stderr(quorate, models):
     for command in ("check", "examples"):
-        # a file of its own for each: one that is loaded already says nothing more
+        # Each command needs a new file, because a module that is already imported does not print again.
         path = Path(f"loud_{command}.py")
         path.write_text("from counters import Counter\n\nclass Loud(Counter):\n    print('heard')\n")
         outcome = quorate(command, path, "--format", "json")
@@ -174,14 +174,14 @@ def test_what_a_model_prints_stays_out_of_the_report(quorate, models):
         assert outcome.err.startswith("heard")
 
 
-def test_a_model_is_described_in_paragraphs(quorate):
+def test_examples_prints_description_in_paragraphs(quorate):
     shown = quorate("examples", "paxos").out
     assert "\\n" not in shown
     assert shown.count("\n\n") > 3
 
 
 @pytest.mark.slow
-def test_json_of_examples(quorate, models):
+def test_examples_json_lists_parameters_and_variants(quorate, models):
     assert {item["name"] for item in json.loads(quorate("examples", "--format", "json").out)["models"]} >= SHIPPED
     data = json.loads(quorate("examples", "paxos", "--format", "json").out)
     assert {item["name"] for item in data["parameters"]} >= {"acceptors", "values", "ballots"}
@@ -192,8 +192,8 @@ def test_json_of_examples(quorate, models):
 
 
 @pytest.mark.slow
-def test_examples_are_listed_by_idea_as_the_page_of_protocols_has_them(quorate, repository):
-    """Each shipped model stands under the heading of the page that describes it, once."""
+def test_examples_are_grouped_like_protocol_reference(quorate, repository):
+    """Each shipped model is listed once, under the same heading as in docs/reference/protocols.md."""
     page = (repository / "docs/reference/protocols.md").read_text()
     sections = dict(re.findall(r"^## ([^\n]+)\n(.*?)(?=^## |\Z)", page, re.MULTILINE | re.DOTALL))
     listed: dict[str, list[str]] = {}
@@ -202,18 +202,18 @@ def test_examples_are_listed_by_idea_as_the_page_of_protocols_has_them(quorate, 
             heading = line
         elif line.startswith("  ") and line[2] != " ":
             listed.setdefault(heading, []).append(line.split()[0])
-    assert sorted(name for names in listed.values() for name in names) == sorted(shipped_names())
-    astray = [
+    assert sorted(name for names in listed.values() for name in names) == sorted(installed_model_names())
+    misplaced = [
         (idea, name)
         for idea, names in listed.items()
         for name in names
         if f"`{name}`" not in sections[idea] and f"check {name}" not in sections[idea]
     ]
-    assert astray == []
+    assert misplaced == []
 
 
 @pytest.mark.slow
-def test_each_example_is_shown_with_its_variants(quorate):
+def test_examples_shows_variants_of_each_model(quorate):
     for item in json.loads(quorate("examples", "--format", "json").out)["models"]:
         assert item["error"] is None
         shown = quorate("examples", item["name"])
@@ -225,7 +225,7 @@ def test_each_example_is_shown_with_its_variants(quorate):
 
 
 @pytest.mark.slow
-def test_a_sweep_is_the_product_and_exits_with_the_worst(quorate, models):
+def test_sweep_checks_every_point_and_exits_with_worst_code(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe", "-p", "limit=1..3", "--format", "json")
     data = json.loads(outcome.out)
     assert data["sweep"] == ["limit"]
@@ -234,36 +234,36 @@ def test_a_sweep_is_the_product_and_exits_with_the_worst(quorate, models):
     assert outcome.code == data["exit_code"] == 12
 
 
-def test_a_sweep_ends_in_a_table_with_a_row_for_each_point(quorate, models):
+def test_sweep_table_has_one_row_per_point(quorate, models):
     out = quorate("check", f"{models}:Bounded", "-p", "limit=3..4", "-p", "most=1..3").out
     rows = [line.split() for line in out.splitlines() if re.match(r"\s+\d", line)]
     assert [row[:3] for row in rows] == [[limit, most, str(int(most) + 1)] for limit in "34" for most in "123"]
 
 
-def test_a_sweep_saves_each_failure_in_its_own_folder(quorate, models):
+def test_sweep_saves_each_counterexample_in_own_folder(quorate, models):
     quorate("check", f"{models}:Unsafe", "-p", "limit=2..3", "--out", "here")
     for limit in (2, 3):
         trace = read_trace(Path(f"here/limit={limit}/small.trace.json"))
         assert trace.parameters == {"limit": limit}
 
 
-def test_an_interrupted_sweep_checks_no_further(quorate, models, monkeypatch, holding):
-    made = []
+def test_interrupted_sweep_skips_remaining_points(quorate, models, monkeypatch, holding):
+    calls = []
 
     def interrupted(instance, **options):
-        made.append(instance)
-        return holding if len(made) == 1 else CheckResult(**{**vars(holding), "verdict": Inconclusive(Interrupted())})
+        calls.append(instance)
+        return holding if len(calls) == 1 else CheckResult(**{**vars(holding), "verdict": Inconclusive(Interrupted())})
 
     monkeypatch.setattr(library, "check", interrupted)
     outcome = quorate("check", f"{models}:Counter", "-p", "limit=1..5")
     assert outcome.code == Exit.INCONCLUSIVE
-    assert len(made) == 2
+    assert len(calls) == 2
 
 
 # -- files
 
 
-def test_a_violation_is_saved_and_can_be_shown(quorate, models):
+def test_counterexample_is_saved_and_can_be_shown(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe")
     saved = Path("quorate-out/counters-Unsafe/small.trace.json")
     assert outcome.out.splitlines()[-2] == "See it as a picture:  quorate show"
@@ -278,7 +278,7 @@ def test_a_violation_is_saved_and_can_be_shown(quorate, models):
     assert quorate("show", saved, "--format", "svg").out.startswith("<svg")
 
 
-def test_the_saved_command_does_it_again(quorate, models):
+def test_reproduce_command_yields_same_trace(quorate, models):
     quorate("check", f"{models}:Unsafe", "-p", "limit=4", "--out", "a")
     first = read_trace(Path("a/small.trace.json"))
     program, *arguments = first.reproduce.split()
@@ -287,13 +287,13 @@ def test_the_saved_command_does_it_again(quorate, models):
     assert read_trace(Path("b/small.trace.json")) == first
 
 
-def test_a_check_that_holds_leaves_no_files(quorate, models):
+def test_passing_check_writes_no_files(quorate, models):
     quorate("check", f"{models}:Counter", "--out", "here")
     assert not Path("here").exists()
 
 
 @pytest.mark.parametrize("format", ["text", "json"])
-def test_a_folder_where_nothing_can_be_saved_is_refused_before_the_search(quorate, models, monkeypatch, format):
+def test_unwritable_out_folder_is_rejected_before_search(quorate, models, monkeypatch, format):
     monkeypatch.setattr(library, "check", None)
     Path("file").write_text("in the way")
     for command in ("check", "prove"):
@@ -302,7 +302,7 @@ def test_a_folder_where_nothing_can_be_saved_is_refused_before_the_search(quorat
         assert "file/below" in outcome.err
 
 
-def test_the_default_folder_costs_the_files_but_not_the_verdict(quorate, models):
+def test_unwritable_default_folder_keeps_verdict(quorate, models):
     Path("quorate-out").write_text("in the way")
     outcome = quorate("check", f"{models}:Unsafe")
     assert outcome.code == Exit.SAFETY
@@ -312,13 +312,13 @@ def test_the_default_folder_costs_the_files_but_not_the_verdict(quorate, models)
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("written", [0, 1, 2])
 @pytest.mark.parametrize("format", ["text", "json"])
-def test_a_disk_that_fills_up_leaves_what_was_saved_and_says_so(quorate, models, monkeypatch, written, format):
-    done = []
+def test_full_disk_keeps_saved_files_and_reports_error(quorate, models, monkeypatch, written, format):
+    writes = []
 
     def write(path, content):
-        if len(done) == written:
+        if len(writes) == written:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-        done.append(content)
+        writes.append(content)
         return original(path, content)
 
     original = Path.write_bytes
@@ -326,12 +326,12 @@ def test_a_disk_that_fills_up_leaves_what_was_saved_and_says_so(quorate, models,
     outcome = quorate("check", f"{models}:Unsafe", "--out", "here", "--format", format)
     assert outcome.code == Exit.SAFETY
     assert ("violated" if format == "json" else "small fails") in outcome.out
-    there = sorted(str(path) for path in Path("here").iterdir())
-    assert len(there) == written
+    saved = sorted(str(path) for path in Path("here").iterdir())
+    assert len(saved) == written
     if format == "json":
-        assert sorted(json.loads(outcome.out)["files"]) == there
+        assert sorted(json.loads(outcome.out)["files"]) == saved
     else:
-        assert all(Path(path).name in outcome.out for path in there)
+        assert all(Path(path).name in outcome.out for path in saved)
         assert ("Saved in here" in outcome.out) == (written > 0)
     [line] = outcome.err.strip().splitlines()
     assert os.strerror(errno.ENOSPC) in line
@@ -341,7 +341,7 @@ def test_a_disk_that_fills_up_leaves_what_was_saved_and_says_so(quorate, models,
 @pytest.mark.slow
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no /dev/full here")
 @pytest.mark.parametrize(("model", "code"), [("Counter", Exit.INTERNAL), ("Unsafe", Exit.SAFETY)])
-def test_a_full_disk_behind_the_output_costs_no_verdict(start, models, model, code):
+def test_full_disk_on_stdout_never_masks_violation(start, models, model, code):
     with Path("/dev/full").open("w") as full:
         process = start("check", f"{models}:{model}", stdout=full)
         _, err = process.communicate()
@@ -349,10 +349,10 @@ def test_a_full_disk_behind_the_output_costs_no_verdict(start, models, model, co
     assert len(err.strip().splitlines()) == 1
 
 
-# -- the options of check
+# -- options of check
 
 
-def test_only_the_named_properties_are_checked(quorate, models):
+def test_only_option_selects_properties(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe", "--only", "full", "--format", "json")
     assert outcome.code == Exit.HOLDS
     assert [item["name"] for item in json.loads(outcome.out)["properties"]] == ["full"]
@@ -388,13 +388,13 @@ class Stumbling(Model):
 @pytest.mark.parametrize(
     ("step", "distinct"),
     [
-        # the invariants are violated on the way to 5, and from there the step to 6 ends the search
+        # The invariants are violated on the way to 5, and the step from 5 to 6 ends the search.
         ("pass", 6),
         ("assert self.x < 5", 6),
         ("self.x = self.x + 9 if self.x == 5 else self.x", 6),
     ],
 )
-def test_keep_going_passes_invariants_but_not_a_step(quorate, step, distinct):
+def test_keep_going_continues_past_invariants_but_not_failed_steps(quorate, step, distinct):
     Path("stumbling.py").write_text(STUMBLING.replace("STEP", step))
     first = json.loads(quorate("check", "stumbling.py", "--format", "json").out)
     assert first["states"]["distinct"] == 3
@@ -404,42 +404,42 @@ def test_keep_going_passes_invariants_but_not_a_step(quorate, step, distinct):
     assert violated >= {"below_2", "below_4"}
 
 
-def test_the_layout_is_shown(quorate, models):
+def test_show_layout_reports_words_and_bits(quorate, models):
     outcome = quorate("check", f"{models}:Counter", "--show-layout", "--format", "json")
     layout = json.loads(outcome.out)["layout"]
     assert layout["words"] == 1
     [field] = layout["fields"]
-    # 0..3 takes two bits
+    # The range 0..3 needs two bits.
     assert (field["name"], field["bits"]) == ("x", 2)
     assert "x" in quorate("check", f"{models}:Counter", "--show-layout").out
 
 
-def test_what_is_asked_for_is_shown_even_if_quiet(quorate, models):
+def test_show_layout_overrides_quiet(quorate, models):
     out = quorate("check", f"{models}:Counter", "--show-layout", "--quiet").out
     assert "a state takes 1 word" in out
     assert len(out.splitlines()) < 8
 
 
-def test_the_layouts_of_a_sweep_say_of_which_point(quorate, models):
+def test_sweep_labels_each_layout_with_its_point(quorate, models):
     out = quorate("check", f"{models}:Counter", "-p", "limit=2..3", "--show-layout").out
     assert [line for line in out.splitlines() if line in ("limit=2", "limit=3")] == ["limit=2", "limit=3"]
     assert out.count("a state takes 1 word") == 2
 
 
-def test_a_sweep_names_the_budget_that_ran_out(quorate, models):
+def test_sweep_reports_exhausted_limit(quorate, models):
     out = quorate("check", f"{models}:Counter", "-p", "limit=2,9", "--max-depth", "4").out
     [reason] = [line for line in out.splitlines() if line.startswith("  limit=9: ")]
     assert "depth" in reason
 
 
-def test_quiet_is_short(quorate, models):
+def test_quiet_check_prints_one_line(quorate, models):
     outcome = quorate("check", f"{models}:Counter", "--quiet")
     assert outcome.code == Exit.HOLDS
     assert len(outcome.out.splitlines()) == 1
     assert outcome.err == ""
 
 
-def test_budgets_reach_the_check(quorate, models, monkeypatch, holding):
+def test_options_are_forwarded_to_check(quorate, models, monkeypatch, holding):
     seen = {}
     monkeypatch.setattr(library, "check", lambda instance, **options: seen.update(options) or holding)
     options = ["--max-states", "1k", "--max-depth", "5", "--max-time", "2m", "--max-memory", "1GiB", "--keep-going"]
@@ -453,17 +453,17 @@ def test_budgets_reach_the_check(quorate, models, monkeypatch, holding):
     }  # fmt: skip
 
 
-def test_the_version_is_that_of_the_package(quorate):
+def test_version_matches_package_metadata(quorate):
     from importlib.metadata import version
 
     assert quorate("--version").out.split()[-1] == version("quorate-checker")
 
 
-# -- failures of our own
+# -- internal errors
 
 
 @pytest.mark.parametrize("error", [ZeroDivisionError("lost\nlines"), InternalError("two engines disagree")])
-def test_an_internal_error_is_one_line_and_its_traceback_a_file(quorate, models, monkeypatch, error):
+def test_internal_error_prints_one_line_and_saves_traceback(quorate, models, monkeypatch, error):
     def fail(*_, **__):
         raise error
 
@@ -488,12 +488,12 @@ def test_an_internal_error_is_one_line_and_its_traceback_a_file(quorate, models,
         (MemoryError(), Exit.INCONCLUSIVE),
     ],
 )
-def test_whatever_ends_a_command_its_json_is_json(tmp_path, error, code):
+def test_every_exception_yields_valid_json(tmp_path, error, code):
     def fail():
         raise error
 
     page, errors = TextPage.in_memory(80), TextPage.in_memory(80)
-    assert guarded(fail, page=page, errors=errors, is_json=True, folder=tmp_path) == code
+    assert run_reporting_errors(fail, page=page, errors=errors, is_json=True, folder=tmp_path) == code
     data = json.loads(page.text())
     assert data["exit_code"] == code
     assert data["error"]["message"] in errors.text()
@@ -503,23 +503,23 @@ def test_whatever_ends_a_command_its_json_is_json(tmp_path, error, code):
 @pytest.mark.parametrize(
     ("error", "code"), [(KeyboardInterrupt(), Exit.INCONCLUSIVE), (MemoryError(), Exit.INCONCLUSIVE)]
 )
-def test_an_interrupt_outside_a_search_is_inconclusive(error, code):
+def test_interrupt_or_memory_error_outside_search_is_inconclusive(error, code):
     def fail():
         raise error
 
     page, errors = TextPage.in_memory(80), TextPage.in_memory(80)
-    assert guarded(fail, page=page, errors=errors, is_json=False, folder=None) == code
+    assert run_reporting_errors(fail, page=page, errors=errors, is_json=False, folder=None) == code
     assert page.text() == ""
     assert len(errors.text().splitlines()) == 1
 
 
-def test_a_verdict_of_a_check_that_holds_is_in_the_text(quorate, models, monkeypatch, holding):
+def test_passing_check_starts_with_check_mark(quorate, models, monkeypatch, holding):
     assert holding.verdict == Holds()
     monkeypatch.setattr(library, "check", lambda instance, **options: holding)
     assert quorate("check", f"{models}:Counter").out.startswith("✓ ")
 
 
-def test_the_page_of_exit_codes_has_them_all_and_their_order(repository):
+def test_exit_code_reference_lists_all_codes_in_order(repository):
     page = (repository / "docs/reference/exit-codes.md").read_text()
     assert sorted(map(int, re.findall(r"^\| (\d+) \|", page, re.MULTILINE))) == sorted(Exit)
     assert ", ".join(map(str, map(int, Exit))) in page

@@ -1,4 +1,4 @@
-"""What Tab completes: in the shells themselves, and of models without running them."""
+"""Tab completion, both in real shells and of names that are read from a model without running it."""
 
 import shutil
 import subprocess
@@ -8,19 +8,19 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
-from quorate.language.loading.finder import shipped_models
+from quorate.language.loading.finder import load_installed_models
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.completion import SHELLS, candidates
-from quorate_reports.cli.declared_names import declared
+from quorate_reports.cli.completion import SHELLS, complete_line
+from quorate_reports.cli.declared_names import read_declared_names
 
 
 def completed(line):
-    return [word for word, _ in candidates(line)]
+    return [word for word, _ in complete_line(line)]
 
 
 @pytest.fixture
 def trap():
-    """A model that must not be run, in the working folder."""
+    """A model file in the working directory that exits if it is run."""
     Path("trap.py").write_text(
         """
 raise SystemExit("it was run")
@@ -64,22 +64,21 @@ MORE = [deep]
         ("quorate check \0 -p ", []),
     ],
 )
-def test_what_may_come_next(line, found):
+def test_completion_candidates(line, found):
     assert sorted(completed(line)) == sorted(found)
 
 
-def test_what_is_read_off_the_text_of_a_model_is_what_it_declares():
-    """The model itself says what that is."""
-    models = shipped_models()
+def test_statically_parsed_names_match_loaded_model():
+    models = load_installed_models()
     assert len(models) > 30
     for name, model in models:
-        read = declared(name)
+        read = read_declared_names(name)
         assert set(read.parameters) == model.parameters().keys(), name
-        # some of those that are listed may be for another command than `check`
+        # The `properties` list may include properties for commands other than `check`.
         assert set(read.properties) == {prop.name for prop in (*model.model_properties(), *model.properties)}, name
 
 
-# -- the shells themselves
+# -- real shells
 
 ASKED = {
     "bash": """
@@ -109,7 +108,7 @@ _quorate
     ],
 )
 @pytest.mark.usefixtures("models")
-def test_a_shell_completes(shell, line, found):
+def test_completion_in_real_shell(shell, line, found):
     program = shutil.which(shell)
     if program is None:
         pytest.skip(f"there is no {shell}")
@@ -118,17 +117,17 @@ def test_a_shell_completes(shell, line, found):
     command.write_text(f"#!{sys.executable}\nfrom quorate_reports.cli.main import main\nmain()\n")
     command.chmod(0o755)
     Path("counters.py").write_text(Path("counters.py").read_text().partition("class Bounded")[0])
-    done = subprocess.run(
+    process = subprocess.run(
         [program, "-c", ASKED[shell]],
         env={"PATH": f"{Path('bin').absolute()}:/usr/bin:/bin", "LINE": line, "HOME": str(Path.cwd())},
         capture_output=True,
         text=True,
         check=False,
     )
-    assert done.stderr == ""
-    wanted = found.get(shell, found[""]) if isinstance(found, dict) else found
-    assert done.stdout.split() == wanted
+    assert process.stderr == ""
+    expected = found.get(shell, found[""]) if isinstance(found, dict) else found
+    assert process.stdout.split() == expected
 
 
-def test_only_shells_that_we_know(quorate):
+def test_unsupported_shell_is_usage_error(quorate):
     assert quorate("completion", "tcsh").code == Exit.USAGE

@@ -1,7 +1,6 @@
-"""Each file that a person gives means the same, however an editor, a shell or a web page has saved it.
+"""Input files are read identically regardless of encoding, line endings, and compression.
 
-Suites and traces with a byte order mark, which Windows puts there, were once refused, and so was everything that
-PowerShell had written.
+Regression: suites and traces with a byte order mark were rejected, as was every file written by PowerShell.
 """
 
 import gzip
@@ -17,7 +16,7 @@ import pytest
 from quorate.data.errors import Exit
 from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.commands.mutation.survivors import read_survivors
-from quorate_reports.commands.suite.baseline import baseline_text, read_baseline
+from quorate_reports.commands.suite.baseline import format_baseline, read_baseline
 from quorate_reports.commands.suite.config import read_suite
 from quorate_reports.commands.suite.runner import BaselineCounts
 from quorate_reports.formats.itf import trace_to_itf_json
@@ -38,31 +37,31 @@ FACTS = BaselineCounts(
 
 @pytest.fixture(params=["suite", "baseline", "survivors", "trace", "itf"])
 def place(request, trace):
-    """A text that is read, and what reads it."""
+    """The contents of one kind of input file, and the function that reads it."""
     suite = '# für Größe\n[[check]]\nmodel = "größe.py"\nparameters = { "höhe" = 3 }\n'
     survivors = '[[survivor]]\nmethod = "öffne"\nwas = """\nx\ny"""\nnow = ""\nwhy = "gleichgültig"\n'
     return {
         "suite": (suite, lambda path: read_suite(path).entries),
-        "baseline": (baseline_text({"größe.py": FACTS}), read_baseline),
+        "baseline": (format_baseline({"größe.py": FACTS}), read_baseline),
         "survivors": (survivors, read_survivors),
         "trace": (trace_to_json(trace), read_trace),
         "itf": (trace_to_itf_json(trace), read_trace),
     }[request.param]
 
 
-def test_a_file_means_the_same_however_it_was_saved(tmp_path, place):
+def test_file_is_read_identically_in_every_encoding(tmp_path, place):
     text, read = place
-    found = []
+    results = []
     for save in SAVED.values():
         path = tmp_path / "file"
         path.write_bytes(save(text))
-        found.append(read(path))
-    assert found[0]
-    assert all(one == found[0] for one in found)
+        results.append(read(path))
+    assert results[0]
+    assert all(result == results[0] for result in results)
 
 
-def test_a_whole_number_may_have_a_point(tmp_path, trace):
-    """As Lua and R write it."""
+def test_trace_integers_may_have_decimal_point(tmp_path, trace):
+    """Lua and R write integers as `1.0`."""
     text = trace_to_json(trace)
     pointed = re.sub(r"([ \[])([0-9]+)(,?\n)", r"\1\2.0\3", text)
     assert pointed.count(".0") > 5
@@ -70,7 +69,7 @@ def test_a_whole_number_may_have_a_point(tmp_path, trace):
     assert read_trace(tmp_path / "t.json") == trace
 
 
-def test_what_is_in_no_known_encoding_is_refused_with_its_line(quorate, tmp_path, monkeypatch):
+def test_unknown_encoding_is_rejected_with_line_number(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("quorate.toml").write_bytes('# one\nmodel = "größe.py"\n'.encode("latin-1"))
     result = quorate("test")
@@ -79,7 +78,7 @@ def test_what_is_in_no_known_encoding_is_refused_with_its_line(quorate, tmp_path
 
 
 @pytest.mark.parametrize("line", ["model = “raft”", 'model\u00a0= "raft"', "parameters = { höhe = 3 }"])
-def test_letters_that_only_look_right_are_named(quorate, tmp_path, monkeypatch, line):
+def test_hint_names_non_ascii_characters_in_toml(quorate, tmp_path, monkeypatch, line):
     monkeypatch.chdir(tmp_path)
     Path("quorate.toml").write_text(f"[[check]]\n{line}\n")
     result = quorate("test")
@@ -111,11 +110,11 @@ class Log(Adapter):
 """
 
 
-def test_a_name_is_the_same_with_its_accents_apart(quorate, tmp_path, monkeypatch):
-    """A Mac types and saves some letters in two parts, and Python reads names with each in one."""
+def test_decomposed_unicode_names_are_normalized(quorate, tmp_path, monkeypatch):
+    """macOS may produce decomposed characters (NFD), whereas Python composes them in identifiers."""
     monkeypatch.chdir(tmp_path)
     Path("türme.py").write_text(TOWER)
-    apart = partial(normalize, "NFD")
+    decompose = partial(normalize, "NFD")
     words = [
         "check",
         "türme.py:Türme",
@@ -127,20 +126,20 @@ def test_a_name_is_the_same_with_its_accents_apart(quorate, tmp_path, monkeypatc
         "wächst, wächst, wächst",
         "--no-z3",
     ]
-    assert list(map(apart, words)) != words
-    assert quorate(*map(apart, words)).code == quorate(*words).code == Exit.SAFETY
+    assert list(map(decompose, words)) != words
+    assert quorate(*map(decompose, words)).code == quorate(*words).code == Exit.SAFETY
     Path("quorate.toml").write_text(
-        apart('[[check]]\nmodel = "türme.py"\nparameters = { "höhe" = 2 }\nproperties = ["größe"]\n')
+        decompose('[[check]]\nmodel = "türme.py"\nparameters = { "höhe" = 2 }\nproperties = ["größe"]\n')
     )
     assert quorate("test", "--workers", "1").code == 0
-    Path("run.log").write_text(apart('{"action": "wächst", "state": {"n": 1}}\n'))
-    assert quorate("check-log", apart("türme.py"), "run.log").code == 0
+    Path("run.log").write_text(decompose('{"action": "wächst", "state": {"n": 1}}\n'))
+    assert quorate("check-log", decompose("türme.py"), "run.log").code == 0
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_named", [False, True])
-def test_each_file_may_come_through_a_pipe(quorate, tmp_path, monkeypatch, is_named):
-    """`quorate check - < jobs.py`, and `quorate check <(git show HEAD:jobs.py)`."""
+def test_inputs_can_be_read_from_stdin_or_pipe(quorate, tmp_path, monkeypatch, is_named):
+    """Covers `quorate check - < jobs.py` and `quorate check <(git show HEAD:jobs.py)`."""
     monkeypatch.chdir(tmp_path)
     Path("tower.py").write_text(TOWER)
     assert quorate("check", "tower.py", "-p", "höhe=3").code == Exit.SAFETY

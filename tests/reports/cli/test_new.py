@@ -1,4 +1,4 @@
-"""`quorate new`: each model that it writes has a bug that `quorate check` finds."""
+"""`quorate new`: each starter model has a bug that `quorate check` finds."""
 
 import ast
 import json
@@ -12,16 +12,16 @@ import pytest
 from quorate.data.errors import Exit
 from quorate_reports.cli.starter_models import STARTERS
 
-# the bugs as they are told among programmers, each with the fewest steps in which it can happen, counted by hand
+# The length of the shortest counterexample of each starter model, counted by hand.
 BUGS = {
     "queue": 5,  # take, time out, take again, charge, charge
-    "messages": 4,  # two edits, and their messages in the other order
-    "cache": 3,  # read, write, store what was read
+    "messages": 4,  # two edits, whose messages arrive out of order
+    "cache": 3,  # read, write, cache the stale value
     "lock": 5,  # lock, expire, lock again, write, write late
-    "worker": 4,  # both look, and both book
+    "worker": 4,  # both workers check, then both book
 }
 
-# and the usual repair of each, a line or two
+# The usual fix for each bug, as (old source, new source).
 REPAIRS = {
     "queue": ("self.charges += 1", "self.charges = 1  # the payment provider knows the key of the job"),
     "messages": ("self.note[m.dst] = m.text", "self.note[m.dst] = max(m.text, self.note[m.dst])"),
@@ -36,7 +36,7 @@ REPAIRS = {
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("like", STARTERS)
-def test_the_command_that_new_ends_with_finds_the_bug(quorate, like):
+def test_suggested_check_command_finds_starter_bug(quorate, like):
     written = quorate("new", "first model.py", "--like", like)
     assert written.code == 0
     program, *words = shlex.split(written.out.splitlines()[-1].partition(":")[2])
@@ -48,7 +48,7 @@ def test_the_command_that_new_ends_with_finds_the_bug(quorate, like):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("like", STARTERS)
-def test_the_bug_can_be_repaired(quorate, like):
+def test_repaired_starter_passes_check(quorate, like):
     quorate("new", "model.py", "--like", like)
     text = Path("model.py").read_text()
     bug, repair = REPAIRS[like]
@@ -59,8 +59,8 @@ def test_the_bug_can_be_repaired(quorate, like):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("like", ["queue", "cache", "lock", "worker", pytest.param("messages", marks=pytest.mark.full)])
-def test_the_repair_is_proved_for_any_number_of_nodes(quorate, like):
-    """Nobody writes a lemma, and the model says Node(2)."""
+def test_repaired_starter_is_proved_for_any_node_count(quorate, like):
+    """The proof needs no handwritten lemma, and generalizes from the declared `Node(2)`."""
     quorate("new", "model.py", "--like", like)
     path = Path("model.py")
     path.write_text(path.read_text().replace(*REPAIRS[like]))
@@ -71,26 +71,26 @@ def test_the_repair_is_proved_for_any_number_of_nodes(quorate, like):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("like", STARTERS)
-def test_a_proof_shows_the_bug_too(quorate, like):
-    """It used to ask for a lemma, since the state in which z3's step begins cannot be reached."""
+def test_prove_finds_starter_bug(quorate, like):
+    """Regression: `prove` asked for a lemma, because z3's counterexample to induction is unreachable."""
     quorate("new", "model.py", "--like", like)
     assert quorate("prove", "model.py").code == Exit.SAFETY
 
 
-def test_every_file_can_be_asked_for(repository):
+def test_every_starter_file_is_registered(repository):
     files = (repository / "reports/quorate_reports/cli/starters").glob("*.py")
     assert {file.stem for file in files} == STARTERS.keys() == BUGS.keys()
 
 
 @pytest.mark.parametrize("like", STARTERS)
-def test_a_model_fits_a_screen_and_says_what_it_is(repository, like):
+def test_starter_has_docstring_and_fits_on_screen(repository, like):
     text = (repository / f"reports/quorate_reports/cli/starters/{like}.py").read_text()
     assert ast.get_docstring(ast.parse(text))
     assert max(map(len, text.splitlines())) <= 88
     assert len(text.splitlines()) <= 50
 
 
-def test_a_file_that_exists_is_left_alone(quorate):
+def test_existing_file_is_not_overwritten(quorate):
     Path("mine.py").write_text("precious")
     assert quorate("new", "mine.py").code == Exit.USAGE
     assert Path("mine.py").read_text() == "precious"
@@ -99,19 +99,19 @@ def test_a_file_that_exists_is_left_alone(quorate):
 @pytest.mark.parametrize(
     "name", ["jobs", "jobs.txt", "queue.py", "here/json.py", "quorate.py", ".py", "no/folder.py", "."]
 )
-def test_a_name_that_would_not_work_is_refused(quorate, name):
+def test_invalid_file_name_is_rejected(quorate, name):
     Path("here").mkdir()
-    ended = quorate("new", name)
-    assert ended.code == Exit.USAGE
+    outcome = quorate("new", name)
+    assert outcome.code == Exit.USAGE
     assert not list(Path().rglob("*.*"))
-    # the cure, where it is a command, works
-    cure = ended.err.rpartition("quorate new ")[2].split()
-    if cure and "quorate new " in ended.err:
-        assert quorate("new", cure[0]).code == 0
+    # If the hint is a command, that command must succeed.
+    suggested = outcome.err.rpartition("quorate new ")[2].split()
+    if suggested and "quorate new " in outcome.err:
+        assert quorate("new", suggested[0]).code == 0
 
 
-def test_the_readme_does_what_it_says(quorate, repository):
-    """Its model is the one that its commands write; they end with the bug, and leave the picture below it."""
+def test_readme_quickstart_matches_actual_output(quorate, repository):
+    """The README's commands write the model that it lists, find the bug, and draw the diagram that it shows."""
     readme = (repository / "README.md").read_text()
     *_, new, check = re.findall(r"^\$ (.*?) *(?:#.*)?$", readme, re.MULTILINE)
     assert quorate(*shlex.split(new)[1:]).code == 0

@@ -1,5 +1,7 @@
-"""Options that come twice. `--faults crash=1 --faults partition=1` once meant a partition alone, and what a crash
-breaks was said to hold: each option adds up, or is refused."""
+"""Option parsing: a repeated option either accumulates or is rejected.
+
+Regression: `--faults crash=1 --faults partition=1` dropped the crash, so properties that a crash violates passed.
+"""
 
 import dataclasses
 
@@ -7,14 +9,14 @@ import pytest
 
 from quorate.data.errors import UsageError
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.options import parse
+from quorate_reports.cli.options import parse_options
 
 TEXTS = ("1", "crash=1", "text")
-"""One of these is a value of any option."""
+"""Sample values; every option without fixed choices accepts at least one of them."""
 
 
 def with_values():
-    """Every option of every command that takes a value: the command, the flag, and its field."""
+    """Yield (command, flag, field) for every option that takes a value."""
     for name in COMMANDS:
         _, declared = COMMANDS[name].load()
         for field in dataclasses.fields(declared):
@@ -24,11 +26,11 @@ def with_values():
 
 
 def accepted(name, *words):
-    """What the options are with these words."""
-    return parse(COMMANDS[name].load()[1], name, words, whole=False)
+    """Parse `words` as the options of the command `name`."""
+    return parse_options(COMMANDS[name].load()[1], name, words, strict=False)
 
 
-def test_an_option_that_comes_twice_adds_up_or_is_refused():
+def test_repeated_option_accumulates_or_is_rejected():
     added = set()
     for name, flag, field in with_values():
         choices = field.metadata["choices"] or TEXTS
@@ -50,13 +52,13 @@ def test_an_option_that_comes_twice_adds_up_or_is_refused():
 
 
 @pytest.mark.parametrize("name", [name for name in COMMANDS if "faults" in COMMANDS[name].load()[1].__annotations__])
-def test_faults_add_up(name):
+def test_repeated_faults_option_accumulates(name):
     assert accepted(name, "--faults", "crash=1", "--faults", "partition=2").faults == {"crash": 1, "partition": 2}
 
 
 @pytest.mark.parametrize("model", [[], [""], ["."], [".."], [":Queue"], ["no.such..module"]])
-def test_an_unknown_option_is_one_whatever_stands_for_the_model(model):
-    # `quorate check --states` ended in an internal error: among the names of the model was looked for a parameter
+def test_unknown_option_is_usage_error_for_any_model_argument(model):
+    # Regression: `quorate check --states` crashed while looking for a model parameter with that name.
     for name in COMMANDS:
         if any(field.name == "model" for field in dataclasses.fields(COMMANDS[name].load()[1])):
             with pytest.raises(UsageError):

@@ -1,4 +1,4 @@
-"""The command line as a process: closed and broken streams, encodings, interrupts, what it loads."""
+"""The command line as a subprocess: closed streams, broken pipes, encodings, interrupts, and lazy imports."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from quorate.data.errors import Exit
 
 
 @pytest.mark.slow
-def test_a_reader_that_leaves_early_changes_nothing(start, models):
+def test_broken_pipe_keeps_exit_code_and_saved_trace(start, models):
     process = start("check", f"{models}:Unsafe", "--out", "here", "-q")
     process.stdout.close()
     process.stdout = None
@@ -37,12 +37,12 @@ def test_a_reader_that_leaves_early_changes_nothing(start, models):
         (["--bogus"], "2>&-", Exit.USAGE),
     ],
 )
-def test_a_closed_stream_changes_nothing_but_what_is_seen(models, arguments, closed, code):
+def test_closed_stream_keeps_exit_code_and_saved_trace(models, arguments, closed, code):
     program = [sys.executable, "-c", "from quorate_reports.cli.main import main; main()", *arguments]
-    done = subprocess.run(f"{shlex.join(program)} {closed}", shell=True, capture_output=True, text=True, check=False)
-    assert done.returncode == code
-    assert "Traceback" not in done.stdout + done.stderr
-    assert "internal" not in done.stderr
+    process = subprocess.run(f"{shlex.join(program)} {closed}", shell=True, capture_output=True, text=True, check=False)
+    assert process.returncode == code
+    assert "Traceback" not in process.stdout + process.stderr
+    assert "internal" not in process.stderr
     assert Path("here/small.trace.json").exists() == (code == Exit.SAFETY)
 
 
@@ -62,7 +62,7 @@ class Noting(Unsafe):
 
 
 @pytest.mark.slow
-def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
+def test_file_left_open_by_model_is_flushed(start, models):
     Path("noting.py").write_text(UNCLOSED)
     process = start("check", "noting.py")
     process.communicate()
@@ -71,14 +71,14 @@ def test_a_file_that_the_model_leaves_open_is_flushed(start, models):
 
 
 @pytest.mark.slow
-def test_the_command_can_be_profiled(tmp_path):
+def test_command_runs_under_cprofile(tmp_path):
     profile = tmp_path / "profile"
     subprocess.run([sys.executable, "-m", "cProfile", "-o", profile, "-m", "quorate", "--version"], check=True)
     assert "guarded" in pstats.Stats(str(profile)).get_stats_profile().func_profiles
 
 
 @pytest.mark.slow
-def test_unwritable_output_of_the_model_does_not_change_the_exit_code(start, models):
+def test_unwritable_model_output_keeps_exit_code(start, models):
     Path("noisy.py").write_text('import sys\nfrom counters import Unsafe\nsys.__stdout__.write("no newline")\n')
     process = start("check", "noisy.py:Unsafe", "-q", env={**os.environ, "PYTHONUNBUFFERED": ""})
     process.stdout.close()
@@ -87,7 +87,7 @@ def test_unwritable_output_of_the_model_does_not_change_the_exit_code(start, mod
 
 
 @pytest.mark.slow
-def test_an_encoding_without_arrows_gets_plain_signs(models, start):
+def test_ascii_stdout_gets_ascii_symbols(models, start):
     environment = {**os.environ, "PYTHONIOENCODING": "ascii"}
     process = start("check", f"{models}:Unsafe", env=environment)
     out, _ = process.communicate()
@@ -97,19 +97,19 @@ def test_an_encoding_without_arrows_gets_plain_signs(models, start):
 
 
 @pytest.mark.slow
-def test_a_folder_whose_name_is_not_ascii_is_one_like_any_other_in_the_c_locale(models, tmp_path):
+def test_non_ascii_folder_works_in_c_locale(models, tmp_path):
     folder = tmp_path / "gr\u00f6\u00dfe"
     folder.mkdir()
     (folder / "own.py").write_text("from counters import Unsafe\n\nclass Own(Unsafe):\n    pass\n")
     (folder / "counters.py").write_text(Path("counters.py").read_text())
-    plain = {**os.environ, "LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
+    c_locale = {**os.environ, "LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
     program = [sys.executable, "-c", "from quorate_reports.cli.main import main; main()"]
-    for place, model in ((folder, "own.py"), (tmp_path, f"{folder.name}/own.py")):
+    for cwd, model in ((folder, "own.py"), (tmp_path, f"{folder.name}/own.py")):
         done = subprocess.run(
-            [*program, "check", model, "--no-z3", "-v"], cwd=place, env=plain, capture_output=True, check=False
+            [*program, "check", model, "--no-z3", "-v"], cwd=cwd, env=c_locale, capture_output=True, check=False
         )
         assert done.returncode == Exit.SAFETY, done.stderr
-        # a name is written as it is, so that it can be copied
+        # The path is printed unescaped so that the user can copy it.
         assert f"reproduce: quorate check {model}".encode() in done.stdout.replace(b"'", b"")
 
 
@@ -127,13 +127,13 @@ class Endless(Model):
 
 
 @pytest.mark.slow
-def test_an_interrupted_search_ends_with_its_counts(start, as_published):
+def test_sigint_ends_search_with_partial_counts(start, as_published):
     Path("endless.py").write_text(ENDLESS)
     terminal, end = pty.openpty()
     process = start("check", "endless.py", "--format", "json", stderr=end, env={**os.environ, "TERM": "xterm"})
     os.close(end)
     shown = b""
-    # the live line says that the search is under way
+    # Wait until the progress line shows that the search has started.
     while b"distinct" not in shown and process.poll() is None:
         shown += os.read(terminal, 4096)
     process.send_signal(signal.SIGINT)
@@ -147,8 +147,8 @@ def test_an_interrupted_search_ends_with_its_counts(start, as_published):
     assert b"Traceback" not in shown
 
 
-def test_the_screen_stays_free_of_what_is_not_needed():
-    """Importing these takes longer than checking a small model."""
+def test_cli_import_does_not_load_heavy_dependencies():
+    """Importing these packages takes longer than checking a small model."""
     heavy = ["graphviz", "llvmlite", "numpy", "z3", "jinja2", "hypothesis"]
     names = ("cli.app", "commands.check.command", "commands.prove.command")
     modules = ", ".join(f"quorate_reports.{name}" for name in names)
@@ -159,7 +159,7 @@ def test_the_screen_stays_free_of_what_is_not_needed():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [["--no-z3"], []], ids=["without z3", "with z3 beside"])
-def test_a_check_that_was_made_before_loads_nothing_that_it_does_not_need(models, tmp_path, options):
+def test_cached_check_does_not_load_heavy_modules(models, tmp_path, options):
     heavy = [
         "graphviz",
         "numpy",
@@ -184,6 +184,6 @@ main()
 """
     environment = {**os.environ, "XDG_CACHE_HOME": str(tmp_path / "cache")}
     for _ in range(2):
-        done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, env=environment)
-        assert done.returncode == 0, done.stderr
-    assert done.stderr.splitlines()[-1] == "[]"
+        process = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, env=environment)
+        assert process.returncode == 0, process.stderr
+    assert process.stderr.splitlines()[-1] == "[]"

@@ -1,11 +1,11 @@
-"""Progress: one live line on a terminal, plain lines at intervals elsewhere."""
+"""Progress output: one live line on a terminal, and periodic plain lines elsewhere."""
 
 import io
 
 import pytest
 
 from quorate.data.results import Progress
-from quorate_reports.cli.progress import ERASE, LIVE_INTERVAL, PLAIN_INTERVAL, LiveLine, ProgressLine
+from quorate_reports.cli.progress import ERASE_LINE, LIVE_INTERVAL, PLAIN_INTERVAL, ProgressLine, StatusLine
 
 
 class Terminal(io.StringIO):
@@ -25,7 +25,7 @@ def snapshot():
     return Progress(12, 4_000_000, 1_000_000, 5_000, 2.0, 500_000.0, 10**9)
 
 
-def test_a_terminal_has_one_line_that_is_taken_away(monkeypatch, snapshot):
+def test_terminal_progress_is_one_line_that_gets_erased(monkeypatch, snapshot):
     monkeypatch.setenv("TERM", "xterm")
     stream, clock = Terminal(), Clock()
     line = ProgressLine(stream, width=40, clock=clock)
@@ -37,15 +37,15 @@ def test_a_terminal_has_one_line_that_is_taken_away(monkeypatch, snapshot):
     line.clear()
     shown = stream.getvalue()
     assert "\n" not in shown
-    assert shown.endswith(ERASE)
-    _, first, second, nothing = shown.split(ERASE)
+    assert shown.endswith(ERASE_LINE)
+    _, first, second, nothing = shown.split(ERASE_LINE)
     assert first == second
     assert 0 < len(first) < 40
     assert nothing == ""
 
 
 @pytest.mark.parametrize("is_dumb_terminal", [True, False])
-def test_elsewhere_plain_lines_come_at_intervals(monkeypatch, snapshot, is_dumb_terminal):
+def test_pipe_or_dumb_terminal_gets_periodic_plain_lines(monkeypatch, snapshot, is_dumb_terminal):
     monkeypatch.setenv("TERM", "dumb")
     stream, clock = (Terminal() if is_dumb_terminal else io.StringIO()), Clock()
     line = ProgressLine(stream, width=40, clock=clock)
@@ -57,13 +57,13 @@ def test_elsewhere_plain_lines_come_at_intervals(monkeypatch, snapshot, is_dumb_
     assert "\x1b" not in stream.getvalue()
 
 
-def test_lines_of_text_take_each_others_place_on_a_terminal_only(monkeypatch):
+def test_live_line_overwrites_only_on_terminal(monkeypatch):
     monkeypatch.setenv("TERM", "xterm")
     for stream, shown in (
-        (Terminal(), f"{ERASE}one{ERASE}two, whic{ERASE}"),
+        (Terminal(), f"{ERASE_LINE}one{ERASE_LINE}two, whic{ERASE_LINE}"),
         (io.StringIO(), "one\ntwo, which is long\n"),
     ):
-        line = LiveLine(stream, width=10)
+        line = StatusLine(stream, width=10)
         line.show("one")
         line.show("two, which is long")
         line.clear()

@@ -1,7 +1,4 @@
-"""A trace of twice the length takes twice the work, in each way in which it can be shown or run again.
-
-Some hundred states were fine, and eight thousand took half a minute. Lines of Python are counted here, not seconds.
-"""
+"""Rendering and replay cost, in executed lines, is linear in trace length. Regression: 8,000 states took 30 s."""
 
 import sys
 from dataclasses import replace
@@ -10,13 +7,13 @@ import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, action, receive, require
 from quorate.data.trace import StepData, Trace
-from quorate.execution.native_run import Run
+from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.rerun import rerun
 from quorate_reports.diagrams.sequence import layout
-from quorate_reports.diagrams.sequence.diagram import sequence
+from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
-from quorate_reports.diagrams.sequence.svg import sequence_svg
+from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.diagrams.sequence.text import write_sequence_report
 from quorate_reports.formats.itf import trace_to_itf
 from quorate_reports.formats.itf_reader import trace_from_itf
@@ -28,7 +25,7 @@ LENGTH = 120
 
 
 class Watched(tuple):
-    """Steps that are gone through by lines of Python, so that a copy of all of them is seen, too."""
+    """A tuple that iterates in Python, so that copying it adds to the line count."""
 
     __slots__ = ()
 
@@ -58,12 +55,12 @@ class Ring(Model):
 
 
 def long_run(length):
-    """A run in which one message waits all the time, another comes and goes, and nodes crash."""
+    """Return a trace in which one message stays in transit, another is repeatedly delivered, and nodes crash."""
     model = Ring()
-    run = Run(model.initial_states()[0])
+    run = Execution(model.initial_states()[0])
     for number in range(1, length):
         wanted = "send(p1, p3)" if number == 1 else "on_token(p2)" if number % 2 else "send(p1, p2)"
-        run = run.then(next(step for step in model.successors(run.last) if called(step) == wanted))
+        run = run.extended(next(step for step in model.successors(run.last_state) if called(step) == wanted))
     trace = Participants(model).trace("run", None, run)
     faults = {3: "crash", 4: "restart", 5: "partition"}
     steps = (replace(step, failure=faults.get(number % 30)) for number, step in enumerate(trace.steps))
@@ -71,7 +68,7 @@ def long_run(length):
 
 
 def called(step):
-    """A step by the nodes that take part: its arguments, or who receives."""
+    """Format a step as a call, replacing each message argument with its recipient."""
     ends = [getattr(value, "dst", value) for value in step.arguments.values()]
     return f"{step.action}({', '.join(map(repr, ends))})"
 
@@ -83,15 +80,15 @@ def page():
 WAYS = {
     "steps": lambda trace: write_trace_report(page(), trace),
     "sequence": lambda trace: write_sequence_report(page(), trace),
-    "svg": lambda trace: sequence_svg(sequence(trace)),
-    "mermaid": lambda trace: sequence_to_mermaid(sequence(trace)),
+    "svg": lambda trace: sequence_to_svg(build_diagram(trace)),
+    "mermaid": lambda trace: sequence_to_mermaid(build_diagram(trace)),
     "json": lambda trace: trace_from_data(trace_to_data(trace)),
     "itf": lambda trace: trace_from_itf(trace_to_itf(trace)),
 }
 
 
 def lines(work, *arguments):
-    """The lines of Python that something runs."""
+    """Return the number of Python lines that `work(*arguments)` executes."""
     count = 0
 
     def traced(frame, event, argument):
@@ -115,11 +112,11 @@ def runs():
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("way", WAYS)
-def test_twice_the_steps_take_twice_the_work(runs, way, monkeypatch):
-    monkeypatch.setattr(layout, "FAR", 20)
-    one, two = (lines(WAYS[way], run) for run in runs)
-    assert one > LENGTH
-    assert two < 2.2 * one
+def test_rendering_cost_is_linear_in_trace_length(runs, way, monkeypatch):
+    monkeypatch.setattr(layout, "MAX_ROUTED_ROWS", 20)
+    cost, doubled_cost = (lines(WAYS[way], run) for run in runs)
+    assert cost > LENGTH
+    assert doubled_cost < 2.2 * cost
 
 
 class Flip(Model):
@@ -133,7 +130,9 @@ class Flip(Model):
 
 
 @pytest.mark.slow
-def test_a_run_of_twice_the_length_takes_twice_the_work_to_follow():
+def test_replay_cost_is_linear_in_trace_length():
     states = [StepData("flip", {}, {"n": number % 2}) for number in range(1600)]
-    one, two = (lines(rerun, Flip(), Trace("Flip", {}, "run", None, tuple(states[:length]))) for length in (800, 1600))
-    assert two < 2.2 * one
+    base, doubled = (
+        lines(rerun, Flip(), Trace("Flip", {}, "run", None, tuple(states[:length]))) for length in (800, 1600)
+    )
+    assert doubled < 2.2 * base

@@ -1,4 +1,4 @@
-"""Sequence diagrams: which send each receive belongs to, and the diagram as text, as Mermaid and as SVG."""
+"""Sequence diagrams: matching receives to sends, and rendering as text, Mermaid and SVG."""
 
 import re
 import xml.etree.ElementTree as ET
@@ -11,13 +11,13 @@ from hypothesis import strategies as st
 
 from quorate.data.trace import Fault, StepData, Trace
 from quorate_reports.cli.save_trace import save_traces
-from quorate_reports.diagrams.sequence.arrow_routing import crosses, way_past
-from quorate_reports.diagrams.sequence.diagram import MOST_LANES, sequence
-from quorate_reports.diagrams.sequence.labels import CHARACTER, SMALL
-from quorate_reports.diagrams.sequence.layout import layout
+from quorate_reports.diagrams.sequence.arrow_routing import intersects_box, route_around
+from quorate_reports.diagrams.sequence.diagram import MAX_NODE_LANES, build_diagram
+from quorate_reports.diagrams.sequence.labels import CHAR_PX, SMALL_CHAR_PX
+from quorate_reports.diagrams.sequence.layout import compute_layout
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
-from quorate_reports.diagrams.sequence.message_matching import flights
-from quorate_reports.diagrams.sequence.svg import CLAIM, DOC, sequence_svg
+from quorate_reports.diagrams.sequence.message_matching import match_messages
+from quorate_reports.diagrams.sequence.svg import DOC_CHAR_PX, TITLE_CHAR_PX, sequence_to_svg
 from quorate_reports.diagrams.sequence.text import sequence_to_text
 
 SVG = "{http://www.w3.org/2000/svg}"
@@ -37,7 +37,7 @@ def everything(*messages):
 
 
 def run(*steps, lanes=("a", "b", "c"), **fields):
-    """A trace of steps, each (action, node, network, and more of `StepData`)."""
+    """Build a trace from steps of the form (action, node, network, extra `StepData` fields)."""
     made = [
         StepData(action, more.pop("arguments", {}), {"network": network, "count": number}, node, **more)
         for number, (action, node, network, more) in enumerate(steps)
@@ -51,7 +51,7 @@ ONE, TWO, ALL = letter("a", "b"), letter("a", "c", "a longer text than a label h
 
 @pytest.fixture
 def post():
-    """Two letters and one to all; one comes late, one twice, one never."""
+    """A trace with two direct messages (one delivered twice, one never) and a broadcast that arrives late."""
     return run(
         (None, None, everything(), {}),
         ("write", "a", everything(ONE, TWO, ALL), {"arguments": {"i": "a"}, "sent": (ONE, TWO, ALL)}),
@@ -65,7 +65,7 @@ def post():
 
 @pytest.fixture
 def troubled():
-    """Every fault of the environment, in a network that delivers each message once."""
+    """A trace with every kind of injected fault, on a network that delivers each message once."""
     back = letter("b", "a")
     return run(
         (None, None, bag(), {}),
@@ -89,7 +89,7 @@ def troubled():
 
 @pytest.fixture
 def endless():
-    """A lasso that begins with a message on its way, in which a node writes to itself."""
+    """A lasso that starts with a message in transit and in which a node sends to itself."""
     own = letter("b", "b")
     return run(
         (None, None, bag(ONE), {}),
@@ -105,7 +105,7 @@ def endless():
 
 @pytest.fixture
 def failing():
-    """A step that fails as it receives a message."""
+    """A trace whose last step fails while receiving a message."""
     trace = run((None, None, bag(), {}), ("write", "a", bag(ONE), {"sent": (ONE,)}), kind="fault", property=None)
     fault = Fault("range", "9 is not in 0..8", "read", {"m": ONE})
     return replace(trace, fault=fault, reasons=())
@@ -113,7 +113,7 @@ def failing():
 
 @pytest.fixture
 def closed(endless):
-    """The same lasso, whose last state is that in which the loop begins."""
+    """The `endless` lasso, with its last state equal to the first state of the loop."""
     last = replace(endless.steps[-1], state=endless.steps[1].state)
     return replace(endless, steps=(*endless.steps[:-1], last))
 
@@ -123,12 +123,15 @@ OLD = ["trace", "fault_trace", "long_trace", "cti_trace", "lasso"]
 
 
 def fates(trace):
-    return [(flight.message["value"]["text"][:5], flight.start, flight.end, flight.fate) for flight in flights(trace)]
+    return [
+        (flight.message["value"]["text"][:5], flight.start, flight.end, flight.status)
+        for flight in match_messages(trace)
+    ]
 
 
-def test_a_message_to_all_fans_out_and_one_that_comes_again_is_told_from_it(post):
-    told = [(flight.message, flight.start, flight.end, flight.fate) for flight in flights(post)]
-    assert told == [
+def test_broadcast_is_distinguished_from_redelivery(post):
+    edges = [(flight.message, flight.start, flight.end, flight.status) for flight in match_messages(post)]
+    assert edges == [
         (ONE, 1, 2, "received"),
         (ALL, 1, 3, "received"),
         (ALL, 1, 5, "received"),
@@ -137,8 +140,8 @@ def test_a_message_to_all_fans_out_and_one_that_comes_again_is_told_from_it(post
     ]
 
 
-def test_messages_are_lost_doubled_and_kept(troubled):
-    assert [(flight.start, flight.end, flight.fate) for flight in flights(troubled)] == [
+def test_lost_duplicated_and_retained_messages_are_matched(troubled):
+    assert [(flight.start, flight.end, flight.status) for flight in match_messages(troubled)] == [
         (1, 3, "lost"),
         (1, 8, "received"),
         (1, 10, "again"),
@@ -147,17 +150,17 @@ def test_messages_are_lost_doubled_and_kept(troubled):
     ]
 
 
-def test_a_message_may_be_on_its_way_at_the_beginning(endless):
+def test_initial_message_has_no_send_step(endless):
     assert fates(endless) == [("hello", None, 1, "received"), ("hello", 2, 3, "received")]
 
 
-def test_the_step_that_fails_takes_its_message(failing):
+def test_failing_step_receives_its_message(failing):
     assert fates(failing) == [("hello", 1, 2, "received")]
-    [_, _, row] = sequence(failing).rows
-    assert (row.label, row.lane, row.mood, row.fails) == ("2", 1, "bad", True)
+    [_, _, row] = build_diagram(failing).rows
+    assert (row.label, row.lane, row.highlight, row.fails) == ("2", 1, "bad", True)
 
 
-def test_equal_messages_of_two_sends_are_taken_in_their_order():
+def test_equal_messages_are_matched_in_fifo_order():
     trace = run(
         (None, None, bag(), {}),
         ("write", "a", bag(ONE), {"sent": (ONE,)}),
@@ -165,33 +168,33 @@ def test_equal_messages_of_two_sends_are_taken_in_their_order():
         ("read", "b", bag(ONE), {"received": ONE}),
         ("read", "b", bag(), {"received": ONE}),
     )
-    assert [(flight.start, flight.end, flight.fate) for flight in flights(trace)] == [
+    assert [(flight.start, flight.end, flight.status) for flight in match_messages(trace)] == [
         (1, 3, "received"),
         (2, 4, "received"),
     ]
 
 
-def test_rows_have_their_lane_and_the_others_have_one_when_they_need_it(post, troubled):
-    drawn = sequence(post)
-    # what happens on no node happens on the variable that it changes
-    assert [(lane.name, lane.is_node) for lane in drawn.lanes] == [
+def test_steps_are_assigned_to_node_or_variable_lanes(post, troubled):
+    diagram = build_diagram(post)
+    # A step without a node goes in the lane of the variable that it changes.
+    assert [(lane.name, lane.is_node) for lane in diagram.lanes] == [
         ("a", True), ("b", True), ("c", True), ("count", False),
     ]  # fmt: skip
-    assert [row.lane for row in drawn.rows] == [None, 0, 1, 2, 3, 1, 1]
-    assert {row.writes for row in drawn.rows[1:]} == {(3,)}
-    # faults of the network need no lane
-    assert [row.lane for row in sequence(troubled).rows] == [None, 0, 2, None, None, None, None, 2, 1, 0, 1, 1, 0]
+    assert [row.lane for row in diagram.rows] == [None, 0, 1, 2, 3, 1, 1]
+    assert {row.writes for row in diagram.rows[1:]} == {(3,)}
+    # Network faults need no lane.
+    assert [row.lane for row in build_diagram(troubled).rows] == [None, 0, 2, None, None, None, None, 2, 1, 0, 1, 1, 0]
 
 
-def test_who_sends_a_message_is_no_variable(post):
+def test_sender_without_node_goes_in_others_lane(post):
     steps = [replace(step, node=None) if step.action == "write" else step for step in post.steps]
-    drawn = sequence(replace(post, steps=tuple(steps)))
-    assert [lane.name for lane in drawn.lanes] == ["a", "b", "c", "others", "count"]
-    assert [row.lane for row in drawn.rows] == [None, 3, 1, 2, 3, 1, 1]
+    diagram = build_diagram(replace(post, steps=tuple(steps)))
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "others", "count"]
+    assert [row.lane for row in diagram.rows] == [None, 3, 1, 2, 3, 1, 1]
 
 
 def queue(*states, reads=("charges",)):
-    """A trace of workers who take a job, each state being (job, busy, charges)."""
+    """Build a job queue trace from states of the form (job, busy, charges)."""
     per_worker = [{"#map": [["w1", w1], ["w2", w2]]} for _, (w1, w2), _ in states]
     made = [
         StepData("take" if number else None, {"w": "w1"}, {"job": job, "busy": busy, "charges": charges}, "w1")
@@ -200,93 +203,93 @@ def queue(*states, reads=("charges",)):
     return Trace("Queue", {}, "invariant", "charged_once", tuple(made), lanes=("w1", "w2"), reads=reads)
 
 
-def test_what_the_property_reads_has_a_column_and_what_nodes_share_a_lane():
+def test_property_variables_get_columns_and_shared_variables_get_lanes():
     trace = queue(("OPEN", (False, False), 0), ("TAKEN", (True, False), 0), ("TAKEN", (False, False), 1))
-    drawn = sequence(trace)
-    assert [(column.name, column.values) for column in drawn.columns] == [("charges", ("0", "0", "1"))]
-    assert [lane.name for lane in drawn.lanes] == ["w1", "w2", "job"]
-    assert drawn.lanes[2].variable.values == ("OPEN", "TAKEN", "TAKEN")
-    assert [row.writes for row in drawn.rows] == [(), (2,), ()]
-    # of a flag those nodes are followed for which it changes
-    assert [list(flag.stretches()) for flag in drawn.flag] == [[(0, 1, "False"), (1, 2, "True"), (2, 3, "False")]]
-    # beside the drawing there is nothing left to say
-    assert layout(drawn).notes == ((), (), ())
+    diagram = build_diagram(trace)
+    assert [(column.name, column.values) for column in diagram.columns] == [("charges", ("0", "0", "1"))]
+    assert [lane.name for lane in diagram.lanes] == ["w1", "w2", "job"]
+    assert diagram.lanes[2].variable.values == ("OPEN", "TAKEN", "TAKEN")
+    assert [row.writes for row in diagram.rows] == [(), (2,), ()]
+    # A per-node flag is tracked only for the nodes on which it changes.
+    assert [list(flag.value_runs()) for flag in diagram.flag] == [[(0, 1, "False"), (1, 2, "True"), (2, 3, "False")]]
+    # The diagram shows every change, so no side notes remain.
+    assert compute_layout(diagram).notes == ((), (), ())
 
 
-def test_of_a_variable_with_many_parts_the_columns_are_those_that_change():
+def test_only_changing_map_entries_get_columns():
     trace = queue(("OPEN", (False, False), 0), ("OPEN", (True, False), 0), reads=("busy", "job"))
-    assert [column.name for column in sequence(trace).columns] == ["job", "busy[w1]"]
-    # what decides comes first, whether it changes or not
+    assert [column.name for column in build_diagram(trace).columns] == ["job", "busy[w1]"]
+    # Entries that decide the property come first, even if they never change.
     named = replace(trace, decided_by=(("busy", "w2"),))
-    assert [column.name for column in sequence(named).columns] == ["busy[w1]", "busy[w2]", "job"]
+    assert [column.name for column in build_diagram(named).columns] == ["busy[w1]", "busy[w2]", "job"]
 
 
-def test_what_has_no_room_for_a_column_is_told_beside_the_drawing():
+def test_value_too_wide_for_column_becomes_side_note():
     trace = queue(("OPEN", (False, False), 0), ("O" * 80, (False, False), 0), reads=("job",))
-    drawn = sequence(trace)
-    assert drawn.columns == ()
-    assert "".join(text for text, _ in layout(drawn).notes[1][0]).startswith("job: OPEN → ")
+    diagram = build_diagram(trace)
+    assert diagram.columns == ()
+    assert "".join(text for text, _ in compute_layout(diagram).notes[1][0]).startswith("job: OPEN → ")
 
 
-def test_what_the_arrows_say_is_not_told_again(post):
-    places = {change.place for row in sequence(post).rows for change in row.changes}
+def test_network_changes_shown_by_arrows_are_not_listed(post):
+    places = {change.path for row in build_diagram(post).rows for change in row.changes}
     assert places == {"count"}
 
 
-def test_what_the_arrows_do_not_say_is_told(post):
+def test_network_changes_without_arrows_are_listed(post):
     steps = list(post.steps)
     steps[4] = replace(steps[4], state={**steps[4].state, "network": everything(ONE)})
-    told = [change.text() for change in sequence(replace(post, steps=tuple(steps))).rows[4].changes]
-    assert len([text for text in told if text.startswith("network: - ")]) == 2
+    texts = [change.describe() for change in build_diagram(replace(post, steps=tuple(steps))).rows[4].changes]
+    assert len([text for text in texts if text.startswith("network: - ")]) == 2
 
 
-def test_lanes_are_down_and_apart_until_that_is_over(troubled):
-    stretches = [(s.lane, s.kind, s.start, s.end) for s in sequence(troubled).stretches]
+def test_crash_and_partition_last_until_restart_and_heal(troubled):
+    stretches = [(s.lane, s.kind, s.start, s.end) for s in build_diagram(troubled).outages]
     assert stretches == [(2, "down", 2, 7), (0, "apart", 4, 6), (2, "apart", 4, 6)]
 
 
-def test_of_many_nodes_those_without_a_part_have_no_lane(post):
+def test_idle_nodes_are_omitted_above_lane_limit(post):
     names = tuple("abcdefghijkl")
-    drawn = sequence(replace(post, lanes=names))
-    assert len(names) > MOST_LANES
-    assert [lane.name for lane in drawn.lanes] == ["a", "b", "c", "count"]
-    assert drawn.idle == len(names) - 3
+    diagram = build_diagram(replace(post, lanes=names))
+    assert len(names) > MAX_NODE_LANES
+    assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "count"]
+    assert diagram.idle_nodes == len(names) - 3
 
 
 def test_a_model_without_nodes_has_one_lane():
     trace = run((None, None, bag(), {}), ("count", None, bag(), {}), lanes=())
-    assert [lane.name for lane in sequence(trace).lanes] == ["Post", "count"]
-    assert [row.lane for row in sequence(trace).rows] == [None, 0]
+    assert [lane.name for lane in build_diagram(trace).lanes] == ["Post", "count"]
+    assert [row.lane for row in build_diagram(trace).rows] == [None, 0]
 
 
-# -- as text
+# -- text
 
 
 @pytest.mark.parametrize("width", [40, 80, 120])
 @pytest.mark.parametrize("name", OWN)
-def test_text(request, golden, name, width):
-    golden(f"sequence-{name}-{width}.txt", sequence_to_text(sequence(request.getfixturevalue(name)), width=width))
+def test_text_matches_golden(request, golden, name, width):
+    golden(f"sequence-{name}-{width}.txt", sequence_to_text(build_diagram(request.getfixturevalue(name)), width=width))
 
 
 @pytest.mark.parametrize("width", [40, 80, 120])
 @pytest.mark.parametrize("name", [*OWN, *OLD])
 def test_no_line_of_text_is_wider_than_the_page(request, name, width):
-    lines = sequence_to_text(sequence(request.getfixturevalue(name)), width=width).splitlines()
+    lines = sequence_to_text(build_diagram(request.getfixturevalue(name)), width=width).splitlines()
     assert len(lines) > 4
     assert [line for line in lines if len(line) > width] == []
 
 
-# -- as Mermaid
+# -- Mermaid
 
 
 @pytest.mark.parametrize("name", OWN)
-def test_mermaid(request, golden, name):
-    golden(f"sequence-{name}.mmd", sequence_to_mermaid(sequence(request.getfixturevalue(name))))
+def test_mermaid_matches_golden(request, golden, name):
+    golden(f"sequence-{name}.mmd", sequence_to_mermaid(build_diagram(request.getfixturevalue(name))))
 
 
 @pytest.mark.parametrize("name", [*OWN, *OLD])
-def test_every_line_of_mermaid_is_a_statement_about_known_lanes(request, name):
-    lines = sequence_to_mermaid(sequence(request.getfixturevalue(name))).splitlines()
+def test_mermaid_output_is_well_formed(request, name):
+    lines = sequence_to_mermaid(build_diagram(request.getfixturevalue(name))).splitlines()
     check_mermaid(lines)
 
 
@@ -302,7 +305,7 @@ STATEMENTS = [
 
 
 def check_mermaid(lines):
-    """That each line is one of the statements that are used, blocks are closed, and lanes declared before use."""
+    """Assert that each line is a known Mermaid statement and that blocks are balanced."""
     assert lines[0] == "sequenceDiagram"
     declared, depth = set(), 0
     for line in lines[1:]:
@@ -316,21 +319,21 @@ def check_mermaid(lines):
     assert depth == 0
 
 
-# -- as SVG
+# -- SVG
 
 
 def drawn(trace):
-    return ET.fromstring(sequence_svg(sequence(trace)))
+    return ET.fromstring(sequence_to_svg(build_diagram(trace)))
 
 
 @pytest.mark.parametrize("name", [*OWN, *OLD])
-def test_svg_has_a_row_for_each_state_and_an_arrow_for_each_flight(request, name):
+def test_svg_has_one_row_per_state_and_one_arrow_per_message(request, name):
     trace = request.getfixturevalue(name)
     root = drawn(trace)
     rows = [int(group.get("data-row")) for group in root.findall(f".//{SVG}g[@data-row]")]
     assert rows == list(range(len(trace.steps) + (trace.fault is not None)))
-    wanted = [(flight.fate.replace(" ", "-"), flight.start, flight.end) for flight in flights(trace)]
-    assert wanted == [
+    expected = [(flight.status.replace(" ", "-"), flight.start, flight.end) for flight in match_messages(trace)]
+    assert expected == [
         (group.get("class").split()[1], place(group.get("data-start")), place(group.get("data-end")))
         for group in root.findall(f".//{SVG}g[@data-start]")
     ]
@@ -348,15 +351,15 @@ def test_svg_marks_the_violation_and_the_loop(post, closed):
     assert len(drawn(closed).findall(f".//{SVG}path[@class='loop']")) == 1
 
 
-def test_svg_shows_where_a_node_is_down_or_apart(troubled):
-    lives = [path.get("class") for path in drawn(troubled).findall(f".//{SVG}path") if "life" in path.get("class")]
-    # c is down from 2 to 7, and apart meanwhile; a is apart from 4 to 6
-    assert lives.count("life apart") == 1
-    assert lives.count("life down") >= 1
+def test_svg_marks_crashed_and_partitioned_nodes(troubled):
+    styles = [path.get("class") for path in drawn(troubled).findall(f".//{SVG}path") if "life" in path.get("class")]
+    # Node c is down from step 2 to 7, which hides its partition; node a is partitioned from step 4 to 6.
+    assert styles.count("life apart") == 1
+    assert styles.count("life down") >= 1
 
 
 def boxes(root):
-    """The texts of a drawing with where each begins and ends."""
+    """Yield (left, right, y, text) for each unrotated text element of an SVG diagram."""
     lanes = root.find(f"{SVG}g[@transform]")
     below = float(lanes.get("transform").removesuffix(")").split()[1])
     inside = {*lanes.iter(f"{SVG}text")}
@@ -364,7 +367,15 @@ def boxes(root):
         look = text.get("class", "").split()
         if "transform" in text.attrib:
             continue
-        character = CLAIM if "claim" in look else DOC if "doc" in look else SMALL if "small" in look else CHARACTER
+        character = (
+            TITLE_CHAR_PX
+            if "claim" in look
+            else DOC_CHAR_PX
+            if "doc" in look
+            else SMALL_CHAR_PX
+            if "small" in look
+            else CHAR_PX
+        )
         width = len("".join(text.itertext())) * character
         start = {"middle": 0.5, "end": 1}.get(text.get("text-anchor"), 0)
         left = float(text.get("x")) - start * width
@@ -372,17 +383,17 @@ def boxes(root):
 
 
 @pytest.mark.parametrize("name", [*OWN, *OLD])
-def test_no_text_of_svg_lies_on_another_or_outside(request, name):
+def test_svg_labels_do_not_overlap_or_overflow(request, name):
     root = drawn(request.getfixturevalue(name))
     width, height = float(root.get("width")), float(root.get("height"))
-    found = list(boxes(root))
-    assert len(found) > 4
-    for left, right, y, text in found:
+    labels = list(boxes(root))
+    assert len(labels) > 4
+    for left, right, y, text in labels:
         assert left >= 0, text
         assert right <= width + 1, text
         assert y < height, text
-    for number, (left, right, y, text) in enumerate(found):
-        for other_left, other_right, other_y, other in found[:number]:
+    for number, (left, right, y, text) in enumerate(labels):
+        for other_left, other_right, other_y, other in labels[:number]:
             assert abs(y - other_y) >= 9 or right <= other_left + 1 or other_right <= left + 1, (text, other)
 
 
@@ -390,17 +401,17 @@ coordinates = st.integers(0, 200)
 
 
 @given(coordinates, coordinates, st.integers(20, 180), st.integers(20, 180), st.integers(1, 15), st.integers(1, 15))
-def test_an_arrow_goes_around_a_box_and_never_back(begin, end, x, y, half, height):
+def test_arrow_avoids_box_without_reversing(begin, end, x, y, half, height):
     start, stop, box = (begin, 0), (end, 200), (x - half, y - height, x + half, y + height)
-    points = [start, *way_past(start, stop, [box]), stop]
+    points = [start, *route_around(start, stop, [box]), stop]
     bends = points[1:-1]
-    assert bool(bends) <= crosses(start, stop, box)
+    assert bool(bends) <= intersects_box(start, stop, box)
     assert all(a[1] < b[1] and (a[0] <= b[0]) == (begin <= end) for a, b in pairwise(points))
-    # where there is a way past it, the arrow takes it
-    assert not bends or not any(crosses(a, b, box) for a, b in pairwise(points))
+    # An arrow that bends must clear the box.
+    assert not bends or not any(intersects_box(a, b, box) for a, b in pairwise(points))
 
 
-# -- hostile
+# -- fuzzing
 
 
 names = st.sampled_from(NASTY) | st.text(max_size=6)
@@ -430,25 +441,25 @@ def hostile(draw):
 
 @pytest.mark.slow
 @given(hostile())
-def test_any_trace_is_drawn_and_no_text_in_it_breaks_the_drawing(trace):
-    diagram = sequence(trace)
-    root = ET.fromstring(sequence_svg(diagram))
+def test_arbitrary_trace_renders_with_valid_escaping(trace):
+    diagram = build_diagram(trace)
+    root = ET.fromstring(sequence_to_svg(diagram))
     assert len(root.findall(f".//{SVG}g[@data-row]")) == len(diagram.rows)
     check_mermaid(sequence_to_mermaid(diagram).removesuffix("\n").split("\n"))
     assert "\x1b" not in sequence_to_text(diagram)
 
 
-# -- files
+# -- saved traces
 
 
-def test_a_saved_trace_is_shown_as_what_is_asked_for(quorate, tmp_path, post):
+def test_show_renders_saved_trace_in_requested_format(quorate, tmp_path, post):
     [saved, *_] = save_traces([post], tmp_path)
-    diagram = sequence(post)
+    diagram = build_diagram(post)
     assert sequence_to_text(diagram) in quorate("show", saved).out
     assert sequence_to_text(diagram) in quorate("show", saved, "--as", "sequence").out
     assert sequence_to_text(diagram) not in quorate("show", saved, "--as", "list").out
     assert quorate("show", saved, "--format", "mermaid").out == sequence_to_mermaid(diagram)
-    assert quorate("show", saved, "--format", "svg").out == sequence_svg(diagram)
+    assert quorate("show", saved, "--format", "svg").out == sequence_to_svg(diagram)
 
 
 @pytest.mark.parametrize(
@@ -459,6 +470,6 @@ def test_a_saved_trace_is_shown_as_what_is_asked_for(quorate, tmp_path, post):
         ("--as", "sequence", "--format", "json"),
     ],
 )
-def test_what_contradicts_itself_is_refused(quorate, tmp_path, post, options):
+def test_conflicting_view_and_format_are_rejected(quorate, tmp_path, post, options):
     [saved, *_] = save_traces([post], tmp_path)
     assert quorate("show", saved, *options).code == 2

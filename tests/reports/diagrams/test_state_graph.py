@@ -1,4 +1,4 @@
-"""State graphs as pictures, as data for other programs and as text: what is drawn, what is refused, and how."""
+"""State graphs as DOT, images, JSON, GraphML and text: content, escaping and errors."""
 
 import itertools
 import json
@@ -17,8 +17,8 @@ from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph import graphviz
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.json import graph_to_data, graph_to_graphml
-from quorate_reports.diagrams.state_graph.labels import MOST_LABELS, MOST_LINES, WIDEST, drawing
-from quorate_reports.diagrams.state_graph.text import write_graph
+from quorate_reports.diagrams.state_graph.labels import MAX_EDGE_LABELS, MAX_LINE_CHARS, MAX_NODE_LINES, build_drawing
+from quorate_reports.diagrams.state_graph.text import write_graph_summary
 from quorate_reports.text.console import TextPage
 
 SVG = "{http://www.w3.org/2000/svg}"
@@ -89,14 +89,14 @@ class Blinking(Model):
 
 @pytest.fixture
 def lights():
-    """The file name of two small models, in the working folder."""
+    """The `file:Class` name of the `Lights` model, whose file in the working directory also defines `Blinking`."""
     Path("lights.py").write_text(LIGHTS)
     return "lights.py:Lights"
 
 
 @pytest.fixture
 def odd():
-    """A graph with one node of each kind, and texts in it that would break markup."""
+    """A graph with one node of each kind, whose strings contain markup and control characters."""
     text = '<b>"&amp;\\N \\l</b>\n\x1b[31m{|}&lt;]]>é'
     value = {"#set": [text, {"tag": text, "value": {text: None}}]}
     states = [{"x<&>\"'\\": value, "same": 1, "n": number} for number in range(4)]
@@ -127,7 +127,7 @@ def odd():
 
 
 def drawn(text):
-    """The nodes and edges as Graphviz itself reads them; each edge from its source to its target."""
+    """Parse DOT with Graphviz and return the nodes by name and the edges by (source, target)."""
     done = subprocess.run(["dot", "-Tjson"], input=text, capture_output=True, text=True, check=True)
     assert done.stderr == ""
     read = json.loads(done.stdout)
@@ -140,7 +140,7 @@ def drawn(text):
     return nodes, edges
 
 
-# -- what the pictures are
+# -- graph content
 
 
 @pytest.mark.slow_after_first
@@ -152,15 +152,15 @@ def drawn(text):
         ("lasso", ("lights.py:Blinking",)),
     ],
 )
-def test_what_is_written(quorate, lights, golden, name, arguments):
+def test_output_matches_golden(quorate, lights, golden, name, arguments):
     for kind in ("dot", "graphml", "text"):
-        done = quorate("show", *arguments, "--format", kind)
-        assert (done.code, done.err) == (0, "")
-        golden(f"graph-{name}.{kind}", done.out)
+        result = quorate("show", *arguments, "--format", kind)
+        assert (result.code, result.err) == (0, "")
+        golden(f"graph-{name}.{kind}", result.out)
 
 
 @needs_dot
-def test_a_node_for_each_state_and_an_arrow_for_each_pair(quorate, lights):
+def test_dot_has_one_node_per_state_and_one_edge_per_state_pair(quorate, lights):
     data = json.loads(quorate("show", lights, "--format", "json").out)
     nodes, edges = drawn(quorate("show", lights, "--format", "dot").out)
     assert list(nodes) == [node["id"] for node in data["nodes"]]
@@ -173,12 +173,12 @@ def test_a_node_for_each_state_and_an_arrow_for_each_pair(quorate, lights):
 
 
 @needs_dot
-def test_states_and_steps_are_told_apart(quorate, lights):
+def test_initial_states_and_failures_are_styled(quorate, lights):
     nodes, edges = drawn(quorate("show", lights, "--format", "dot").out)
     data = json.loads(quorate("show", lights, "--format", "json").out)
     flags = {node["id"]: node["flags"] for node in data["nodes"]}
-    begins = {name for name, node in nodes.items() if "<B>start" in node["label"]}
-    assert begins == {name for name in nodes if "initial" in flags[name]}
+    initial = {name for name, node in nodes.items() if "<B>start" in node["label"]}
+    assert initial == {name for name in nodes if "initial" in flags[name]}
     red = {name for name, node in nodes.items() if node["color"] == LIGHT.bad}
     assert red == {name for name in nodes if {"violating", "fault"} & flags[name].keys()}
     assert len(red) == 2
@@ -195,8 +195,8 @@ def test_the_loop_of_a_lasso_is_red(quorate, lights):
     assert {ends for ends, edge in edges.items() if edge["color"] == LIGHT.bad} == looping
 
 
-def test_the_legend_explains_what_occurs_and_nothing_else(odd, quorate, lights):
-    assert set(drawing(odd).looks) == {"trace", "loop", "bad", "fault", "open"}
+def test_legend_lists_only_styles_in_use(odd, quorate, lights):
+    assert set(build_drawing(odd).legend_styles) == {"trace", "loop", "bad", "fault", "open"}
     dot = quorate("show", lights, "--format", "dot").out
     assert "a step that fails" in dot
     assert "on the way" not in dot
@@ -204,7 +204,7 @@ def test_the_legend_explains_what_occurs_and_nothing_else(odd, quorate, lights):
 
 @pytest.mark.slow
 @needs_dot
-def test_rows_are_in_the_order_of_the_distance(quorate):
+def test_rows_are_ordered_by_depth(quorate):
     arguments = ("show", "lock-server", "-p", "clients=2", "--format")
     nodes, _ = drawn(quorate(*arguments, "dot").out)
     data = json.loads(quorate(*arguments, "json").out)
@@ -216,7 +216,7 @@ def test_rows_are_in_the_order_of_the_distance(quorate):
         assert min(above) > max(below)
 
 
-def test_a_node_shows_what_differs_and_its_tooltip_all(quorate, lights):
+def test_label_omits_constant_variables_and_tooltip_shows_all(quorate, lights):
     line = next(line for line in quorate("show", lights, "--format", "dot").out.splitlines() if "s1 [" in line)
     label, tooltip = line.split("tooltip=")
     assert "never" not in label
@@ -224,63 +224,63 @@ def test_a_node_shows_what_differs_and_its_tooltip_all(quorate, lights):
     assert "never = 0" in tooltip
 
 
-def test_many_parallel_steps_are_shortened_to_a_few():
+def test_labels_of_parallel_edges_are_truncated():
     edges = tuple(StateEdge("s1", "s2", f"act{number}", {}) for number in range(9))
     nodes = (StateNode("s1", 0, {}, {"x": 0}), StateNode("s2", 1, {}, {"x": 1}))
-    [arrow] = drawing(StateGraph("M", {}, nodes, edges)).arrows
-    assert len(arrow.lines) == MOST_LABELS
-    assert len(arrow.whole.splitlines()) == 9
+    [arrow] = build_drawing(StateGraph("M", {}, nodes, edges)).edges
+    assert len(arrow.lines) == MAX_EDGE_LABELS
+    assert len(arrow.tooltip.splitlines()) == 9
 
 
-def test_a_large_state_is_shortened_and_no_line_too_long():
+def test_large_state_label_is_truncated():
     value = {"#set": [f"{'long' * 30}{number}" for number in range(99)]}
     states = [{f"v{name}": value if number else {"#set": []} for name in range(9)} for number in range(2)]
     nodes = tuple(StateNode(f"s{number}", number, {}, state) for number, state in enumerate(states))
-    lines = drawing(StateGraph("M", {}, nodes, ())).nodes[1].lines
-    assert len(lines) == MOST_LINES
-    assert max(len(text) for text, _ in lines) <= WIDEST + 2
+    lines = build_drawing(StateGraph("M", {}, nodes, ())).nodes[1].lines
+    assert len(lines) == MAX_NODE_LINES
+    assert max(len(text) for text, _ in lines) <= MAX_LINE_CHARS + 2
 
 
-def test_steps_that_change_nothing_are_counted_and_not_drawn(quorate, lights):
+def test_self_loops_are_counted_but_not_drawn(quorate, lights):
     data = json.loads(quorate("show", lights, "--format", "json").out)
-    back = [edge for edge in data["edges"] if edge["source"] == edge["target"]]
-    assert {edge["action"] for edge in back} >= {"wait"}
+    loops = [edge for edge in data["edges"] if edge["source"] == edge["target"]]
+    assert {edge["action"] for edge in loops} >= {"wait"}
     assert "wait" not in quorate("show", lights, "--format", "dot").out
-    assert f"{len(back)} steps that change nothing" in quorate("show", lights, "--format", "dot").out
+    assert f"{len(loops)} steps that change nothing" in quorate("show", lights, "--format", "dot").out
 
 
-# -- texts that would break a format
+# -- escaping
 
 
 @needs_dot
-def test_no_text_breaks_the_markup_of_dot(odd):
+def test_dot_escapes_special_characters(odd):
     nodes, edges = drawn(graph_to_dot(odd))
     assert list(nodes) == ["s1", "s2", "s3", "s4", "f1"]
     assert edges.keys() == {("s1", "s2"), ("s2", "s1"), ("s1", "s3"), ("s3", "s4"), ("s1", "f1"), ("s3", "s3")}
 
 
 @needs_dot
-def test_a_tooltip_means_just_its_text(odd):
-    root = ET.fromstring(graphviz.render(graph_to_dot(odd), "svg"))
+def test_tooltip_shows_markup_literally(odd):
+    root = ET.fromstring(graphviz.render_dot(graph_to_dot(odd), "svg"))
     titles = [link.get("{http://www.w3.org/1999/xlink}title") for link in root.iter(f"{SVG}a")]
     assert any('<b>"&amp;\\N \\l</b>\\n\\x1b[31m{|}&lt;]]>é' in title for title in titles)
 
 
-def test_no_text_breaks_graphml(odd):
-    read = networkx.parse_graphml(graph_to_graphml(odd))
-    assert list(read) == ["s1", "s2", "s3", "s4", "f1"]
-    assert read.number_of_edges() == 5
-    assert json.loads(read.nodes["s1"]["state"]) == dict(odd.nodes[0].state)
-    assert json.loads(read.edges["s1", "s2"]["arguments"]) == dict(odd.edges[0].arguments)
+def test_graphml_escapes_special_characters(odd):
+    graph = networkx.parse_graphml(graph_to_graphml(odd))
+    assert list(graph) == ["s1", "s2", "s3", "s4", "f1"]
+    assert graph.number_of_edges() == 5
+    assert json.loads(graph.nodes["s1"]["state"]) == dict(odd.nodes[0].state)
+    assert json.loads(graph.edges["s1", "s2"]["arguments"]) == dict(odd.edges[0].arguments)
 
 
-def test_no_text_reaches_the_terminal_as_a_command(odd):
+def test_text_output_escapes_control_sequences(odd):
     page = TextPage.in_memory(80)
-    write_graph(page, odd, reproduce="quorate show m.py")
+    write_graph_summary(page, odd, reproduce="quorate show m.py")
     assert "\x1b" not in page.text()
 
 
-# -- formats for programs
+# -- machine-readable formats
 
 
 GRAPH_KEYS = [
@@ -291,7 +291,7 @@ NODE_KEYS = ["id", "depth", "flags", "states", "state", "group", "violates", "fa
 EDGE_KEYS = ["source", "target", "action", "arguments", "steps", "flags", "violates"]
 
 
-def test_the_keys_of_the_json_are_these(quorate, lights, odd):
+def test_json_keys_are_stable(quorate, lights, odd):
     for data in (graph_to_data(odd, reproduce=""), json.loads(quorate("show", lights, "--format", "json").out)):
         assert list(data) == GRAPH_KEYS
         assert {tuple(node) for node in data["nodes"]} == {tuple(NODE_KEYS)}
@@ -302,8 +302,8 @@ def test_the_keys_of_the_json_are_these(quorate, lights, odd):
 
 @pytest.mark.slow
 def test_merged_nodes_are_counted_in_json(quorate):
-    done = quorate("show", "raft-liveness", "--group-by", "m.role", "--format", "json")
-    data = json.loads(done.out)
+    result = quorate("show", "raft-liveness", "--group-by", "m.role", "--format", "json")
+    data = json.loads(result.out)
     assert data["group_by"] == ["m.role"]
     assert data["states"] == sum(node["states"] for node in data["nodes"]) == 80
     assert data["steps"] == sum(edge["steps"] for edge in data["edges"]) == 198
@@ -312,35 +312,35 @@ def test_merged_nodes_are_counted_in_json(quorate):
     assert all(edge["arguments"] is None for edge in data["edges"])
 
 
-def test_the_command_that_it_names_gives_the_same(quorate, lights):
+def test_reproduce_command_gives_same_output(quorate, lights):
     arguments = [lights, "-p", "most=1", "--group-by", "m.light", "--max-states", "99", "--format", "json"]
     first = quorate("show", *arguments)
-    again = json.loads(first.out)["reproduce"]
-    assert again.startswith("quorate show ")
-    assert quorate(*again.split()[1:]).out == first.out
+    command = json.loads(first.out)["reproduce"]
+    assert command.startswith("quorate show ")
+    assert quorate(*command.split()[1:]).out == first.out
 
 
 @pytest.mark.slow
-def test_graphml_is_what_networkx_reads(quorate):
-    read = networkx.parse_graphml(quorate("show", "lock-server", "-p", "clients=2", "--format", "graphml").out)
+def test_networkx_parses_graphml(quorate):
+    graph = networkx.parse_graphml(quorate("show", "lock-server", "-p", "clients=2", "--format", "graphml").out)
     data = json.loads(quorate("show", "lock-server", "-p", "clients=2", "--format", "json").out)
-    assert read.is_directed()
-    assert (read.number_of_nodes(), read.number_of_edges()) == (28, 56)
-    # shortest paths, which the depths are
-    lengths = networkx.single_source_shortest_path_length(read, "s1")
+    assert graph.is_directed()
+    assert (graph.number_of_nodes(), graph.number_of_edges()) == (28, 56)
+    # Each depth equals the length of the shortest path from the initial state.
+    lengths = networkx.single_source_shortest_path_length(graph, "s1")
     assert lengths == {node["id"]: node["depth"] for node in data["nodes"]}
 
 
-# -- files
+# -- output files
 
 
 @pytest.mark.slow
 @needs_dot
-def test_the_name_of_the_file_says_the_format(quorate, lights):
+def test_file_extension_selects_format(quorate, lights):
     for name in ("a.svg", "b.png", "deep/er/c.json", "d.DOT", "e.graphml", "f.txt", "g.gv"):
-        done = quorate("show", lights, "-o", name)
-        assert (done.code, done.out) == (0, "")
-        assert name in done.err
+        result = quorate("show", lights, "-o", name)
+        assert (result.code, result.out) == (0, "")
+        assert name in result.err
     assert Path("b.png").read_bytes().startswith(PNG_SIGNATURE)
     assert ET.fromstring(Path("a.svg").read_bytes()).tag == f"{SVG}svg"
     assert json.loads(Path("deep/er/c.json").read_text())["format"] == "quorate-graph"
@@ -349,27 +349,27 @@ def test_the_name_of_the_file_says_the_format(quorate, lights):
     assert [path.name for path in Path().iterdir() if path.suffix == ".part"] == []
 
 
-def test_a_format_that_is_named_goes_before_the_name_of_the_file(quorate, lights):
+def test_format_option_overrides_file_extension(quorate, lights):
     assert quorate("show", lights, "--format", "json", "-o", "a.svg").code == 0
     assert json.loads(Path("a.svg").read_text())["version"] == 1
 
 
-def test_a_file_that_cannot_be_written_is_told(quorate, lights):
+def test_unwritable_output_file_is_reported(quorate, lights):
     Path("there").mkdir()
     Path("a").write_text("")
     for out in ("there", "a/b.json"):
-        done = quorate("show", lights, "--format", "json", "-o", out)
-        assert done.code == Exit.INTERNAL
-        assert done.err.startswith("error: ")
-        assert "Traceback" not in done.err
+        result = quorate("show", lights, "--format", "json", "-o", out)
+        assert result.code == Exit.INTERNAL
+        assert result.err.startswith("error: ")
+        assert "Traceback" not in result.err
 
 
-# -- around a trace
+# -- neighborhood of a trace
 
 
 @pytest.fixture
 def saved(quorate, lights):
-    """A counterexample to an invariant, in a file."""
+    """The path of a saved counterexample to an invariant."""
     assert quorate("check", lights, "--only", "not_both", "-p", "most=3", "--out", "here").code == Exit.MODEL_FAULT
     text = Path("lights.py").read_text().replace("self.changes = 5", "self.changes = 0")
     Path("lights.py").write_text(text)
@@ -379,21 +379,21 @@ def saved(quorate, lights):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("radius", "size"), [(0, 3), (1, 7)])
-def test_the_states_near_a_trace(quorate, lights, saved, radius, size):
-    done = quorate("show", lights, "--around", saved, "--radius", radius, "--format", "json")
-    data = json.loads(done.out)
+def test_around_selects_states_within_radius_of_trace(quorate, lights, saved, radius, size):
+    result = quorate("show", lights, "--around", saved, "--radius", radius, "--format", "json")
+    data = json.loads(result.out)
     assert (data["parameters"], data["around"], data["radius"]) == ({"most": 3}, "not_both", radius)
     assert [node["id"] for node in data["nodes"] if "trace" in node["flags"]] == ["s1", "s2", "s3"]
     assert len(data["nodes"]) == size
     assert sum("trace" in edge["flags"] for edge in data["edges"]) == 2
 
 
-def test_the_radius_is_1_if_nothing_is_said(quorate, lights, saved):
-    one = quorate("show", lights, "--around", saved, "--radius", "1", "--format", "dot").out
-    assert quorate("show", lights, "--around", saved, "--format", "dot").out == one
+def test_radius_defaults_to_one(quorate, lights, saved):
+    explicit = quorate("show", lights, "--around", saved, "--radius", "1", "--format", "dot").out
+    assert quorate("show", lights, "--around", saved, "--format", "dot").out == explicit
 
 
-# -- what is refused
+# -- errors
 
 
 @pytest.mark.slow_after_first
@@ -421,15 +421,15 @@ def test_the_radius_is_1_if_nothing_is_said(quorate, lights, saved):
         ("--faults", "fire=1"),
     ],
 )
-def test_what_cannot_be_drawn_is_one_error(quorate, lights, arguments):
-    done = quorate("show", lights, *arguments)
-    assert done.code in (Exit.USAGE, Exit.PARAMETER)
-    assert done.out == ""
-    assert done.err.count("error: ") == 1
-    assert "Traceback" not in done.err
+def test_invalid_arguments_give_single_error(quorate, lights, arguments):
+    result = quorate("show", lights, *arguments)
+    assert result.code in (Exit.USAGE, Exit.PARAMETER)
+    assert result.out == ""
+    assert result.err.count("error: ") == 1
+    assert "Traceback" not in result.err
 
 
-def test_other_errors_have_their_own_codes(quorate, lights, saved):
+def test_exit_codes_of_load_parameter_and_usage_errors(quorate, lights, saved):
     assert quorate("show", "lights.py:Light").code == Exit.LOAD
     assert quorate("show", lights, "-p", "mots=1").code == Exit.PARAMETER
     assert quorate("show", lights, "--around", saved, "-p", "most=3").code == Exit.USAGE
@@ -437,51 +437,51 @@ def test_other_errors_have_their_own_codes(quorate, lights, saved):
     assert quorate("show", lights, "--around", saved, "--radius", "-1").code == Exit.USAGE
 
 
-def test_an_error_is_json_where_json_was_asked_for(quorate, lights):
-    done = quorate("show", lights, "--format", "json", "--group-by", "m.x")
-    assert json.loads(done.out)["error"]
-    assert done.code == Exit.USAGE
+def test_error_is_json_with_json_format(quorate, lights):
+    result = quorate("show", lights, "--format", "json", "--group-by", "m.x")
+    assert json.loads(result.out)["error"]
+    assert result.code == Exit.USAGE
 
 
 @pytest.mark.slow
-def test_a_space_too_large_to_draw_names_the_ways_out(quorate):
-    done = quorate("show", "paxos", "--format", "dot")
-    assert done.code == Exit.USAGE
+def test_oversized_graph_error_suggests_options(quorate):
+    result = quorate("show", "paxos", "--format", "dot")
+    assert result.code == Exit.USAGE
     for option in ("--group-by", "-p", "--around", "--max-nodes"):
-        assert option in done.err
+        assert option in result.err
 
 
 @pytest.mark.slow
-def test_more_is_drawn_where_more_is_asked_for(quorate):
+def test_max_nodes_raises_size_limit(quorate):
     arguments = ("show", "two-phase-commit", "--format", "dot")
     assert quorate(*arguments).code == Exit.USAGE
-    done = quorate(*arguments, "--max-nodes", "288")
-    assert done.code == 0
-    assert sum(" [label=<" in line and " -> " not in line for line in done.out.splitlines()) == 288 + 1
+    result = quorate(*arguments, "--max-nodes", "288")
+    assert result.code == 0
+    assert sum(" [label=<" in line and " -> " not in line for line in result.out.splitlines()) == 288 + 1
 
 
-def test_without_graphviz_pictures_are_refused_and_the_rest_is_written(quorate, lights, monkeypatch):
+def test_only_image_formats_require_graphviz(quorate, lights, monkeypatch):
     monkeypatch.setattr(graphviz, "has_graphviz", lambda: False)
     for name in ("a.svg", "a.png"):
-        done = quorate("show", lights, "-o", name)
-        assert done.code == Exit.USAGE
-        assert "graphviz" in done.err
+        result = quorate("show", lights, "-o", name)
+        assert result.code == Exit.USAGE
+        assert "graphviz" in result.err
         assert not Path(name).exists()
     for kind in ("dot", "json", "graphml", "text"):
         assert quorate("show", lights, "--format", kind).code == 0
 
 
-def test_a_graphviz_that_fails_is_told(quorate, lights, monkeypatch, tmp_path):
+def test_graphviz_failure_is_reported(quorate, lights, monkeypatch, tmp_path):
     fake = tmp_path / "bin" / "dot"
     fake.parent.mkdir()
     fake.write_text("#!/bin/sh\necho 'syntax \x1b[31m error' >&2\nexit 1\n")
     fake.chmod(0o755)
     monkeypatch.setenv("PATH", str(fake.parent), prepend=":")
-    done = quorate("show", lights, "-o", "a.svg")
-    assert done.code == Exit.USAGE
-    assert "syntax" in done.err
-    assert "\x1b" not in done.err
-    assert "Traceback" not in done.err
-    # more than a pipe holds: its end is met in the middle of writing, and what it said is still told
+    result = quorate("show", lights, "-o", "a.svg")
+    assert result.code == Exit.USAGE
+    assert "syntax" in result.err
+    assert "\x1b" not in result.err
+    assert "Traceback" not in result.err
+    # The input exceeds the pipe buffer, so dot exits during the write. Its stderr must still be reported.
     with pytest.raises(UsageError, match="syntax"):
-        graphviz.render("digraph { a }\n" * 100_000, "svg")
+        graphviz.render_dot("digraph { a }\n" * 100_000, "svg")

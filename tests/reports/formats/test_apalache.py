@@ -1,7 +1,7 @@
-"""Traces for Apalache: each value is of the type that the file names for its variable.
+"""Trace export for Apalache: every value matches the declared type of its variable.
 
-No Apalache runs here. The rules are those of its reader, `ItfJsonToTla.scala` of release 0.62, and the types those of
-its ADR 2, in the form that its parser takes.
+Apalache itself is not run. The oracle follows its reader (`ItfJsonToTla.scala`, release 0.62) and the type syntax of
+its ADR 2, as its parser accepts it.
 """
 
 import json
@@ -13,13 +13,13 @@ from hypothesis import strategies as st
 
 from quorate.data.errors import Exit
 from quorate.data.trace import StepData, Trace
-from quorate_reports.formats.apalache import trace_to_apalache_json, type_of
+from quorate_reports.formats.apalache import infer_type, trace_to_apalache_json
 
 TOKEN = re.compile(r"->|[A-Za-z_][A-Za-z0-9_]*|[{}(),:|]")
 
 
 class Types:
-    """Reads a type: `Int`, `Seq(T)`, `{ a: T }`, `A(T) | B(U)`, `(T -> U)`."""
+    """A parser for Apalache types: `Int`, `Seq(T)`, `{ a: T }`, `A(T) | B(U)`, `(T -> U)`."""
 
     def __init__(self, text):
         self.tokens = TOKEN.findall(text)
@@ -74,7 +74,7 @@ class Types:
 
 
 def is_of(value, kind):
-    """True if Apalache's reader takes a value for one of a type."""
+    """Return whether Apalache's reader accepts `value` as an instance of the type `kind`."""
     is_model_value = isinstance(value, str) and re.fullmatch(r"[a-zA-Z0-9_]+_OF_[A-Z_][A-Z0-9_]*", value)
     match kind:
         case "Bool":
@@ -97,7 +97,7 @@ def is_of(value, kind):
 
 
 def holds_to_its_types(text):
-    """Every variable has a type, and all its values are of it; there are no others."""
+    """Assert that every state has exactly the declared variables, each with a value of its declared type."""
     itf = json.loads(text)
     types = {name: Types(kind).whole() for name, kind in itf["#meta"]["varTypes"].items()}
     assert [*types] == itf["vars"]
@@ -108,11 +108,11 @@ def holds_to_its_types(text):
 
 
 @pytest.mark.parametrize("name", ["trace", "lasso", "cti_trace"])
-def test_each_trace_holds_to_its_types(request, name):
+def test_sample_traces_are_well_typed(request, name):
     assert holds_to_its_types(trace_to_apalache_json(request.getfixturevalue(name)))
 
 
-# types, each with a way to draw values of it
+# Each type is represented by a strategy that generates its values.
 scalars = st.sampled_from([st.booleans(), st.integers(), st.sampled_from(["s1", "OUT_OF_STOCK", ""])])
 kinds = st.recursive(
     scalars,
@@ -133,21 +133,21 @@ kinds = st.recursive(
 
 
 @given(st.data())
-def test_values_of_any_type_hold_to_it(data):
+def test_arbitrary_values_match_inferred_type(data):
     values = data.draw(st.lists(data.draw(kinds), min_size=1, max_size=4))
     steps = tuple(StepData(None, {}, {"x": value}) for value in values)
     assert holds_to_its_types(trace_to_apalache_json(Trace("M", {"n": 3}, "run", None, steps)))
 
 
 @pytest.mark.parametrize("values", [[1, True], [1, "a"], [[1, "a"]], [{"a": 1}, {"b": 1}]])
-def test_what_has_no_type_is_refused(values):
+def test_values_without_common_type_are_rejected(values):
     with pytest.raises(ValueError, match="Apalache"):
-        type_of(values)
+        infer_type(values)
 
 
-def test_show_writes_it(quorate, tmp_path, monkeypatch, trace):
+def test_show_writes_apalache_format(quorate, tmp_path, monkeypatch, trace):
     monkeypatch.chdir(tmp_path)
     trace.save("t.json")
-    shown = quorate("show", "t.json", "--format", "apalache")
-    assert shown.code == Exit.HOLDS
-    assert holds_to_its_types(shown.out)
+    result = quorate("show", "t.json", "--format", "apalache")
+    assert result.code == Exit.HOLDS
+    assert holds_to_its_types(result.out)

@@ -1,4 +1,4 @@
-"""What a machine that runs tests is told: JUnit XML, and annotations for GitHub."""
+"""Output formats for CI: JUnit XML and GitHub annotations."""
 
 import json
 import re
@@ -14,15 +14,15 @@ from quorate.data.reasons.unproved import NoTimeLeft
 from quorate.data.reasons.vacuous import NoInvariant
 from quorate.data.trace import StepData
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
-from quorate_reports.formats.errored_check import Unchecked
-from quorate_reports.formats.github import check_annotations, command, diagnostic_annotations, error_annotations
+from quorate_reports.formats.errored_check import ErroredCheck
+from quorate_reports.formats.github import annotation, check_annotations, diagnostic_annotations, error_annotations
 from quorate_reports.formats.junit import checks_to_junit, error_to_junit
 
 RESULTS = ["holding", "bounded", "stopped", "violated"]
 AGAIN = "quorate check raft -p servers=3"
 
-# What the readers in Jenkins and GitLab know, after the schema of Jenkins' xUnit plugin: for each element the children
-# and the attributes, those that must be there with a star.
+# The elements that Jenkins and GitLab accept, from the schema of the Jenkins xUnit plugin. Each maps to its allowed
+# children and attributes; a star marks a required attribute.
 SHAPE = {
     "testsuites": (["testsuite"], ["name", "time", "tests", "failures", "errors"]),
     "testsuite": (
@@ -45,7 +45,7 @@ def each(request):
 
 
 def read_junit(text):
-    """The suites of a JUnit file, which has the shape that its readers expect, and counts that are right."""
+    """Parse JUnit XML, validate its structure and counts, and return its test suites."""
     root = ET.fromstring(text.encode("ascii"))
     assert root.tag == "testsuites"
     for element in root.iter():
@@ -73,7 +73,7 @@ def test_junit_golden(each, golden, request):
     golden(f"{name}.junit.xml", checks_to_junit([(each, AGAIN)]))
 
 
-def test_a_suite_fails_as_its_check_does(each):
+def test_junit_suite_fails_iff_check_fails(each):
     [suite] = read_junit(checks_to_junit([(each, AGAIN)]))
     assert (int(suite.get("failures")) > 0) == (each.exit_code != Exit.HOLDS)
 
@@ -87,7 +87,7 @@ def test_every_property_is_a_test_case(violated):
         assert f"{step.action}(" in failure.text
 
 
-def test_unknown_is_never_success_in_junit(holding):
+def test_inconclusive_and_vacuous_verdicts_are_junit_failures(holding):
     first, second = holding.properties
     for verdict in (Inconclusive(NoTimeLeft()), Vacuous(NoInvariant())):
         properties = (first, replace(second, verdict=verdict))
@@ -95,7 +95,7 @@ def test_unknown_is_never_success_in_junit(holding):
         assert outcomes(suite) == {first.name: [], second.name: ["failure"]}
 
 
-def test_what_a_violation_left_open_is_skipped(holding, trace):
+def test_property_undecided_after_violation_is_skipped(holding, trace):
     first, second = holding.properties
     properties = (replace(first, verdict=Violated(trace)), replace(second, verdict=Inconclusive(StoppedAtViolation())))
     result = replace(holding, verdict=Violated(trace), properties=properties)
@@ -105,7 +105,7 @@ def test_what_a_violation_left_open_is_skipped(holding, trace):
     assert "title=election_safety is violated" in line
 
 
-def test_what_no_property_accounts_for_is_a_case_of_its_own(holding, fault_trace):
+def test_verdict_without_property_gets_own_test_case(holding, fault_trace):
     result = replace(holding, verdict=Violated(fault_trace))
     [suite] = read_junit(checks_to_junit([(result, AGAIN)]))
     assert outcomes(suite) == {**{item.name: [] for item in holding.properties}, "check": ["failure"]}
@@ -113,8 +113,8 @@ def test_what_no_property_accounts_for_is_a_case_of_its_own(holding, fault_trace
     assert outcomes(suite) == {"check": []}
 
 
-def test_a_check_that_could_not_be_made_is_an_error(holding):
-    failed = Unchecked("TwoPhaseCommit", {"resource_managers": 0}, ParameterError("it must be 1..64"))
+def test_check_that_cannot_run_is_junit_error(holding):
+    failed = ErroredCheck("TwoPhaseCommit", {"resource_managers": 0}, ParameterError("it must be 1..64"))
     suites = read_junit(checks_to_junit([(holding, AGAIN), failed]))
     assert [suite.get("errors") for suite in suites] == ["0", "1"]
     [suite] = read_junit(error_to_junit(LoadError("it does not load", hint="look")))
@@ -122,7 +122,7 @@ def test_a_check_that_could_not_be_made_is_an_error(holding):
 
 
 def nasty(result, trace):
-    """The result with texts in it that would break markup or give commands."""
+    """Return the result with markup, control characters and workflow commands in its strings."""
     text = '<b>&"]]>\x00\x1b\n::error::x%0A\ud800\ufffe'
     states = [{text: {"#set": [text]}, "y": n} for n in (0, 1)]
     steps = (StepData(None, {}, states[0]), StepData(text, {text: text}, states[1]))
@@ -131,7 +131,7 @@ def nasty(result, trace):
     return replace(result, model=text, parameters={text: text}, verdict=Violated(bad), properties=properties)
 
 
-def test_no_text_breaks_the_markup_of_junit(holding, trace):
+def test_junit_escapes_special_characters(holding, trace):
     [suite] = read_junit(checks_to_junit([(nasty(holding, trace), f"{AGAIN} '<&\x00\ud800'")]))
     assert len(suite.findall("testcase/failure")) == 2
     read_junit(error_to_junit(LoadError("<&\x00\n]]>\ud800", hint="\x1b<")))
@@ -141,7 +141,7 @@ def test_no_text_breaks_the_markup_of_junit(holding, trace):
 
 
 def read_annotation(line):
-    """The level, the properties and the message of an annotation, as GitHub's runner reads them."""
+    """Parse an annotation into (level, properties, message), as the GitHub runner does."""
     assert "\n" not in line
     assert "\r" not in line
     found = re.fullmatch(r"::(error|warning) (.*?)::(.*)", line)
@@ -160,19 +160,19 @@ def test_github_golden(each, golden, request):
     golden(f"{name}.github.txt", "".join(f"{line}\n" for line in check_annotations(each, {}, AGAIN)))
 
 
-def test_a_check_that_does_not_hold_has_an_annotation(each):
+def test_only_failing_checks_are_annotated(each):
     lines = check_annotations(each, {}, AGAIN)
     assert bool(lines) == (each.exit_code != Exit.HOLDS)
     assert all(read_annotation(line)[0] == "error" for line in lines)
 
 
-def test_one_reason_that_leaves_all_open_is_told_once(stopped):
+def test_shared_inconclusive_reason_is_annotated_once(stopped):
     assert len(stopped.properties) > 1
     [line] = check_annotations(stopped, {}, AGAIN)
     assert "the limit of 10,000 states was reached" in read_annotation(line)[2]
 
 
-def test_no_text_gives_commands_of_its_own(holding, trace, models):
+def test_strings_cannot_inject_workflow_commands(holding, trace, models):
     lines = check_annotations(nasty(holding, trace), {}, "again\n::error::y")
     assert len(lines) == 2
     for line in lines:
@@ -183,29 +183,29 @@ def test_no_text_gives_commands_of_its_own(holding, trace, models):
 
 
 @pytest.mark.parametrize("path", ["a,b.py", "a:b.py", "100%.py", "a=b.py"])
-def test_a_file_is_named_from_the_root(tmp_path, path):
+def test_annotation_path_is_relative_to_root(tmp_path, path):
     Path(path).write_text("x = 1\n")
     for name in (path, tmp_path / path):
-        line = command("error", "m", title="t", span=Span(str(name), 1, 4, 1, 5))
+        line = annotation("error", "m", title="t", span=Span(str(name), 1, 4, 1, 5))
         assert read_annotation(line)[1] == {"file": path, "line": "1", "col": "5", "title": "t"}
-    # source that is in no file, as that of fault actions is
-    assert set(read_annotation(command("error", "m", title="t", span=Span("<faults>", 1, 0, 1, 1)))[1]) == {"title"}
+    # Generated source, such as a fault action, has no file.
+    assert set(read_annotation(annotation("error", "m", title="t", span=Span("<faults>", 1, 0, 1, 1)))[1]) == {"title"}
 
 
-def test_mistakes_are_errors_and_the_rest_warnings():
-    found = [Diagnostic("Q001", "wrong", None, "mend it"), Diagnostic("W001", "odd", severity="warning")]
-    read = [read_annotation(line) for line in diagnostic_annotations(found)]
-    assert read == [("error", {"title": "Q001"}, "wrong\nhelp: mend it"), ("warning", {"title": "W001"}, "odd")]
-    assert error_annotations(LoadError("no", diagnostics=tuple(found))) == diagnostic_annotations(found)
+def test_diagnostic_severity_sets_annotation_level():
+    reported = [Diagnostic("Q001", "wrong", None, "mend it"), Diagnostic("W001", "odd", severity="warning")]
+    parsed = [read_annotation(line) for line in diagnostic_annotations(reported)]
+    assert parsed == [("error", {"title": "Q001"}, "wrong\nhelp: mend it"), ("warning", {"title": "W001"}, "odd")]
+    assert error_annotations(LoadError("no", diagnostics=tuple(reported))) == diagnostic_annotations(reported)
     [line] = error_annotations(ParameterError("no", hint="yes"))
     assert read_annotation(line) == ("error", {"title": "quorate"}, "no\nhelp: yes")
 
 
-# -- the command line
+# -- command line
 
 
 def commands(text):
-    """The annotations in what a command wrote, as the runner finds them: none between a stop and its token."""
+    """Return the annotations that the GitHub runner would find in the output, honoring `stop-commands`."""
     found, token = [], None
     for line in text.splitlines():
         if token is not None:
@@ -230,18 +230,18 @@ def commands(text):
         ("Unreached", Exit.VACUOUS, ["full is vacuous"]),
     ],
 )
-def test_exit_codes_are_those_of_the_text(quorate, models, model, code, titles):
+def test_ci_formats_exit_with_same_code_as_text(quorate, models, model, code, titles):
     arguments = ("check", f"{models}:{model}", "--no-z3")
     github = quorate(*arguments, "--format", "github")
     junit = quorate(*arguments, "--format", "junit")
     assert github.code == junit.code == quorate(*arguments).code == code
-    found = commands(github.out)
-    assert [parts["title"] for _, parts, _ in found] == titles
+    annotations = commands(github.out)
+    assert [parts["title"] for _, parts, _ in annotations] == titles
     [suite] = read_junit(junit.out)
     assert (suite.get("failures") != "0") == bool(titles)
 
 
-def test_an_annotation_points_at_the_property_and_a_failing_step_at_its_line(quorate, models):
+def test_annotation_points_at_property_or_failing_assertion(quorate, models):
     lines = Path(models).read_text().splitlines()
     for model, name in (("Unsafe", "small"), ("Asserting", "self.x < 2")):
         [(_, parts, _)] = commands(quorate("check", f"{models}:{model}", "--no-z3", "--format", "github").out)
@@ -249,17 +249,17 @@ def test_an_annotation_points_at_the_property_and_a_failing_step_at_its_line(quo
         assert lines[int(parts["line"]) - 1][int(parts["col"]) - 1 :].startswith(name)
 
 
-def test_a_deadlock_is_at_the_model(quorate, models):
+def test_deadlock_annotation_points_at_model_class(quorate, models):
     outcome = quorate("check", f"{models}:Counter", "--deadlock", "--no-z3", "--format", "github")
     assert outcome.code == Exit.DEADLOCK
     [(_, parts, _)] = commands(outcome.out)
     assert "class Counter" in Path(models).read_text().splitlines()[int(parts["line"]) - 1]
 
 
-def test_the_usual_report_stands_before_the_annotations(quorate, models):
-    told = quorate("check", f"{models}:Unsafe", "--no-z3", "--format", "github").out
-    inside = told.split("\n::")[0]
-    assert "\n✗ small fails after 2 steps" in inside
+def test_text_report_precedes_annotations(quorate, models):
+    output = quorate("check", f"{models}:Unsafe", "--no-z3", "--format", "github").out
+    report = output.split("\n::")[0]
+    assert "\n✗ small fails after 2 steps" in report
     quiet = quorate("check", f"{models}:Unsafe", "--format", "github", "--quiet")
     assert len(commands(quiet.out)) == 1
 
@@ -271,11 +271,11 @@ def test_a_sweep_has_a_suite_for_each_point(quorate, models):
     suites = read_junit(junit.out)
     assert [suite.get("name") for suite in suites] == [f"Unsafe(limit={n})" for n in (1, 2, 3)]
     assert [suite.get("failures") for suite in suites] == ["0", "1", "1"]
-    found = commands(quorate(*arguments, "--format", "github").out)
-    assert [parts["title"] for _, parts, _ in found] == ["small is violated"] * 2
+    annotations = commands(quorate(*arguments, "--format", "github").out)
+    assert [parts["title"] for _, parts, _ in annotations] == ["small is violated"] * 2
 
 
-def test_a_point_that_cannot_be_checked_is_an_error(quorate):
+def test_invalid_sweep_point_is_reported_as_error(quorate):
     Path("wide.py").write_text(
         "from quorate import Bound, Int, Model, Param, action, invariant\n\n\n"
         "class Wide(Model):\n    top = Param(1)\n    x = Int(0, 1, init=top)\n\n"
@@ -295,7 +295,7 @@ def test_a_point_that_cannot_be_checked_is_an_error(quorate):
 @pytest.mark.parametrize(
     "arguments", [("missing.py",), ("two-phase-commit", "-p", "x=1"), ("paxos", "--max-states", "x")]
 )
-def test_whatever_ends_a_check_is_told_in_its_format(quorate, arguments):
+def test_fatal_error_uses_requested_format(quorate, arguments):
     junit = quorate("check", *arguments, "--format", "junit")
     [suite] = read_junit(junit.out)
     assert suite.get("errors") == "1"
@@ -305,19 +305,21 @@ def test_whatever_ends_a_check_is_told_in_its_format(quorate, arguments):
 
 
 @pytest.mark.slow
-def test_lint_annotates_each_mistake_at_its_place(quorate):
+def test_lint_annotates_each_diagnostic_at_its_location(quorate):
     Path("bad.py").write_text(
         "from quorate import Int, Model, action\n\n\nclass Bad(Model):\n    x = Int(0, 3, init=0)\n\n"
         "    @action()\n    def step(self):\n        self.y = 1\n"
     )
     lint = quorate("check", "--only-read", "bad.py", "--format", "github")
-    found = commands(lint.out)
+    notes = commands(lint.out)
     data = json.loads(quorate("check", "--only-read", "bad.py", "--format", "json").out)
     assert lint.code == data["exit_code"] == Exit.LOAD
-    assert [(parts["title"], int(parts["line"]), int(parts["col"])) for _, parts, _ in found] == [
-        (one["code"], one["place"]["line"], one["place"]["column"]) for one in data["diagnostics"]
+    assert [(parts["title"], int(parts["line"]), int(parts["col"])) for _, parts, _ in notes] == [
+        (item["code"], item["place"]["line"], item["place"]["column"]) for item in data["diagnostics"]
     ]
-    assert found
+    assert notes
     assert quorate("check", "--only-read", "paxos", "--format", "github").code == Exit.HOLDS
-    # the mistakes that keep a check from its start are told as well
-    assert commands(quorate("check", "bad.py", "--format", "github").out) == [one for one in found if one[0] == "error"]
+    # A full check reports the same compile errors.
+    assert commands(quorate("check", "bad.py", "--format", "github").out) == [
+        item for item in notes if item[0] == "error"
+    ]

@@ -1,4 +1,4 @@
-"""Traces in the Informal Trace Format: what is written is what its readers take, and what other tools write is read."""
+"""The Informal Trace Format (ITF): round trips, third-party readers, and traces from Quint and Apalache."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from quorate.data.trace import Source, StepData, Trace
 from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.formats.itf import trace_to_itf, trace_to_itf_json
 from quorate_reports.formats.itf_reader import trace_from_itf
-from quorate_reports.formats.trace_file import DEEPEST, trace_to_json
+from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, trace_to_json
 
 TRACES = ["trace", "fault_trace", "lasso", "cti_trace"]
 
@@ -43,7 +43,7 @@ def each(request):
 
 
 def unordered(value):
-    """A value in data form, so that sets, bags and maps are equal whatever the order of what is in them."""
+    """Normalize a serialized value so that sets, bags and maps compare equal regardless of order."""
     match value:
         case {"#set": items} | {"#bag": items}:
             return ("set" if "#set" in value else "bag", frozenset(Counter(map(unordered, items)).items()))
@@ -69,52 +69,52 @@ def through_itf(trace):
 
 
 def one(value):
-    """A trace of one state, which has this value."""
+    """Return a single-state trace whose variable `x` has the given value."""
     return Trace("M", {}, "deadlock", None, (StepData(None, {}, {"x": value}),))
 
 
 @pytest.mark.slow
 @given(data)
-def test_any_value_comes_back_as_it_was(value):
+def test_arbitrary_value_round_trips(value):
     assert unordered(through_itf(one(value)).steps[0].state["x"]) == unordered(value)
 
 
 @pytest.mark.slow
 @given(st.lists(st.tuples(st.none() | names, values), min_size=1, max_size=3), values, st.sets(names), st.data())
-def test_any_trace_comes_back_as_it_was(calls, parameters, variables, drawn):
+def test_arbitrary_trace_round_trips(calls, parameters, variables, drawn):
     states = [{f"v{name}": drawn.draw(data) for name in variables} for _ in calls]
     steps = [StepData(action, arguments, state) for (action, arguments), state in zip(calls, states, strict=True)]
     loop = drawn.draw(st.none() | st.integers(0, len(steps) - 1))
-    given_ = {f"p{name}": value for name, value in parameters.items()}
-    trace = Trace("M", given_, "eventually", "done", tuple(steps), loop=loop, reasons=("because",), reproduce="again")
+    params = {f"p{name}": value for name, value in parameters.items()}
+    trace = Trace("M", params, "eventually", "done", tuple(steps), loop=loop, reasons=("because",), reproduce="again")
     trace = replace(trace, source=Source("raft", faults={"crash": 1}))
-    again = through_itf(trace)
-    assert as_read(again) == as_read(trace)
-    assert (again.reproduce, again.source) == (trace.reproduce, trace.source)
+    restored = through_itf(trace)
+    assert as_read(restored) == as_read(trace)
+    assert (restored.reproduce, restored.source) == (trace.reproduce, trace.source)
 
 
-def test_a_trace_with_all_its_parts_comes_back(each):
+def test_sample_traces_round_trip(each):
     assert as_read(through_itf(each)) == as_read(each)
 
 
-def test_who_takes_part_comes_back_too(trace):
-    ask, vote = trace.steps[2].arguments["m"], trace.steps[3].arguments["m"]
+def test_lanes_and_message_metadata_round_trip(trace):
+    request, vote = trace.steps[2].arguments["m"], trace.steps[3].arguments["m"]
     first, second, third, fourth = trace.steps
     steps = (
         first,
-        replace(second, node="s1", sent=(ask, ask)),
-        replace(third, node="s2", received=ask, sent=(vote,)),
+        replace(second, node="s1", sent=(request, request)),
+        replace(third, node="s2", received=request, sent=(vote,)),
         replace(fourth, received=vote, failure="loss"),
     )
-    given_ = replace(trace, steps=steps, lanes=("s1", "s2", "s3"))
-    assert as_read(through_itf(given_)) == as_read(given_)
+    annotated = replace(trace, steps=steps, lanes=("s1", "s2", "s3"))
+    assert as_read(through_itf(annotated)) == as_read(annotated)
 
 
-def test_golden(each, golden, request):
+def test_itf_matches_golden(each, golden, request):
     golden(f"{request.node.callspec.params['each']}.itf.json", trace_to_itf_json(each))
 
 
-def test_the_header_and_the_names(trace):
+def test_header_lists_metadata_parameters_and_variables(trace):
     itf = trace_to_itf(trace)
     assert itf["#meta"]["format"] == "ITF"
     assert set(itf["#meta"]) >= {"format-description", "source", "status", "description"}
@@ -123,12 +123,12 @@ def test_the_header_and_the_names(trace):
     assert "loop" not in itf
     assert [state["#meta"]["index"] for state in itf["states"]] == [0, 1, 2, 3]
     assert all(set(state) >= set(itf["vars"]) for state in itf["states"])
-    # parameters have their values in the first state, and nowhere else
+    # Parameter values appear only in the first state.
     assert [name for name in itf["params"] if name in itf["states"][0]] == itf["params"]
     assert not any(name in state for name in itf["params"] for state in itf["states"][1:])
 
 
-def test_actions_and_their_arguments_are_where_readers_for_tests_look(trace):
+def test_actions_and_arguments_are_written_to_mbt_variables(trace):
     states = trace_to_itf(trace)["states"]
     assert [state["mbt::actionTaken"] for state in states] == ["init", "time_out", "on_request_vote", "on_vote"]
     none = {"tag": "None", "value": {"#tup": []}}
@@ -153,18 +153,18 @@ def test_actions_and_their_arguments_are_where_readers_for_tests_look(trace):
         ({"tag": "Vote", "value": {"term": 1}}, {"tag": "Vote", "value": {"term": {"#bigint": "1"}}}),
     ],
 )  # fmt: skip
-def test_each_form_of_value(value, written):
+def test_encoding_of_each_value_type(value, written):
     assert trace_to_itf(one(value))["states"][0]["x"] == written
 
 
-def test_a_loop_names_its_first_state_which_does_not_stand_at_the_end_once_more(lasso):
+def test_lasso_has_loop_index_and_omits_repeated_state(lasso):
     itf = trace_to_itf(lasso)
     assert itf["loop"] == 1
     assert len(itf["states"]) == len(lasso.steps) - 1 == 4
     assert through_itf(lasso).returns()
 
 
-def test_a_run_that_ends_loops_in_its_last_state(trace):
+def test_terminating_trace_loops_on_last_state(trace):
     ending = replace(trace, kind="eventually", loop=3)
     itf = trace_to_itf(ending)
     assert itf["loop"] == 3
@@ -172,12 +172,11 @@ def test_a_run_that_ends_loops_in_its_last_state(trace):
     assert through_itf(ending) == ending
 
 
-# -- a reader from outside
+# -- third-party readers
 
 
 def plain(value):
-    """A value for itf-py, which makes a Python class of each variant, and cannot of `None`, nor of one whose value is a
-    number or a collection: variants become records of other names. All else stays."""
+    """Rewrite variants as records, because itf-py fails on `None` and on number or collection payloads."""
     match value:
         case {"tag": tag, "value": inside}:
             return {"tag_": tag, "value_": plain(inside)}
@@ -189,7 +188,7 @@ def plain(value):
 
 
 def from_reader(value):
-    """A value of the reader in our data form."""
+    """Convert an itf-py value to Quorate's serialized form."""
     if isinstance(value, bool | int | str):
         return value
     if isinstance(value, frozenset):
@@ -204,26 +203,26 @@ def from_reader(value):
     return {"#map": [[from_reader(key), from_reader(item)] for key, item in value.items()]}
 
 
-def test_a_public_reader_takes_every_trace_and_finds_the_same_values_in_it(each):
+def test_itf_py_reads_same_values(each):
     itf = trace_to_itf(each)
     itf["states"] = [plain(state) for state in itf["states"]]
-    read = itf_py.trace_from_json(itf)
+    parsed = itf_py.trace_from_json(itf)
     steps = each.steps[:-1] if each.returns() else each.steps
-    assert read.loop == each.loop
-    assert read.params == list(each.parameters)
-    assert len(read.states) == len(steps)
-    for state, step in zip(read.states, steps, strict=True):
-        found = {name: from_reader(state.values[name]) for name in step.state}
-        assert unordered(found) == unordered(dict(step.state))
+    assert parsed.loop == each.loop
+    assert parsed.params == list(each.parameters)
+    assert len(parsed.states) == len(steps)
+    for state, step in zip(parsed.states, steps, strict=True):
+        decoded = {name: from_reader(state.values[name]) for name in step.state}
+        assert unordered(decoded) == unordered(dict(step.state))
         assert state.values["mbt::actionTaken"] == (step.action or ("init" if step is steps[0] else ""))
 
 
-def test_a_public_reader_takes_our_messages_as_they_are(trace):
+def test_itf_py_reads_messages_as_variants(trace):
     votes = trace_to_itf(trace)["states"][2]["network"]
     assert {type(message).__name__ for message in itf_py.value_from_json(votes)} == {"RequestVote", "Vote"}
 
 
-# Quint's own reader, and its writer of what was read
+# A script that round-trips a trace through Quint's own ITF reader and writer.
 QUINT = """
 const { ofItf, toItf } = require(process.argv[1] + "/node_modules/@informalsystems/quint/dist/src/itf")
 const itf = JSON.parse(require("fs").readFileSync(0))
@@ -232,20 +231,20 @@ console.log(JSON.stringify(toItf(itf.vars, ofItf(itf)).value.states))
 
 
 @pytest.mark.skipif("QUORATE_QUINT" not in os.environ, reason="QUORATE_QUINT names no folder with Quint from npm in it")
-def test_quint_reads_every_trace_and_writes_the_same_again(each):
+def test_trace_round_trips_through_quint(each):
     itf = trace_to_itf(each)
     command = ["node", "-e", QUINT, os.environ["QUORATE_QUINT"]]
-    done = subprocess.run(command, input=json.dumps(itf), capture_output=True, text=True, check=True)
-    assert [state | {"#meta": None} for state in json.loads(done.stdout)] == [
+    result = subprocess.run(command, input=json.dumps(itf), capture_output=True, text=True, check=True)
+    assert [state | {"#meta": None} for state in json.loads(result.stdout)] == [
         state | {"#meta": None} for state in itf["states"]
     ]
 
 
-# -- what other tools write
+# -- traces from other tools
 
 
 def foreign(*states, **more):
-    """A trace as Quint and Apalache write it."""
+    """Build an ITF trace as Quint and Apalache write it."""
     variables = [name for name in states[0] if "::" not in name and name != "#meta"]
     return {"vars": variables, "states": list(states), **more}
 
@@ -266,7 +265,7 @@ def foreign(*states, **more):
         ({"#set": ["s2_OF_SERVER"]}, {"#set": ["s2"]}),
     ],
 )
-def test_the_forms_of_other_tools_become_the_nearest_of_ours(written, value):
+def test_foreign_values_map_to_closest_quorate_value(written, value):
     assert trace_from_itf(foreign({"x": written})).steps[0].state == {"x": value}
 
 
@@ -281,16 +280,15 @@ def test_the_forms_of_other_tools_become_the_nearest_of_ours(written, value):
         (None, "OUT_OF_STOCK", "OUT_OF_STOCK"),
     ],
 )
-def test_a_text_is_not_cut_off(types, text, value):
-    """`OUT_OF_STOCK` was once the node `OUT` of the type `STOCK`, which nobody had declared."""
+def test_type_suffix_is_stripped_only_for_declared_types(types, text, value):
+    """Regression: the string `OUT_OF_STOCK` was read as node `OUT` of an undeclared type `STOCK`."""
     meta = {} if types is None else {"varTypes": types}
     assert trace_from_itf(foreign({"x": text}, **{"#meta": meta})).steps[0].state == {"x": value}
 
 
 @given(st.integers(2**53, 10**60), st.sampled_from([1, -1]), st.integers(0, 30))
-def test_a_large_number_of_quint_is_that_number(size, sign, zeros):
-    """Its older releases write what JavaScript's BigNumber consists of: the sign, the exponent, and the digits without
-    the last zeros, fourteen in each part from the point on."""
+def test_quint_bignumber_is_decoded(size, sign, zeros):
+    """Older Quint releases write BigNumber fields: sign, exponent, and 14-digit groups without trailing zeros."""
     size *= 10**zeros
     exponent = len(str(size)) - 1
     digits = str(size).rstrip("0")
@@ -302,7 +300,7 @@ def test_a_large_number_of_quint_is_that_number(size, sign, zeros):
     assert trace_from_itf(foreign({"x": written})).steps[0].state == {"x": sign * size}
 
 
-def test_a_record_with_the_fields_of_a_large_number_stays_one():
+def test_record_resembling_bignumber_stays_a_record():
     for fields in ({"s": 1, "e": 0, "c": [5]}, {"s": 1, "e": 18, "c": [2, 5]}, {"s": 3, "e": 18, "c": [20000, 5]}):
         assert trace_from_itf(foreign({"x": fields})).steps[0].state == {"x": fields}
 
@@ -332,38 +330,38 @@ SOME = {"tag": "Some", "value": "s2"}
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", ["", "main::count::"])
 @pytest.mark.parametrize("action", [None, "", "step", "add", "main::count::add"])
-def test_a_run_of_another_tool_is_held_against_a_model(quorate, tmp_path, monkeypatch, path, action):
-    """Quint names variables by their modules, and steps by whatever it knows."""
+def test_foreign_trace_is_replayed_against_model(quorate, tmp_path, monkeypatch, path, action):
+    """Quint qualifies variable names with their module, and its action names may be missing or generic."""
     monkeypatch.chdir(tmp_path)
     (tmp_path / "count.py").write_text(COUNT)
-    told = [{}] * 3 if action is None else [{"mbt::actionTaken": name} for name in ("init", action, action)]
+    metadata = [{}] * 3 if action is None else [{"mbt::actionTaken": name} for name in ("init", action, action)]
     lasts = [{"tag": "None", "value": {"#tup": []}}, SOME, SOME]
     states = [
-        {f"{path}n": n, f"{path}last": last, **said} for n, (last, said) in enumerate(zip(lasts, told, strict=True))
+        {f"{path}n": n, f"{path}last": last, **meta} for n, (last, meta) in enumerate(zip(lasts, metadata, strict=True))
     ]
     (tmp_path / "run.itf.json").write_text(json.dumps({"vars": [f"{path}n", f"{path}last"], "states": states}))
-    shown = quorate("show", "run.itf.json", "--model", "count.py", "--format", "json")
-    assert shown.code == Exit.SAFETY
-    data = json.loads(shown.out)
+    result = quorate("show", "run.itf.json", "--model", "count.py", "--format", "json")
+    assert result.code == Exit.SAFETY
+    data = json.loads(result.out)
     assert (data["again"]["outcome"], data["again"]["lost"], data["property"]) == ("still", [], "small")
     assert [step["arguments"] for step in data["steps"][1:]] == [{"i": "s2"}] * 2
 
 
-def test_only_the_first_state_is_made_by_an_init():
+def test_only_first_state_is_labeled_init():
     written = trace_to_itf(trace_from_itf(foreign({"x": 0}, {"x": 1}, {"x": 2})))
     assert [state["mbt::actionTaken"] for state in written["states"]] == ["init", "", ""]
 
 
-def test_a_trace_of_quint_has_its_actions_and_picks():
+def test_quint_actions_and_nondet_picks_are_read():
     picks = {"i": {"tag": "Some", "value": "s1"}, "v": {"tag": "None", "value": {"#tup": []}}}
     first = {"#meta": {"index": 0}, "x": 0, "mbt::actionTaken": "init", "mbt::nondetPicks": {}}
     second = {"#meta": {"index": 1}, "x": 1, "mbt::actionTaken": "grow", "mbt::nondetPicks": picks}
-    read = trace_from_itf(foreign(first, second, **{"#meta": {"source": "m.qnt", "status": "violation"}}))
-    assert (read.kind, read.property, read.model) == ("run", None, "m.qnt")
-    assert read.steps == (StepData(None, {}, {"x": 0}), StepData("grow", {"i": "s1"}, {"x": 1}))
+    parsed = trace_from_itf(foreign(first, second, **{"#meta": {"source": "m.qnt", "status": "violation"}}))
+    assert (parsed.kind, parsed.property, parsed.model) == ("run", None, "m.qnt")
+    assert parsed.steps == (StepData(None, {}, {"x": 0}), StepData("grow", {"i": "s1"}, {"x": 1}))
 
 
-def test_a_lasso_of_another_tool_gets_its_closing_step():
+def test_foreign_lasso_gets_closing_step():
     read = trace_from_itf(foreign({"x": 0}, {"x": 1}, {"x": 2}, loop=1))
     assert [step.state["x"] for step in read.steps] == [0, 1, 2, 1]
     assert read.returns()
@@ -397,23 +395,23 @@ def test_a_lasso_of_another_tool_gets_its_closing_step():
         {"vars": ["x"], "states": [{"x": 1, "mbt::actionTaken": 3}, {"x": 1}]},
     ],
 )
-def test_what_is_of_no_known_form_is_refused(tmp_path, broken):
+def test_malformed_itf_is_rejected(tmp_path, broken):
     path = tmp_path / "t.itf.json"
     path.write_text(json.dumps(broken))
     with pytest.raises(UsageError):
         read_trace(path)
 
 
-def test_what_is_nested_without_end_is_refused(tmp_path):
+def test_excessive_nesting_is_rejected(tmp_path):
     path = tmp_path / "t.itf.json"
-    nested = json.loads("[" * (DEEPEST + 1) + "]" * (DEEPEST + 1))
+    nested = json.loads("[" * (MAX_NESTING_DEPTH + 1) + "]" * (MAX_NESTING_DEPTH + 1))
     path.write_text(json.dumps({"vars": ["x"], "states": [{"x": nested}]}))
     with pytest.raises(UsageError):
         read_trace(path)
 
 
 @given(st.data())
-def test_a_file_changed_anywhere_is_read_or_refused_but_never_crashes(tmp_path_factory, data):
+def test_corrupted_file_is_read_or_rejected_without_crash(tmp_path_factory, data):
     text = trace_to_itf_json(one({"#map": [["a", None], ["b", {"#bag": [1, 1]}]]})).encode()
     start, stop = sorted(data.draw(st.tuples(st.integers(0, len(text)), st.integers(0, len(text)))))
     path = tmp_path_factory.mktemp("file") / "t.itf.json"
@@ -425,10 +423,10 @@ def test_a_file_changed_anywhere_is_read_or_refused_but_never_crashes(tmp_path_f
     assert isinstance(read, Trace)
 
 
-# -- the command line
+# -- command line
 
 
-def test_show_writes_it_and_reads_it(quorate, tmp_path, trace):
+def test_show_writes_and_reads_itf(quorate, tmp_path, trace):
     (tmp_path / "a.trace.json").write_text(trace_to_json(trace))
     written = quorate("show", "a.trace.json", "--format", "itf")
     assert (written.code, written.err) == (Exit.HOLDS, "")
@@ -437,7 +435,7 @@ def test_show_writes_it_and_reads_it(quorate, tmp_path, trace):
     assert as_read(read_trace(tmp_path / "a.itf.json")) == as_read(trace)
 
 
-def test_no_text_of_a_file_steers_the_terminal_or_breaks_the_format(quorate, tmp_path):
+def test_control_characters_in_file_are_escaped(quorate, tmp_path):
     text = '\x1b]0;x\x07\x00\n<b>"\\\ud800\u202e#'
     states = [{text: {"#set": [text]}, "y": {"tag": text, "value": {text: n}}} for n in (0, 1)]
     trace = {"#meta": {"source": text}, "params": [text], "vars": [text, "y"], "states": states, "loop": 0}
@@ -450,7 +448,7 @@ def test_no_text_of_a_file_steers_the_terminal_or_breaks_the_format(quorate, tmp
     assert quorate("show", "a.itf.json", "--model", "paxos").code == Exit.INCONCLUSIVE
 
 
-def test_a_loop_in_which_versions_grow_has_no_form():
+def test_loop_with_growing_versions_cannot_be_exported():
     steps = tuple(
         StepData(action, {}, {"now": now, "_given_Time": now + 1}) for now, action in enumerate([None, "tick"])
     )

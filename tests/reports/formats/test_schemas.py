@@ -1,4 +1,4 @@
-"""The published schemas: whole and sound, and so strict that what is not a report is refused."""
+"""The published JSON schemas are valid and self-contained, accept real reports, and reject malformed ones."""
 
 import copy
 import json
@@ -11,7 +11,7 @@ from jsonschema import Draft202012Validator, ValidationError
 from quorate.data.errors import Exit
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.formats.proof_json import proof_result_to_data
-from quorate_reports.formats.schemas import names, schema
+from quorate_reports.formats.schemas import bundled_schema, schema_names
 from quorate_reports.formats.trace_file import trace_to_data
 
 TRACES = ["trace", "fault_trace", "long_trace", "lasso", "cti_trace"]
@@ -21,27 +21,27 @@ def writes_json(command):
     return any("json" in (field.metadata.get("choices") or ()) for field in fields(command.load()[1]))
 
 
-def test_there_is_one_for_each_command_that_writes_json():
-    assert set(names()) == {name for name, command in COMMANDS.items() if writes_json(command)} | {"trace"}
+def test_every_json_command_has_a_schema():
+    assert set(schema_names()) == {name for name, command in COMMANDS.items() if writes_json(command)} | {"trace"}
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", sorted(set(names()) - {"trace"}))
-def test_a_schema_is_sound_and_needs_no_other_file(quorate, name):
-    """Each command shows that of what it writes, and needs no model for it."""
-    shown = json.loads(quorate(name, "--format", "schema").out)
-    assert shown["$schema"] == "https://json-schema.org/draft/2020-12/schema"
-    Draft202012Validator.check_schema(shown)
-    # a reference that leads nowhere is an error only once it is followed
-    defined = {part["$id"]: part for part in (shown, *shown["$defs"].values()) if "$id" in part}
-    targets = [target for part in walk(shown) if (target := part.get("$ref"))]
+@pytest.mark.parametrize("name", sorted(set(schema_names()) - {"trace"}))
+def test_schema_is_valid_and_self_contained(quorate, name):
+    """Each command prints the schema of its output without needing a model."""
+    root = json.loads(quorate(name, "--format", "schema").out)
+    assert root["$schema"] == "https://json-schema.org/draft/2020-12/schema"
+    Draft202012Validator.check_schema(root)
+    # Validators detect a dangling reference only when they follow it, so resolve them all here.
+    defined = {part["$id"]: part for part in (root, *root["$defs"].values()) if "$id" in part}
+    targets = [target for part in walk(root) if (target := part.get("$ref"))]
     assert targets
     for target in targets:
-        whole, _, pointer = target.partition("#")
-        if whole:
-            at = defined[whole]
+        schema_id, _, pointer = target.partition("#")
+        if schema_id:
+            node = defined[schema_id]
             for step in pointer.split("/")[1:]:
-                at = at[step]
+                node = node[step]
 
 
 def walk(part):
@@ -66,14 +66,14 @@ def test_a_proof_of_every_status_is_accepted(as_published, proving):
     as_published(["prove", "raft", "--format", "json"], json.dumps(data))
 
 
-def test_the_traces_that_are_saved_are_accepted(quorate, as_published, models):
+def test_saved_trace_matches_schema(quorate, as_published, models):
     assert quorate("check", f"{models}:Unsafe", "--out", "out").code == Exit.SAFETY
     as_published(["show", "t", "--format", "json"], Path("out/small.trace.json").read_text())
 
 
-def test_later_keys_are_accepted_by_the_published_schema_and_not_by_the_tests(as_published, trace):
+def test_unknown_keys_pass_published_schema_but_fail_strict_schema(as_published, trace):
     data = trace_to_data(trace) | {"later": 1}
-    Draft202012Validator(schema("trace")).validate(data)
+    Draft202012Validator(bundled_schema("trace")).validate(data)
     with pytest.raises(ValidationError):
         as_published(["show", "t", "--format", "json"], json.dumps(data))
 
@@ -92,14 +92,14 @@ def test_later_keys_are_accepted_by_the_published_schema_and_not_by_the_tests(as
         lambda data: data.update(fault={}),
     ],
 )
-def test_what_is_no_trace_is_refused(trace, change):
+def test_schema_rejects_malformed_trace(trace, change):
     data = copy.deepcopy(trace_to_data(trace))
     change(data)
     with pytest.raises(ValidationError):
-        Draft202012Validator(schema("trace")).validate(data)
+        Draft202012Validator(bundled_schema("trace")).validate(data)
 
 
-@pytest.mark.parametrize("name", names())
-def test_nothing_at_all_is_no_report(name):
+@pytest.mark.parametrize("name", schema_names())
+def test_schema_rejects_empty_object(name):
     with pytest.raises(ValidationError):
-        Draft202012Validator(schema(name)).validate({})
+        Draft202012Validator(bundled_schema(name)).validate({})

@@ -1,4 +1,4 @@
-"""Trace files: what is written is read again, and whatever else is in a file is refused with one clean error."""
+"""Trace files round-trip, and malformed files raise `UsageError`."""
 
 import json
 
@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from quorate.data.errors import Span, UsageError
 from quorate.data.trace import Fault, Source, StepData, Trace
 from quorate_reports.cli.load_trace import read_trace
-from quorate_reports.formats.trace_file import DEEPEST, trace_from_data, trace_to_data, trace_to_json
+from quorate_reports.formats.trace_file import MAX_NESTING_DEPTH, trace_from_data, trace_to_data, trace_to_json
 
 names = st.text(min_size=1, max_size=8).filter(lambda text: not text.startswith("#"))
 scalars = st.none() | st.booleans() | st.integers() | st.text(max_size=8)
@@ -53,16 +53,16 @@ def traces(draw):
 
 @pytest.mark.slow
 @given(traces())
-def test_a_trace_comes_back_as_it_was(trace):
-    again = trace_from_data(json.loads(trace_to_json(trace)))
-    assert again == trace
-    # the command does not take part in equality
-    assert (again.reproduce, again.source) == (trace.reproduce, trace.source)
+def test_arbitrary_trace_round_trips(trace):
+    restored = trace_from_data(json.loads(trace_to_json(trace)))
+    assert restored == trace
+    # Trace equality ignores these fields.
+    assert (restored.reproduce, restored.source) == (trace.reproduce, trace.source)
 
 
 @pytest.mark.slow
 @given(st.data())
-def test_a_file_cut_short_or_changed_anywhere_is_read_or_refused_but_never_crashes(tmp_path_factory, data):
+def test_corrupted_file_is_read_or_rejected_without_crash(tmp_path_factory, data):
     text = trace_to_json(data.draw(traces())).encode(errors="backslashreplace")
     start, stop = sorted(data.draw(st.tuples(st.integers(0, len(text)), st.integers(0, len(text)))))
     path = tmp_path_factory.mktemp("file") / "t.json"
@@ -75,14 +75,14 @@ def test_a_file_cut_short_or_changed_anywhere_is_read_or_refused_but_never_crash
 
 
 @pytest.mark.parametrize("length", [0, 1, 100, -3])
-def test_a_truncated_file_is_refused(tmp_path, trace, length):
+def test_truncated_file_is_rejected(tmp_path, trace, length):
     path = tmp_path / "t.json"
     path.write_text(trace_to_json(trace)[:length])
     with pytest.raises(UsageError):
         read_trace(path)
 
 
-def test_a_file_from_before_there_were_lanes_is_read(trace):
+def test_legacy_file_without_lanes_is_read(trace):
     old = json.loads(trace_to_json(trace))
     del old["lanes"]
     for step in old["steps"]:
@@ -108,7 +108,7 @@ def nested(depth):
         {"steps": [{"action": None, "arguments": {}, "state": {"x": {"#map": [["a"]]}}}]},
         {"steps": [{"action": None, "arguments": {}, "state": {"x": {"#map": [], "y": 1}}}]},
         {"steps": [{"action": None, "arguments": {}, "state": {"x": {"#unknown": []}}}]},
-        {"steps": [{"action": None, "arguments": {}, "state": {"x": nested(DEEPEST)}}]},
+        {"steps": [{"action": None, "arguments": {}, "state": {"x": nested(MAX_NESTING_DEPTH)}}]},
         {"steps": [{"action": 3, "arguments": {}, "state": {}}]},
         {"steps": [{"action": None, "arguments": {}, "state": {}, "sent": [1.5]}]},
         {"steps": [{"action": None, "arguments": {}, "state": {}, "received": {"#set": 1}}]},
@@ -123,7 +123,7 @@ def nested(depth):
         {"fault": []},
     ],
 )
-def test_a_wrong_part_is_refused(tmp_path, trace, change):
+def test_malformed_field_is_rejected(tmp_path, trace, change):
     path = tmp_path / "t.json"
     path.write_text(json.dumps(trace_to_data(trace) | change))
     with pytest.raises(UsageError):
@@ -131,14 +131,14 @@ def test_a_wrong_part_is_refused(tmp_path, trace, change):
 
 
 @pytest.mark.parametrize("text", ["[" * 100_000, "[1, 2]", "null", '{"format": "quorate-trace"}', "1" * 10_000])
-def test_other_json_is_refused(tmp_path, text):
+def test_non_trace_json_is_rejected(tmp_path, text):
     path = tmp_path / "t.json"
     path.write_text(text)
     with pytest.raises(UsageError):
         read_trace(path)
 
 
-def test_what_is_no_file_is_refused(tmp_path):
+def test_directory_or_missing_file_is_rejected(tmp_path):
     for path in (tmp_path, tmp_path / "missing.json"):
         with pytest.raises(UsageError):
             read_trace(path)

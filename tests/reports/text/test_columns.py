@@ -1,12 +1,12 @@
-"""A text is as wide as rich says, also where rich is not asked."""
+"""Display widths agree with rich, including on the fast path that bypasses it."""
 
 import pytest
 from rich.cells import cell_len
 
-from quorate_reports.text.columns import OWN_SIGNS, columns_of
+from quorate_reports.text.columns import NARROW_SYMBOLS, text_width
 
 
-@pytest.mark.parametrize("letters", [OWN_SIGNS, "".join(map(chr, range(128))), "é語🙂\u0301\u200d"])
-def test_each_letter_takes_the_columns_that_rich_says(letters):
+@pytest.mark.parametrize("letters", [NARROW_SYMBOLS, "".join(map(chr, range(128))), "é語🙂\u0301\u200d"])
+def test_display_width_matches_rich(letters):
     texts = [f"a{letter}✓" for letter in letters]
-    assert list(map(columns_of, texts)) == list(map(cell_len, texts))
+    assert list(map(text_width, texts)) == list(map(cell_len, texts))

@@ -1,4 +1,4 @@
-"""What a search never met, in the report: the note on the verdict, the table, and the source with its margin."""
+"""Coverage in reports: the never-taken note, the coverage table and the annotated source."""
 
 import json
 import re
@@ -8,7 +8,7 @@ import pytest
 
 from quorate.data.results import ActionCoverage
 from quorate.data.verdict import Violated
-from quorate_reports.commands.check.notes import never_happened
+from quorate_reports.commands.check.notes import untaken_note
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.details import write_details
 
@@ -51,7 +51,7 @@ class Watched(Model):
         return all(self.x > 0 for n in self.N if self.x > 0)
 '''
 
-# What stands beside each line with a condition, as follows from 0 → 1 → 2 and an empty set.
+# The expected margin mark for each condition, given that x goes 0 → 1 → 2 and the set stays empty.
 MARKS = {
     "require(self.x < 2)": "true/false",
     "if self.x > 7:": "never true",
@@ -70,24 +70,24 @@ def watched(tmp_path):
 
 
 def source(out):
-    """The lines of the source that are shown: the mark of each, its number and its text."""
+    """Return (mark, line number, text) for each annotated source line in the output."""
     found = re.findall(r"^ *(.*?) +(\d+) \|(?: (.*))?$", out, re.MULTILINE)
     return [(mark, int(number), text) for mark, number, text in found]
 
 
-def test_each_condition_has_its_mark_and_no_other_line_has_one(quorate, watched):
+def test_only_condition_lines_are_marked(quorate, watched):
     shown = source(quorate("check", watched, "--coverage").out)
     assert {text.strip(): mark for mark, _, text in shown if mark} == MARKS
     assert {text.strip() for mark, _, text in shown if not mark} >= {"self.x += 1", "@action(n=N)"}
 
 
-def test_the_source_is_that_of_the_file_in_order_and_each_line_once(quorate, watched):
+def test_source_lines_appear_once_in_file_order(quorate, watched):
     shown = source(quorate("check", watched, "--coverage").out)
     numbers = [number for _, number, _ in shown]
     assert numbers == sorted(set(numbers))
     lines = WATCHED.splitlines()
     assert all(lines[number - 1] == text for _, number, text in shown)
-    # functions without a condition are left out
+    # Functions without conditions are omitted.
     assert not any("unconditional" in text or "class" in text for _, _, text in shown)
 
 
@@ -99,29 +99,29 @@ def test_a_model_inside_a_function_is_shown_once(quorate, tmp_path):
     assert {text.strip(): mark for mark, _, text in shown if mark} == MARKS
 
 
-def test_of_several_conditions_in_a_line_the_strangest_is_marked(quorate, tmp_path):
+def test_line_with_several_conditions_gets_most_suspicious_mark(quorate, tmp_path):
     both = WATCHED.replace("        require(self.x < 2)\n", "        require(self.x < 2); require(self.x < 9)\n")
     (tmp_path / "both.py").write_text(both)
     shown = source(quorate("check", "both.py", "--coverage").out)
     assert [mark for mark, _, text in shown if ";" in text] == ["never false"]
 
 
-def test_coverage_is_asked_for(quorate, watched):
+def test_annotated_source_needs_coverage_flag_and_text_format(quorate, watched):
     assert source(quorate("check", watched).out) == []
     assert source(quorate("check", watched, "--coverage", "--quiet").out) != []
     assert source(quorate("check", watched, "--coverage", "--format", "json").out) == []
 
 
-def test_the_coverage_of_a_sweep_says_of_which_point(quorate, models):
+def test_sweep_coverage_is_labeled_by_parameter_value(quorate, models):
     out = quorate("check", f"{models}:Counter", "-p", "limit=2..3", "--coverage").out
     assert [line for line in out.splitlines() if re.fullmatch(r"limit=\d", line)] == ["limit=2", "limit=3"]
     assert out.count("require(self.x < self.limit)") == 2
 
 
-def test_json_has_what_the_margin_has(quorate, watched):
+def test_json_lists_suspicious_conditions(quorate, watched):
     data = json.loads(quorate("check", watched, "--format", "json").out)
-    strange = {item["condition"]: item["suspicion"] for item in data["coverage"] if item["suspicion"]}
-    assert strange == {
+    suspicious = {item["condition"]: item["suspicion"] for item in data["coverage"] if item["suspicion"]}
+    assert suspicious == {
         "self.x > 7": "never true",
         "self.x < 0": "never true",
         "self.x == 1": "never evaluated",
@@ -131,41 +131,41 @@ def test_json_has_what_the_margin_has(quorate, watched):
     assert data["unchanged"] == ["marked"]
 
 
-def test_the_table_has_the_strange_conditions_with_their_lines(quorate, watched):
+def test_table_lists_suspicious_conditions_with_locations(quorate, watched):
     out = quorate("check", watched, "-v").out
     table = out[out.index("  coverage ") :].split("\n\n")[0].splitlines()
     rows = [line for line in table if "watched.py:" in line]
-    place = {line.strip(): number for number, line in enumerate(WATCHED.splitlines(), start=1)}
-    assert f"watched.py:{place['require(self.x < 0)']}" in next(line for line in rows if "x < 0" in line)
-    # what never was true comes before what never was false
+    line_of = {line.strip(): number for number, line in enumerate(WATCHED.splitlines(), start=1)}
+    assert f"watched.py:{line_of['require(self.x < 0)']}" in next(line for line in rows if "x < 0" in line)
+    # Never-true conditions precede never-false ones.
     assert [row.split("  ")[1] for row in rows].index("never false") == 4
     assert len(rows) == 5
 
 
 @pytest.mark.parametrize("left", [0, 3])
-def test_what_was_not_met_in_part_of_a_space_is_said_to_be_so_far(stopped, left):
+def test_coverage_of_incomplete_search_is_labeled_partial(stopped, left):
     page = TextPage.in_memory(80)
     write_details(page, replace(stopped, states=replace(stopped.states, left_on_queue=left)), reproduce="x")
     assert ("coverage so far" in page.text()) == (left > 0)
 
 
-# -- the note
+# -- the never-taken note
 
 
-def test_the_note_names_the_actions_that_were_never_taken(quorate, watched):
+def test_note_lists_actions_never_taken(quorate, watched):
     [never] = [line.strip() for line in quorate("check", watched).out.splitlines() if "Never" in line]
     assert never == "Never taken: never"
     assert "Never taken: never" in quorate("check", watched, "--quiet").out
     assert json.loads(quorate("check", watched, "--format", "json").out)["notes"][0] == never
 
 
-def test_an_action_that_a_parameter_switches_off_is_not_among_them(bounded):
+def test_note_omits_action_disabled_by_parameter(bounded):
     actions = (ActionCoverage("fired", 1, 1), ActionCoverage("off", 0, 0, is_off=True))
-    assert never_happened(replace(bounded, actions=actions)) is None
+    assert untaken_note(replace(bounded, actions=actions)) is None
 
 
-def test_only_a_good_verdict_has_the_note(holding, violated, stopped):
-    assert never_happened(holding) is not None
+def test_note_appears_only_for_passing_verdict(holding, violated, stopped):
+    assert untaken_note(holding) is not None
     assert isinstance(violated.verdict, Violated)
-    assert never_happened(violated) is None
-    assert never_happened(stopped) is None
+    assert untaken_note(violated) is None
+    assert untaken_note(stopped) is None

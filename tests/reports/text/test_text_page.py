@@ -1,4 +1,4 @@
-"""A page of text: how it wraps and is coloured, and the stream behind it."""
+"""`TextPage`: line wrapping, color and the underlying stream."""
 
 import io
 
@@ -8,19 +8,19 @@ from hypothesis import strategies as st
 from rich.console import Console
 from rich.text import Text
 
-from quorate_reports.text.console import BAD, COLOURS, GOOD, QUIET, PatientStream, TextPage
+from quorate_reports.text.console import BAD, COLOR_ESCAPES, DIM, GOOD, FailSafeStream, TextPage
 from quorate_reports.text.styled import StyledText
 
 
-def test_a_page_may_go_after_the_stream_behind_it():
-    """From Python 3.13 on an error in what is collected is reported, and each command ended with one."""
+def test_wrapper_can_close_after_underlying_stream():
+    """Regression: Python 3.13 reports errors during finalization, so every command ended with one."""
     written = io.BytesIO()
-    behind = io.TextIOWrapper(written, "utf-8")
-    stream = PatientStream(behind)
+    underlying = io.TextIOWrapper(written, "utf-8")
+    stream = FailSafeStream(underlying)
     stream.write("text")
     stream.flush()
     assert written.getvalue() == b"text"
-    behind.close()
+    underlying.close()
     stream.close()
     assert stream.closed
 
@@ -31,16 +31,16 @@ def test_a_page_may_go_after_the_stream_behind_it():
     words=st.lists(st.text("ab c\t質é", max_size=9).map(lambda word: word + " "), max_size=9),
     width=st.integers(2, 30),
 )
-def test_text_wraps_as_rich_has_it(words, width):
-    """Rich stands in nothing of ours that wraps a line."""
+def test_wrapping_matches_rich(words, width):
+    """Quorate wraps lines without rich, which makes rich an independent oracle."""
     text = "".join(words).replace("\t", "")
     expected = [str(line).rstrip() for line in Text(text).wrap(Console(), width)]
-    assert [line.stripped().plain for line in StyledText.of(text).wrapped(width)] == expected
+    assert [line.rstrip().plain for line in StyledText.of(text).wrap(width)] == expected
 
 
-def test_a_terminal_is_told_of_each_style():
-    page = TextPage(io.StringIO(), 40, COLOURS)
-    page.line("all ", ("hold", GOOD), ("\tx", QUIET))
+def test_styles_are_written_as_ansi_escapes():
+    page = TextPage(io.StringIO(), 40, COLOR_ESCAPES)
+    page.line("all ", ("hold", GOOD), ("\tx", DIM))
     assert page.text() == "all \x1b[1;32mhold\x1b[0m\x1b[2m        x\x1b[0m\n"
 
 
@@ -53,13 +53,13 @@ def test_a_terminal_is_told_of_each_style():
         ({"TERM": "xterm", "FORCE_COLOR": ""}, False, False),
     ],
 )
-def test_what_the_environment_says_of_colours(monkeypatch, environment, bold, red):
+def test_environment_variables_control_color(monkeypatch, environment, bold, red):
     for name in ("NO_COLOR", "FORCE_COLOR", "TERM"):
         monkeypatch.delenv(name, raising=False)
     for name, value in environment.items():
         monkeypatch.setenv(name, value)
     terminal = io.StringIO()
     terminal.isatty = lambda: True
-    TextPage.on(terminal).line(("no", BAD))
-    shown = terminal.getvalue()
-    assert ("\x1b[1" in shown, "31m" in shown) == (bold, red)
+    TextPage.for_stream(terminal).line(("no", BAD))
+    output = terminal.getvalue()
+    assert ("\x1b[1" in output, "31m" in output) == (bold, red)

@@ -1,12 +1,12 @@
-"""How a trace shows time: each tick once, not as a change of every timer."""
+"""Time in traces: a tick is shown once, instead of as a change to every timer."""
 
 from quorate import Int, Map, Model, Node, Timer, action, check, invariant, require
-from quorate_reports.commands.show.view_options import view_of
-from quorate_reports.diagrams.sequence.diagram import sequence
+from quorate_reports.commands.show.view_options import build_view
+from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.formats.itf import trace_to_itf
 from quorate_reports.formats.itf_reader import trace_from_itf
 from quorate_reports.formats.trace_file import trace_from_data, trace_to_data
-from quorate_reports.text.view import View
+from quorate_reports.text.view import StateView
 
 
 class Kitchen(Model):
@@ -45,35 +45,35 @@ def failure(model):
     return check(model).trace
 
 
-def test_a_tick_tells_the_time_and_which_timers_are_due():
-    """Each tick listed all timers that ran, and the reader had to count."""
+def test_tick_shows_time_and_expired_timers():
+    """Regression: each tick listed every running timer, and the reader had to count the ticks."""
     trace = failure(Kitchen)
-    view = View.whole(trace)
+    view = StateView.default(trace)
     assert [step.action for step in trace.steps] == [None, "tick", "tick", "tick", "eat", "eat"]
     assert view.clock == (0, 1, 2, 3, 3, 3)
-    assert [change.place for change in view.changes(2)] == ["time"]
-    assert [change.place for change in view.changes(3)] == ["time", "clock[e1]", "clock[e2]"]
-    assert [change.place for change in view.changes(4)] == ["clock[e1]", "eaten"]
+    assert [change.path for change in view.changes_at(2)] == ["time"]
+    assert [change.path for change in view.changes_at(3)] == ["time", "clock[e1]", "clock[e2]"]
+    assert [change.path for change in view.changes_at(4)] == ["clock[e1]", "eaten"]
 
 
-def test_a_timer_that_is_asked_for_is_shown_as_it_runs():
-    view = view_of(failure(Kitchen), only=["clock"])
-    assert [change.place for change in view.changes(1)] == ["clock[e1]", "clock[e2]"]
+def test_selected_timer_is_shown_at_every_tick():
+    view = build_view(failure(Kitchen), only=["clock"])
+    assert [change.path for change in view.changes_at(1)] == ["clock[e1]", "clock[e2]"]
 
 
-def test_time_has_a_lane():
-    diagram = sequence(failure(Kitchen))
+def test_ticks_go_in_time_lane():
+    diagram = build_diagram(failure(Kitchen))
     time = [lane.name for lane in diagram.lanes].index("time")
     assert [row.lane == time for row in diagram.rows] == [False, True, True, True, False, False]
 
 
-def test_trace_files_keep_the_time():
+def test_clock_round_trips_through_trace_files():
     trace = failure(Kitchen)
-    for again in (trace_from_data(trace_to_data(trace)), trace_from_itf(trace_to_itf(trace))):
-        assert View.whole(again).clock == (0, 1, 2, 3, 3, 3)
+    for restored in (trace_from_data(trace_to_data(trace)), trace_from_itf(trace_to_itf(trace))):
+        assert StateView.default(restored).clock == (0, 1, 2, 3, 3, 3)
 
 
-def test_an_action_that_is_only_called_tick_is_one_like_any_other():
+def test_user_action_named_tick_is_not_a_clock_tick():
     trace = failure(OwnTick)
-    assert View.whole(trace).clock == ()
-    assert [change.place for change in View.whole(trace).changes(1)] == ["count"]
+    assert StateView.default(trace).clock == ()
+    assert [change.path for change in StateView.default(trace).changes_at(1)] == ["count"]

@@ -1,11 +1,11 @@
-"""Values as text, and what changed between two of them."""
+"""Formatting of values and of the differences between two states."""
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_reports.diagrams.text_spans import named_pieces
-from quorate_reports.text.values import changes, in_full, in_lines, printable, show
+from quorate_reports.diagrams.text_spans import variable_spans
+from quorate_reports.text.values import diff_states, format_value, printable, variable_lines, variable_rows
 
 names = st.from_regex(r"[a-z][a-z0-9_]{0,5}", fullmatch=True)
 scalars = st.none() | st.booleans() | st.integers(-9, 9) | names
@@ -16,7 +16,7 @@ def compound(below):
         st.lists(below, max_size=3)
         | st.lists(below, max_size=3).map(lambda items: {"#set": items})
         | st.lists(below, max_size=3).map(lambda items: {"#bag": items})
-        | st.lists(st.tuples(scalars, below).map(list), max_size=3, unique_by=lambda pair: show(pair[0])).map(
+        | st.lists(st.tuples(scalars, below).map(list), max_size=3, unique_by=lambda pair: format_value(pair[0])).map(
             lambda pairs: {"#map": pairs}
         )
         | st.dictionaries(names, below, min_size=1, max_size=3)
@@ -44,17 +44,17 @@ data = st.recursive(scalars, compound, max_leaves=8)
         ({"#map": [[{"src": "s1", "dst": "s2"}, [1]]]}, "{s1→s2: [1]}"),
     ],
 )
-def test_a_value_reads_as_in_python(value, text):
-    assert show(value) == text
+def test_values_are_formatted_in_python_style(value, text):
+    assert format_value(value) == text
 
 
-def test_nothing_shown_can_steer_a_terminal():
+def test_control_characters_are_escaped():
     assert printable("a\x1b[2Jb\nc\u202e→é") == "a\\x1b[2Jb\\nc\\u202e→é"
-    assert show(["\x07"]) == "[\\x07]"
+    assert format_value(["\x07"]) == "[\\x07]"
 
 
 def in_text(old, new):
-    return [change.text() for change in changes(old, new)]
+    return [change.describe() for change in diff_states(old, new)]
 
 
 @pytest.mark.parametrize(
@@ -74,19 +74,19 @@ def in_text(old, new):
         ({"tag": "A", "value": {"n": 1}}, {"tag": "B", "value": {"n": 1}}, ["x: A(n=1) → B(n=1)"]),
     ],
 )
-def test_a_change_is_told_as_deep_as_it_goes(old, new, texts):
+def test_change_is_reported_at_innermost_path(old, new, texts):
     assert in_text({"same": 0, "x": old}, {"same": 0, "x": new}) == texts
 
 
 @pytest.mark.slow
 @given(st.dictionaries(names, data, max_size=3), st.dictionaries(names, data, max_size=3))
-def test_changes_are_told_exactly_of_the_variables_that_differ(old, new):
+def test_changes_cover_exactly_the_differing_variables(old, new):
     differing = {name for name in {*old, *new} if name not in old or name not in new or differs(old[name], new[name])}
-    assert {change.variable for change in changes(old, new)} == differing
+    assert {change.variable for change in diff_states(old, new)} == differing
 
 
 def differs(old, new):
-    """Sets, bags and maps have no order; everything else is compared as it stands."""
+    """Return whether two values differ, ignoring order in sets, bags and maps."""
     return normal(old) != normal(new)
 
 
@@ -95,7 +95,7 @@ def normal(value):
         case {"#set": items} | {"#bag": items}:
             return (next(iter(value)), sorted(repr(normal(item)) for item in items))
         case {"#map": pairs}:
-            return ("#map", sorted((show(key), repr(normal(item))) for key, item in pairs))
+            return ("#map", sorted((format_value(key), repr(normal(item))) for key, item in pairs))
         case dict():
             return sorted((name, repr(normal(item))) for name, item in value.items())
         case list():
@@ -104,14 +104,14 @@ def normal(value):
 
 
 @given(names, data, st.integers(10, 200))
-def test_a_value_in_lines_loses_nothing_but_repetitions(name, value, width):
-    lines = in_lines(name, value, width)
+def test_value_that_fits_stays_on_one_line(name, value, width):
+    lines = variable_lines(name, value, width)
     assert lines[0].startswith(name)
-    if len(f"{name}: {show(value)}") <= width:
-        assert lines == [f"{name}: {show(value)}"]
+    if len(f"{name}: {format_value(value)}") <= width:
+        assert lines == [f"{name}: {format_value(value)}"]
 
 
-def test_an_expression_with_a_colon_is_a_name_like_any_other():
-    """`--eval` takes any expression, and the name was looked for before the first colon."""
-    [line] = in_full("m.log[1:3] == {1: 2}", 7, 80)
-    assert named_pieces(line) == [("m.log[1:3] == {1: 2}: ", "place"), ("7", "plain")]
+def test_expression_label_may_contain_colons():
+    """Regression: the label of an `--eval` expression was split at its first colon."""
+    [line] = variable_rows("m.log[1:3] == {1: 2}", 7, 80)
+    assert variable_spans(line) == [("m.log[1:3] == {1: 2}: ", "place"), ("7", "plain")]

@@ -1,1 +1,2 @@
-"""Is there a way to break the model?"""
+"""Explicit-state model checking (`quorate check`), with optional scenarios, audits and vacuity detection. Start with
+the function `check` in `check.py`."""

@@ -1,5 +1,5 @@
-"""A second opinion on a search, by other means: native Python takes each step of its states and evaluates each property
-in them, and z3, through its own encoding, finds no state among them that violates what the search says holds."""
+"""An independent cross-check of a search (`--audit`). CPython recomputes the steps and properties of the explored
+states, and z3 confirms through the SMT encoding that none of them violates an invariant reported to hold."""
 
 from __future__ import annotations
 
@@ -10,161 +10,172 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import NoReturn
 
-from quorate.compiler.build import Build
-from quorate.data.errors import REPORT, InternalError
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.results import Audit
-from quorate.host.deadline import OutOfPatience, Patience
+from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
-from quorate.search.bfs import ROOT, Search
+from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 
-MOST_STATES = 4096
-BATCH = 128
+MAX_AUDITED_STATES = 4096
+STATES_PER_QUERY = 128
 SEED = 0
 
 
-def audit(
-    build: Build, search: Search, properties: Sequence[Property], holding: Sequence[str], patience: Patience
+def audit_search(
+    build: ModelBuild,
+    search: BreadthFirstSearch,
+    properties: Sequence[Property],
+    passed: Sequence[str],
+    deadline: Deadline,
 ) -> tuple[Audit, bool]:
-    """Look again at the states that a search has expanded: all up to `MOST_STATES`, a seeded sample of so many beyond.
-    With what was found, whether that came to its end, or to the end of somebody's `patience`.
+    """Cross-check the expanded states: all of them up to `MAX_AUDITED_STATES`, otherwise a seeded sample of that size.
 
-    `properties` are those that were checked, in order, `holding` the names of those that the search found no violation
-    of. Raises InternalError for any disagreement.
+    `properties` are the checked properties in order, and `passed` names those without a violation. Return the report
+    and whether the audit finished before the deadline. Raises InternalError on any disagreement.
     """
-    began = time.perf_counter()
-    count = search.tally.expanded
-    numbers: Sequence[int] = range(count)
-    if count > MOST_STATES:
-        numbers = sorted(random.Random(SEED).sample(range(count), MOST_STATES))
-    native = _SecondOpinion(build.model, search)
-    held = {number: prop for number, prop in enumerate(properties) if prop.name in holding}
-    looked_at: list[int] = []
+    start = time.perf_counter()
+    count = search.stats.expanded
+    ids: Sequence[int] = range(count)
+    if count > MAX_AUDITED_STATES:
+        ids = sorted(random.Random(SEED).sample(range(count), MAX_AUDITED_STATES))
+    auditor = _InterpreterAuditor(build.model, search)
+    claimed = {i: prop for i, prop in enumerate(properties) if prop.name in passed}
+    audited: list[int] = []
     confirmed: list[int] = []
-    has_ended = False
-    with suppress(OutOfPatience, KeyboardInterrupt), patience.over():
-        for number in numbers:
-            patience.check()
-            native.compare_steps(number)
-            native.compare_values(number, held)
-            looked_at.append(number)
-        if count <= MOST_STATES and search.finished:
-            native.compare_counts()
-        invariants = [number for number, prop in held.items() if prop.kind == "invariant"]
-        confirmed.extend(_confirmed(build, properties, invariants, list(map(native.state, numbers)), patience))
-        has_ended = True
-    steps = sum(len(native.successors(number)) for number in looked_at)
-    seconds = time.perf_counter() - began
-    whole = len(looked_at) == count
-    return Audit(len(looked_at), whole, steps, native.values, len(confirmed), sum(confirmed), seconds), has_ended
+    finished = False
+    with suppress(DeadlineExceeded, KeyboardInterrupt), deadline.activate():
+        for i in ids:
+            deadline.check()
+            auditor.compare_steps(i)
+            auditor.compare_properties(i, claimed)
+            audited.append(i)
+        if count <= MAX_AUDITED_STATES and search.finished:
+            auditor.compare_counts()
+        invariants = [i for i, prop in claimed.items() if prop.kind == "invariant"]
+        confirmed.extend(_z3_confirm(build, properties, invariants, list(map(auditor.state, ids)), deadline))
+        finished = True
+    steps = sum(len(auditor.completed_steps(i)) for i in audited)
+    seconds = time.perf_counter() - start
+    full = len(audited) == count
+    return Audit(len(audited), full, steps, auditor.evaluations, len(confirmed), sum(confirmed), seconds), finished
 
 
-class _SecondOpinion:
-    """The states of a search as native Python sees them. Each comparison raises InternalError if it disagrees."""
+class _InterpreterAuditor:
+    """A comparison of a search's results with CPython's. Each `compare_` method raises InternalError on a mismatch."""
 
-    def __init__(self, model: Model, search: Search) -> None:
+    def __init__(self, model: Model, search: BreadthFirstSearch) -> None:
         self.model, self.search = model, search
-        self.values = 0
+        self.evaluations = 0
         self._steps: dict[int, list[Transition]] = {}
 
-    def state(self, number: int) -> State:
-        return self.search.kernel.codec.decode(self.search.store.state(number), self.model.variables)
+    def state(self, state_id: int) -> State:
+        return self.search.kernel.codec.decode(self.search.store.state(state_id), self.model.variables)
 
-    def steps(self, number: int) -> list[Transition]:
-        """All steps from a state, also those that are cut or fail."""
-        if number not in self._steps:
-            self._steps[number] = list(self.model.transitions(self.state(number)))
-        return self._steps[number]
+    def all_steps(self, state_id: int) -> list[Transition]:
+        """Return every step from a state, including pruned and failing ones."""
+        if state_id not in self._steps:
+            self._steps[state_id] = list(self.model.transitions(self.state(state_id)))
+        return self._steps[state_id]
 
-    def successors(self, number: int) -> list[Transition]:
-        return [step for step in self.steps(number) if step.state is not None]
+    def completed_steps(self, state_id: int) -> list[Transition]:
+        return [step for step in self.all_steps(state_id) if step.state is not None]
 
-    def compare_steps(self, number: int) -> None:
-        """Each step must lead to a state of the search, or one that a constraint drops, and some step to this state."""
+    def compare_steps(self, state_id: int) -> None:
+        """Check that no step fails, every allowed successor was visited, and the parent has a step to this state."""
         store, codec = self.search.store, self.search.kernel.codec
-        for step in self.steps(number):
+        for step in self.all_steps(state_id):
             if step.fault is not None:
-                self._disagree(f"{step.action} fails there ({step.fault.message})", number)
-        for new in self._kept(number):
+                self._fail(f"{step.action} fails there ({step.fault.message})", state_id)
+        for new in self._allowed_successors(state_id):
             if store.find(codec.encode(new)) < 0:
-                self._disagree(f"a step leads from there to this state, which the search has not:\n{new}", number)
-        parent, state = store.parent(number), self.state(number)
-        if parent != ROOT and state not in self._kept(parent):
-            self._disagree("no step leads there from the state before", number)
+                self._fail(f"a step leads from there to this state, which the search has not:\n{new}", state_id)
+        parent, state = store.parent(state_id), self.state(state_id)
+        if parent != NO_PARENT and state not in self._allowed_successors(parent):
+            self._fail("no step leads there from the state before", state_id)
 
-    def compare_values(self, number: int, held: dict[int, Property]) -> None:
-        """Each property must have the value that the search says."""
-        state = self.state(number)
-        for position, prop in held.items():
-            if prop.kind == "invariant" and not self._value(prop, number, state):
-                self._disagree(f"it violates {prop.name}", number)
-            unwitnessed = prop.kind == "reachable" and position not in self.search.tally.witnesses
-            if unwitnessed and self._value(prop, number, state):
-                self._disagree(f"it satisfies {prop.name}", number)
+    def compare_properties(self, state_id: int, claimed: dict[int, Property]) -> None:
+        """Check that each property has the value in this state that the search reported."""
+        state = self.state(state_id)
+        for position, prop in claimed.items():
+            if prop.kind == "invariant" and not self._evaluate(prop, state_id, state):
+                self._fail(f"it violates {prop.name}", state_id)
+            unwitnessed = prop.kind == "reachable" and position not in self.search.stats.witnesses
+            if unwitnessed and self._evaluate(prop, state_id, state):
+                self._fail(f"it satisfies {prop.name}", state_id)
             if prop.kind == "step_invariant":
-                for new in self._kept(number):
-                    if not self._value(prop, number, state, new):
-                        self._disagree(f"the step from there to this state violates {prop.name}:\n{new}", number)
+                for new in self._allowed_successors(state_id):
+                    if not self._evaluate(prop, state_id, state, new):
+                        self._fail(f"the step from there to this state violates {prop.name}:\n{new}", state_id)
 
-    def _kept(self, number: int) -> list[State]:
-        """Where the steps from a state lead, without the states that a constraint drops."""
-        found = [step.state for step in self.successors(number) if step.state is not None]
+    def _allowed_successors(self, state_id: int) -> list[State]:
+        """Return the successors of a state that satisfy all constraints."""
+        successors = [step.state for step in self.completed_steps(state_id) if step.state is not None]
         constraints = self.model.constraints()
-        return [state for state in found if all(self._value(prop, number, state) for prop in constraints)]
+        return [state for state in successors if all(self._evaluate(prop, state_id, state) for prop in constraints)]
 
-    def _value(self, prop: Property, number: int, *states: State) -> bool:
-        self.values += 1
+    def _evaluate(self, prop: Property, state_id: int, *states: State) -> bool:
+        self.evaluations += 1
         try:
             return bool(prop(*map(self.model.at, states)))
-        except Exception as error:  # noqa: BLE001 - whatever the model's text raises is what is reported
-            self._disagree(f"{prop.name} fails there ({type(error).__name__}: {error})", number)
+        except Exception as error:  # noqa: BLE001 - any exception in model code is reported
+            self._fail(f"{prop.name} fails there ({type(error).__name__}: {error})", state_id)
 
     def compare_counts(self) -> None:
-        """Each action must have as many steps, and as many that a bound cuts, as the search has counted."""
-        tally, system = self.search.tally, self.search.kernel.system
-        counted: Counter[str] = Counter()
-        for action, generated in zip(system.actions, tally.generated, strict=True):
-            counted[action.name] += generated
-        steps = [step for number in range(self.search.store.count) for step in self.steps(number)]
+        """Check the search's step count for each action, and its total of pruned steps."""
+        stats, system = self.search.stats, self.search.kernel.system
+        reported: Counter[str] = Counter()
+        for action, generated in zip(system.actions, stats.generated, strict=True):
+            reported[action.name] += generated
+        steps = [step for i in range(self.search.store.count) for step in self.all_steps(i)]
         native = Counter(step.action for step in steps if step.state is not None)
-        for name in counted:
-            if native[name] != counted[name]:
-                self._disagree(f"{name} has {native[name]:,} steps, and {counted[name]:,} in the search")
+        for name in reported:
+            if native[name] != reported[name]:
+                self._fail(f"{name} has {native[name]:,} steps, and {reported[name]:,} in the search")
         cuts = sum(step.cut for step in steps)
-        if cuts != sum(tally.cuts):
-            self._disagree(f"bounds cut {cuts:,} steps, and {sum(tally.cuts):,} in the search")
+        if cuts != sum(stats.cuts):
+            self._fail(f"bounds cut {cuts:,} steps, and {sum(stats.cuts):,} in the search")
 
-    def _disagree(self, what: str, number: int | None = None) -> NoReturn:
-        where = "" if number is None else f" of the state\n{self.state(number)}\n"
+    def _fail(self, detail: str, state_id: int | None = None) -> NoReturn:
+        where = "" if state_id is None else f" of the state\n{self.state(state_id)}\n"
         raise InternalError(
-            f"the audit disagrees with the search: native Python says{where or ' '}that {what}", hint=REPORT
+            f"the audit disagrees with the search: native Python says{where or ' '}that {detail}", hint=BUG_REPORT_HINT
         )
 
 
-def _confirmed(
-    build: Build, properties: Sequence[Property], invariants: Sequence[int], states: Sequence[State], patience: Patience
+def _z3_confirm(
+    build: ModelBuild,
+    properties: Sequence[Property],
+    invariants: Sequence[int],
+    states: Sequence[State],
+    deadline: Deadline,
 ) -> Iterator[int]:
-    """Ask z3 about batches of states, whether one of them violates an invariant: the sizes of those where none does."""
+    """Yield the size of each batch of states that z3 shows to satisfy the invariants, or raise InternalError."""
     import z3
 
-    from quorate.smt.encoding import Encoding
-    from quorate.smt.solving import answer_of
-    from quorate.smt.terms import and_, not_, truth
+    from quorate.smt.encoding import ModelEncoding
+    from quorate.smt.solving import check_sat
+    from quorate.smt.terms import and_, not_, to_z3_bool
 
     if not invariants or not states:
         return
-    encoding = Encoding(build, properties)
-    unknown = encoding.first
+    encoding = ModelEncoding(build, properties)
+    symbolic = encoding.pre_state
     solver = z3.SolverFor("QF_FD")
-    solver.add(truth(unknown.typed), truth(not_(and_(*(encoding.first_holds[k] for k in invariants)))))
-    for start in range(0, len(states), BATCH):
-        batch = states[start : start + BATCH]
+    solver.add(
+        to_z3_bool(symbolic.well_typed), to_z3_bool(not_(and_(*(encoding.property_terms[k] for k in invariants))))
+    )
+    for start in range(0, len(states), STATES_PER_QUERY):
+        batch = states[start : start + STATES_PER_QUERY]
         solver.push()
-        solver.add(truth(encoding.is_one_of(unknown.values, batch)))
-        status = answer_of(solver, patience)
+        solver.add(to_z3_bool(encoding.is_one_of(symbolic.values, batch)))
+        status = check_sat(solver, deadline)
         if status != z3.unsat:
-            found = "finds a state that violates an invariant" if status == z3.sat else "does not know"
-            raise InternalError(f"the audit disagrees with the search: z3 {found} among its states", hint=REPORT)
+            outcome = "finds a state that violates an invariant" if status == z3.sat else "does not know"
+            raise InternalError(
+                f"the audit disagrees with the search: z3 {outcome} among its states", hint=BUG_REPORT_HINT
+            )
         solver.pop()
         yield len(batch)

@@ -1,4 +1,4 @@
-"""`check`: explore a model exhaustively and say what holds, within which bounds."""
+"""The public `check` function, which explores a model's state space exhaustively and checks its properties."""
 
 from __future__ import annotations
 
@@ -9,30 +9,30 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import UsageError, listed
+from quorate.data.errors import UsageError, join_names
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached
-from quorate.data.reasons.symmetry import AskedOfRuns, AuditsAll, TurnedOff, WhyEveryState
+from quorate.data.reasons.symmetry import AuditNeedsAllStates, HasTemporalProperties, NoSymmetryReason, SymmetryDisabled
 from quorate.data.results import CheckResult, Progress
-from quorate.data.verdict import Inconclusive, Violated, worst
-from quorate.host.deadline import Patience
-from quorate.language.loading.property_selection import chosen_properties, of_states
+from quorate.data.verdict import Inconclusive, Violated, worst_verdict
+from quorate.host.deadline import Deadline
+from quorate.language.loading.property_selection import non_temporal_properties, select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.unbounded_int import refuse_endless
+from quorate.language.unbounded_int import reject_unbounded_ints
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-    from quorate.analyses.disk_search.explore import StoredExploration
+    from quorate.analyses.disk_search.explore import DiskExploration
     from quorate.codegen.packing.layout import LayoutReport
-    from quorate.compiler.build import Build
+    from quorate.compiler.build import ModelBuild
     from quorate.language.types import Type
     from quorate.search.exploration import Exploration
-    from quorate.search.results import Explored
+    from quorate.search.results import ExploredSpace
 
 
 def check(
-    model: Model | type[Model] | Build,
+    model: Model | type[Model] | ModelBuild,
     *,
     properties: Sequence[str] | None = None,
     deadlock: bool = False,
@@ -54,116 +54,117 @@ def check(
     executor: Executor | None = None,
     along: str | None = None,
 ) -> CheckResult:
-    """Explore every reachable state of a model, breadth first, and check its properties.
+    """Explore every reachable state of a model by breadth-first search, and check its properties.
 
         from quorate import check
 
         def test_nobody_pays_twice():
             check(JobQueue).assert_holds()
 
-    A class stands for its default parameters; others are given as in `check(JobQueue(workers=3))`.
+    A model class is checked with its default parameters. Pass an instance for others: `check(JobQueue(workers=3))`.
 
-    `properties` names those to check (all by default); `deadlock` also asks whether a state without any step can be
-    reached. `max_time` is in seconds, `max_memory` in bytes (by default nine tenths of what is free); a
-    limit that is reached, and Ctrl-C, give an inconclusive verdict with the counts so far. `keep_going` looks for a
-    violation of every property of states, not only for the first; a violated step invariant and a step that fails
-    end the search in any case.
-    `on_progress` is called a few times a second. `interrupted` is asked between two blocks whether to stop; by default
-    Ctrl-C says so. Compiled models are kept in `cache_dir` (by default the user's cache folder).
-    Where the nodes of a model are interchangeable, a search with more than 100,000 states keeps one of all states that
-    differ only in which node is which, and counts them all; without `symmetry` it keeps every state.
-    With `z3_time` another process tries to prove the invariants, beside a search that takes long; when that ends
-    without a violation, it is waited for so many seconds at most, and invariants that every type-correct state
-    satisfies get `cannot_fail`. `audit` has the states looked at again, by native Python and by z3.
-    `with_digest` also makes a digest of the set of states. More `threads` (by default one a processor) search faster,
-    and find the same.
-    `along="time_out(s1), ..., become_leader(s1), ..."` keeps the search to runs that take these steps in this order,
-    with any others where `...` stands; without it, with none.
+    `properties` names the properties to check (default: all). `deadlock` also reports reachable states with no enabled
+    step. `keep_going` looks for a violation of every state property instead of stopping at the first; a violated step
+    invariant or a runtime error in a step still ends the search.
 
-    `store` is a folder for a search that does not fit into memory: its levels are files there, and `resume` continues
-    one that was ended, in whatever way. It checks properties of states and steps only. The workers of an `executor`
-    (processes, a Dask cluster) can do the work, if they reach the folder under the same name.
+    `max_states`, `max_depth`, `max_time` (seconds) and `max_memory` (bytes; default: 90% of free memory) limit the
+    search. Reaching a limit, or Ctrl-C, gives an inconclusive verdict with the counts so far. `interrupted` replaces
+    Ctrl-C as the stop signal and is polled between blocks of states. `on_progress` is called a few times a second.
+    `cache_dir` stores compiled models (default: the user's cache directory). The number of `threads` (default: one per
+    CPU) does not affect the result.
 
-    Raises LoadError for a model that does not compile, ParameterError for an unknown property, UsageError for a folder
-    that cannot be used, InternalError when two engines of Quorate disagree.
+    `symmetry` enables symmetry reduction from 100,000 states on, if the model's nodes are interchangeable: the search
+    stores one representative of each set of symmetric states, but still counts them all.
+
+    With `z3_time`, a background process tries to prove the invariants during a long search. If no violation is found,
+    `check` waits up to that many seconds for the proofs, and sets `cannot_fail` on invariants that hold in every
+    type-correct state. `audit` cross-checks the explored states with CPython and z3. `with_digest` adds a digest of the
+    set of states. `along="time_out(s1), ..., become_leader(s1), ..."` restricts the search to executions that take
+    these steps in this order, with other steps allowed only at `...`.
+
+    `store` is a directory for a search that does not fit in memory; it supports state and step properties only.
+    `resume` continues a stored search, however it ended. The workers of an `executor` (processes, a Dask cluster) can
+    share the work if they see the directory under the same path.
+
+    Raises LoadError if the model does not compile, ParameterError for an unknown property, UsageError for an unusable
+    directory, and InternalError if two of Quorate's engines disagree.
     """
-    # models begin with `from quorate import *`, and so the engines are loaded when they are first used
-    from quorate.analyses.prove.background_prover import Beside, with_proofs
-    from quorate.compiler.build import build_of
-    from quorate.host.interrupt import Interrupt
-    from quorate.search.exploration import Exploration, Narrator
-    from quorate.search.limits import Limits, memory_to_use
+    # Imported lazily, so that `from quorate import *` in a model does not load the engines.
+    from quorate.analyses.prove.background_prover import BackgroundProver, attach_proofs
+    from quorate.compiler.build import as_build
+    from quorate.host.interrupt import DeferredInterrupt
+    from quorate.search.exploration import Exploration, ProgressAnnotator
+    from quorate.search.limits import Limits, default_memory_limit
 
-    build = build_of(model, cache_dir)
-    model, folder = build.model, build.cache_dir
-    refuse_endless(model)
-    limits = Limits(max_states, max_depth, max_time, memory_to_use() if max_memory is None else max_memory)
-    chosen = chosen_properties(model, properties)
-    _refuse_what_cannot_be_stored(store, chosen, alone=not resume and executor is None, audit=audit)
-    with Interrupt() if interrupted is None else nullcontext(interrupted) as asked, ExitStack() as closing:
+    build = as_build(model, cache_dir)
+    model, cache = build.model, build.cache_dir
+    reject_unbounded_ints(model)
+    limits = Limits(max_states, max_depth, max_time, default_memory_limit() if max_memory is None else max_memory)
+    chosen = select_properties(model, properties)
+    _validate_store_options(store, chosen, store_optional=not resume and executor is None, audit=audit)
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop, ExitStack() as stack:
         if along is not None:
-            from quorate.analyses.check.scenario_check import InOrder
+            from quorate.analyses.check.scenario_check import ScenarioChecker
 
-            def again(kept: Model, names: Sequence[str], seconds: float | None) -> CheckResult:
-                # what z3 proved of these runs alone would be of no use
+            def recheck(restricted: Model, names: Sequence[str], seconds: float | None) -> CheckResult:
+                # No `z3_time`: a proof that covers only the scenario's executions would be useless.
                 return check(
-                    kept, properties=names, deadlock=deadlock, max_states=max_states, max_depth=max_depth,
+                    restricted, properties=names, deadlock=deadlock, max_states=max_states, max_depth=max_depth,
                     max_time=seconds, max_memory=max_memory, keep_going=keep_going, on_progress=on_progress,
-                    cache_dir=folder, interrupted=asked, audit=audit, with_digest=with_digest, threads=threads,
+                    cache_dir=cache, interrupted=stop, audit=audit, with_digest=with_digest, threads=threads,
                     symmetry=False, store=store, resume=resume, executor=executor,
                 )  # fmt: skip
 
-            in_order = InOrder(
-                model, along, again, keep_going=keep_going, max_time=max_time, cache_dir=folder, interrupted=asked
+            checker = ScenarioChecker(
+                model, along, recheck, keep_going=keep_going, max_time=max_time, cache_dir=cache, interrupted=stop
             )
-            result = in_order.result(properties)
-            return _flag_vacuous(result, build, properties, asked) if z3_time else result
+            result = checker.run(properties)
+            return _flag_vacuous(result, build, properties, stop) if z3_time else result
         run = Exploration(
             build,
             chosen,
             limits,
-            asked,
+            stop,
             deadlock=deadlock,
             keep_going=keep_going,
             threads=threads,
             symmetry=True,
-            why_not=_every_state(chosen, symmetry=symmetry, audit=audit),
-            look=_look,
+            why_not=_why_no_symmetry(chosen, symmetry=symmetry, audit=audit),
+            recheck=_recheck_lazily,
             on_progress=on_progress,
         )
-        closing.enter_context(run)
-        explored: Exploration | StoredExploration = run
+        stack.enter_context(run)
+        engine: Exploration | DiskExploration = run
         if store is not None:
-            # it is loaded only where it is needed
-            from quorate.analyses.disk_search.explore import StoredExploration
+            from quorate.analyses.disk_search.explore import DiskExploration
 
-            explored = StoredExploration(
+            engine = DiskExploration(
                 run, Path(store), resume=resume, executor=executor, threads=threads, max_memory=max_memory
             )
-            closing.enter_context(explored)
-        search = explored.search
-        beside = None
+            stack.enter_context(engine)
+        search = engine.search
+        prover = None
         if z3_time is not None:
-            beside = Beside(build, chosen, run.began)
-            closing.callback(beside.close)
-            search.on_long = beside.start
+            prover = BackgroundProver(build, chosen, run.start_time)
+            stack.callback(prover.close)
+            search.on_long_search = prover.start
         if on_progress is not None:
-            search.on_progress = Narrator(search, on_progress)
-        result, search = explored.result(), explored.search
-        if beside is not None and z3_time is not None:
-            waits = 0.0 if isinstance(result.verdict, Violated) else z3_time
-            result = with_proofs(result, beside.proofs(waits), model, search)
+            search.on_progress = ProgressAnnotator(search, on_progress)
+        result, search = engine.result(), engine.search
+        if prover is not None and z3_time is not None:
+            timeout = 0.0 if isinstance(result.verdict, Violated) else z3_time
+            result = attach_proofs(result, prover.wait_for_proofs(timeout), model, search)
         if z3_time:
-            result = _flag_vacuous(result, build, properties, asked)
+            result = _flag_vacuous(result, build, properties, stop)
         if audit:
-            result = _audited(result, run, max_time, asked)
+            result = _with_audit(result, run, max_time, stop)
         if with_digest:
-            result = replace(result, digest=_digest(search, run.kernel.system.variables, folder))
-        return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.began))
+            result = replace(result, digest=_digest_search(search, run.kernel.system.variables, cache))
+        return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
 
 
 def _flag_vacuous(
-    result: CheckResult, build: Build, properties: Sequence[str] | None, interrupted: Callable[[], bool]
+    result: CheckResult, build: ModelBuild, properties: Sequence[str] | None, interrupted: Callable[[], bool]
 ) -> CheckResult:
     """Mark the invariants that cannot fail, unless there is a counterexample to report instead."""
     if isinstance(result.verdict, Violated) or interrupted():
@@ -173,73 +174,72 @@ def _flag_vacuous(
     return with_vacuity(result, vacuous_invariants(build, properties, interrupted=interrupted))
 
 
-def _refuse_what_cannot_be_stored(
-    store: Path | str | None, chosen: Sequence[Property], *, alone: bool, audit: bool
+def _validate_store_options(
+    store: Path | str | None, properties: Sequence[Property], *, store_optional: bool, audit: bool
 ) -> None:
-    """Raises UsageError if a folder is asked to do what it cannot, or missing; `alone`, a search needs none."""
+    """Raise UsageError if `store` is required but missing, or is combined with an audit or a temporal property."""
     if store is None:
-        if not alone:
+        if not store_optional:
             raise UsageError("a search is resumed or distributed by way of a folder", hint="name it with --store")
         return
     if audit:
         raise UsageError("an audit looks at states in memory", hint="leave out --store or --audit")
-    temporal = [prop.name for prop in chosen if prop.is_temporal]
+    temporal = [prop.name for prop in properties if prop.is_temporal]
     if temporal:
-        others = " ".join(f"--only {prop.name}" for prop in of_states(chosen))
+        only_flags = " ".join(f"--only {prop.name}" for prop in non_temporal_properties(properties))
         raise UsageError(
-            f"{listed(temporal)}: a property of whole runs is checked in memory only",
-            hint=f"with --store, use {others}" if others else "leave out --store",
+            f"{join_names(temporal)}: a property of whole runs is checked in memory only",
+            hint=f"with --store, use {only_flags}" if only_flags else "leave out --store",
         )
 
 
-def _every_state(chosen: tuple[Property, ...], *, symmetry: bool, audit: bool) -> WhyEveryState | None:
-    """Why a search has to look at every state, or None."""
-    temporal = tuple(prop.name for prop in chosen if prop.is_temporal)
+def _why_no_symmetry(properties: tuple[Property, ...], *, symmetry: bool, audit: bool) -> NoSymmetryReason | None:
+    temporal = tuple(prop.name for prop in properties if prop.is_temporal)
     if not symmetry:
-        return TurnedOff()
+        return SymmetryDisabled()
     if temporal:
-        return AskedOfRuns(temporal)
-    return AuditsAll() if audit else None
+        return HasTemporalProperties(temporal)
+    return AuditNeedsAllStates() if audit else None
 
 
-def _look(*apart: Any) -> Any:
-    """`second_look`, which is loaded only where it is needed."""
-    from quorate.search.symmetry.smt_check_cache import second_look
+def _recheck_lazily(*args: Any) -> Any:
+    """Import and call `recheck_asymmetries`, which most checks never need."""
+    from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
 
-    return second_look(*apart)
+    return recheck_asymmetries(*args)
 
 
-def _digest(search: Explored, variables: tuple[tuple[str, Type], ...], cache_dir: Path) -> str:
-    """The digest of the set of states that a search found."""
-    # what emits code is loaded only where it is needed
-    from quorate.analyses.check.state_digest import digest
+def _digest_search(search: ExploredSpace, variables: tuple[tuple[str, Type], ...], cache_dir: Path) -> str:
+    """Return the digest of all states that a search discovered, weighting each representative by its orbit size."""
+    # Imported lazily because it loads the code generator.
+    from quorate.analyses.check.state_digest import digest_states
 
     total = 0
-    for address, count in search.arrays():
-        weights = None if search.canonical is None else search.canonical.weights(address, count)
-        total += int(digest(variables, address, count, cache_dir, weights), 16)
+    for address, count in search.state_arrays():
+        sizes = None if search.canonicalizer is None else search.canonicalizer.orbit_sizes_at(address, count)
+        total += int(digest_states(variables, address, count, cache_dir, sizes), 16)
     return f"{total % 2**64:016x}"
 
 
-def _audited(
+def _with_audit(
     result: CheckResult, run: Exploration, max_time: float | None, interrupted: Callable[[], bool]
 ) -> CheckResult:
-    """The result with a second opinion on it. Where that comes to no end in time, nobody can rely on it."""
-    from quorate.analyses.check.audit import audit as look_again
+    """Audit the search and attach the report. An unfinished audit makes a passing verdict inconclusive."""
+    from quorate.analyses.check.audit import audit_search as look_again
 
-    holding = [prop.name for prop in result.properties if not isinstance(prop.verdict, Violated)]
-    patience = Patience(None if max_time is None else run.began + max_time - time.perf_counter(), interrupted)
-    opinion, has_ended = look_again(run.build, run.search, of_states(run.chosen), holding, patience)
+    passed = [prop.name for prop in result.properties if not isinstance(prop.verdict, Violated)]
+    deadline = Deadline(None if max_time is None else run.start_time + max_time - time.perf_counter(), interrupted)
+    report, finished = look_again(run.build, run.search, non_temporal_properties(run.selected), passed, deadline)
     verdict = result.verdict
-    if not has_ended:
-        why = Interrupted() if max_time is None or interrupted() else LimitReached("time", max_time, "audit")
-        verdict = worst((verdict, Inconclusive(why)))
-    return replace(result, audit=opinion, verdict=verdict)
+    if not finished:
+        reason = Interrupted() if max_time is None or interrupted() else LimitReached("time", max_time, "audit")
+        verdict = worst_verdict((verdict, Inconclusive(reason)))
+    return replace(result, audit=report, verdict=verdict)
 
 
-def layout_report(model: Model | type[Model] | Build) -> LayoutReport:
-    """How a state of the model is packed. Raises LoadError as `check` does."""
-    from quorate.codegen.packing.layout import report
-    from quorate.compiler.build import build_of
+def layout_report(model: Model | type[Model] | ModelBuild) -> LayoutReport:
+    """Return a report of how the model's variables are packed into a state. Raises LoadError as `check` does."""
+    from quorate.codegen.packing.layout import describe_layout
+    from quorate.compiler.build import as_build
 
-    return report(build_of(model, None).system().variables)
+    return describe_layout(as_build(model, None).system().variables)

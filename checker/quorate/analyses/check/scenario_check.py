@@ -1,7 +1,7 @@
-"""Checks that are kept to a sequence of steps: only runs that take all of these steps count.
+"""Model checking along a scenario (`--along`), where only executions that complete the scenario count.
 
-A search also meets states from which the sequence can no longer come to its end, and stops at the first violation. So a
-property that fails, or a state that is reached, before the sequence is complete is asked about once more by itself.
+The search stops at the first violation, even in a state from which the scenario cannot be completed. So each violation
+or witness found before the end of the scenario is rechecked in a separate search.
 """
 
 from __future__ import annotations
@@ -13,33 +13,33 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeAlias
 
-from quorate.codegen.kernel import kernel_of
-from quorate.compiler.build import Build
-from quorate.data.reasons.inconclusive import OnlyInOtherRuns
+from quorate.codegen.kernel import kernel_for_build
+from quorate.compiler.build import ModelBuild
+from quorate.data.reasons.inconclusive import FailsOutsideScenario
 from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
-from quorate.language.loading.property_selection import chosen_properties
+from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.search.bfs import Search
-from quorate.search.exploration import why_stopped
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import run_until_stopped
 from quorate.search.limits import Limits
-from quorate.search.scenario_search import Along
+from quorate.search.scenario_search import ScenarioRestriction
 
-Check: TypeAlias = Callable[[Model, Sequence[str], float | None], CheckResult]
-"""Checks properties of a model, given by name, in so many seconds at most."""
+CheckFunction: TypeAlias = Callable[[Model, Sequence[str], float | None], CheckResult]
+"""A function that checks the named properties of a model, within a time limit in seconds."""
 
 
-class InOrder:
-    """A check of `model` along a sequence of steps. `check` does the same without one. `max_time` is in seconds."""
+class ScenarioChecker:
+    """A check of `model` along a scenario, built on the unrestricted `check` function. `max_time` is in seconds."""
 
     def __init__(
         self,
         model: Model,
-        text: str,
-        check: Check,
+        scenario: str,
+        check: CheckFunction,
         *,
         keep_going: bool,
         max_time: float | None,
@@ -48,67 +48,66 @@ class InOrder:
     ) -> None:
         self.model, self.check, self.keep_going = model, check, keep_going
         self.cache_dir, self.interrupted = cache_dir, interrupted
-        self.kept = Along(model, text)
+        self.scenario = ScenarioRestriction(model, scenario)
         self.deadline = None if max_time is None else time.perf_counter() + max_time
 
-    def result(self, properties: Sequence[str] | None) -> CheckResult:
-        """The result of the check of these properties, or of all."""
-        chosen = {prop.name: prop for prop in chosen_properties(self.model, properties)}
-        steps, settled = [prop.name for prop in self.kept.taken], dict[str, PropertyResult]()
+    def run(self, properties: Sequence[str] | None) -> CheckResult:
+        """Check the named properties, or all of them if `properties` is None."""
+        chosen = {prop.name: prop for prop in select_properties(self.model, properties)}
+        goals, rechecked = [prop.name for prop in self.scenario.goals], dict[str, PropertyResult]()
         while True:
-            names = [name for name in chosen if name not in settled]
-            found = self.check(self.kept.model, [*names, *steps], self._left())
-            early = [item for item in found.properties if self._is_early(item)]
-            settled |= {item.name: self._settled(item, chosen.get(item.name)) for item in early}
-            told = self.kept.told(found, settled, [*chosen])
-            is_over = self._left() == 0 or self.interrupted()
-            is_enough = isinstance(told.verdict, Violated) and not self.keep_going
-            # else the search has ended at a violation that does not count, and begins again without that property
-            if is_over or is_enough or not any(isinstance(item.verdict, Violated) for item in early):
-                return told
+            names = [name for name in chosen if name not in rechecked]
+            raw = self.check(self.scenario.model, [*names, *goals], self._seconds_left())
+            early = [item for item in raw.properties if self._needs_recheck(item)]
+            rechecked |= {item.name: self._recheck(item, chosen.get(item.name)) for item in early}
+            result = self.scenario.translate_result(raw, rechecked, [*chosen])
+            must_stop = self._seconds_left() == 0 or self.interrupted()
+            is_decided = isinstance(result.verdict, Violated) and not self.keep_going
+            # Otherwise the search stopped at a premature violation, so repeat it without that property.
+            if must_stop or is_decided or not any(isinstance(item.verdict, Violated) for item in early):
+                return result
 
-    def _left(self) -> float | None:
-        """The seconds that are left."""
+    def _seconds_left(self) -> float | None:
         return None if self.deadline is None else max(0.0, self.deadline - time.perf_counter())
 
-    def _is_early(self, item: PropertyResult) -> bool:
-        """True if a finding may belong to no run that takes all steps. A step that fails is a mistake in any run."""
+    def _needs_recheck(self, item: PropertyResult) -> bool:
+        """Return True if a violation or witness precedes the end of the scenario. Runtime errors always count."""
         trace = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
-        ours = any(item.name == prop.name for prop in self.kept.taken)
-        return trace is not None and not ours and item.kind != "fault" and self.kept.is_early(trace)
+        is_goal = any(item.name == prop.name for prop in self.scenario.goals)
+        return trace is not None and not is_goal and item.kind != "fault" and self.scenario.is_incomplete(trace)
 
-    def _settled(self, item: PropertyResult, prop: Property | None) -> PropertyResult:
-        """The result for a property of which it is not known whether it fails, or comes true, in a run that counts."""
+    def _recheck(self, item: PropertyResult, prop: Property | None) -> PropertyResult:
+        """Return a property's result after testing whether its early violation or witness can complete the scenario."""
         if prop is not None and prop.kind in ("invariant", "reachable"):
-            return self._watched(item, prop)
-        if isinstance(item.verdict, Violated) and item.kind == "step_invariant" and self._goes_on(item.verdict.trace):
-            return replace(item, verdict=Violated(self.kept.trace(item.verdict.trace)))
-        return replace(item, verdict=Inconclusive(OnlyInOtherRuns()))
+            return self._recheck_state_property(item, prop)
+        if isinstance(item.verdict, Violated) and item.kind == "step_invariant" and self._can_end(item.verdict.trace):
+            return replace(item, verdict=Violated(self.scenario.strip_trace(item.verdict.trace)))
+        return replace(item, verdict=Inconclusive(FailsOutsideScenario()))
 
-    def _watched(self, item: PropertyResult, prop: Property) -> PropertyResult:
-        """The result of a search for a run that takes all steps, and violates or reaches something on the way."""
-        watching = Along(self.model, self.kept.text, prop)
-        assert watching.unseen is not None
-        found = self.check(watching.model, [watching.unseen.name], self._left()).verdict
+    def _recheck_state_property(self, item: PropertyResult, prop: Property) -> PropertyResult:
+        """Search for an execution that completes the scenario and violates or reaches `prop` on the way."""
+        scenario = ScenarioRestriction(self.model, self.scenario.text, prop)
+        assert scenario.unseen is not None
+        verdict = self.check(scenario.model, [scenario.unseen.name], self._seconds_left()).verdict
         item = replace(item, witness=None)
-        match found:
+        match verdict:
             case Violated(trace) if trace.fault is None:
-                shown = watching.up_to(trace, prop)
+                prefix = scenario.truncate_trace(trace, prop)
                 if prop.kind == "reachable":
-                    return replace(item, verdict=Holds(), witness=shown)
-                return replace(item, verdict=Violated(shown))
+                    return replace(item, verdict=Holds(), witness=prefix)
+                return replace(item, verdict=Violated(prefix))
             case Violated():
-                return replace(item, verdict=Inconclusive(OnlyInOtherRuns()))
+                return replace(item, verdict=Inconclusive(FailsOutsideScenario()))
             case Inconclusive():
-                return replace(item, verdict=found)
+                return replace(item, verdict=verdict)
         return replace(item, verdict=Vacuous(NeverReached(within_bounds=True)) if prop.kind == "reachable" else Holds())
 
-    def _goes_on(self, trace: Trace) -> bool:
-        """True if the sequence can be completed from the end of a trace."""
-        model = self.kept.model
-        kernel = kernel_of(Build(model, self.cache_dir), (self.kept.unfinished,))
+    def _can_end(self, trace: Trace) -> bool:
+        """Return True if the scenario can be completed from the last state of a trace."""
+        model = self.scenario.model
+        kernel = kernel_for_build(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
         last = kernel.codec.encode(model.state_from_data(trace.steps[-1].state))
-        with closing(Search(kernel, [last], [], Limits(max_time=self._left()))) as search:
+        with closing(BreadthFirstSearch(kernel, [last], [], Limits(max_time=self._seconds_left()))) as search:
             search.interrupted = self.interrupted
-            why_stopped(search.run)
-            return any(found.kind == "invariant" for found in search.tally.violations)
+            run_until_stopped(search.run)
+            return any(violation.kind == "invariant" for violation in search.stats.violations)

@@ -1,8 +1,8 @@
-"""A digest of a set of states, of their values alone: however they are packed, and in whatever order they were found.
+"""A digest of a set of states that depends only on their values, not on their packing or order of discovery.
 
-Each state is hashed, and the hashes are added up. Exchanging two interchangeable nodes (of a `Node` type that is not
-declared `symmetric=False`) in a state does not change its hash: it is made with the colours of the nodes in their place
-(`quorate.search.symmetry.signatures_codegen`). `docs/decisions/0008-digest-of-values.md` says what it cannot see.
+The digest is the sum of the states' hashes. Symmetric nodes are hashed by their signatures
+(`quorate.search.symmetry.signatures_codegen`), so permuting them does not change a hash. See
+`docs/decisions/0008-digest-of-values.md` for the differences that it cannot detect.
 """
 
 from __future__ import annotations
@@ -12,52 +12,49 @@ import hashlib
 from pathlib import Path
 from typing import Any
 
-from quorate.codegen.kernel import ADDRESS, emitter_digest
+from quorate.codegen.kernel import ADDRESS, codegen_digest
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import compile_module
 from quorate.codegen.llvm.module import I64, POINTER, Module, i64
 from quorate.codegen.packing.layout import state_layout
 from quorate.language.types import Type
-from quorate.search.symmetry.permutations import nodes_in
-from quorate.search.symmetry.signatures_codegen import Colours
+from quorate.search.symmetry.permutations import symmetric_node_types
+from quorate.search.symmetry.signatures_codegen import SignatureEmitter
 
-FEW = 100_000
-"""Fewer states than these are hashed before code for them could be optimised."""
+MIN_STATES_TO_OPTIMIZE = 100_000
+"""Hashing fewer states takes less time than optimizing the code for it."""
 
 
-def digest(
-    variables: tuple[tuple[str, Type], ...], states: int, count: int, cache_dir: Path | None, sizes: Any = None
+def digest_states(
+    variables: tuple[tuple[str, Type], ...], address: int, count: int, cache_dir: Path | None, sizes: Any = None
 ) -> str:
-    """16 hexadecimal digits that stand for the set of the `count` packed states at the address `states`. Of each there
-    may be several states, which differ in the names of nodes: `sizes`, an array of u64, then says how many there are.
-
-    It is not made to withstand someone who looks for two sets with the same.
-    """
-    key = hashlib.sha256(f"digest\n{emitter_digest('search', 'analyses/check')}\n{variables!r}".encode()).hexdigest()
+    """Return a non-cryptographic digest, as 16 hex digits, of the `count` packed states at `address`. Under symmetry
+    reduction, `sizes` is a u64 array with each state's orbit size."""
+    key = hashlib.sha256(f"digest\n{codegen_digest('search', 'analyses/check')}\n{variables!r}".encode()).hexdigest()
 
     def emit() -> Module:
         module = Module()
         _emit_digest(module, variables)
         return module
 
-    code = compile_module(emit, key, cache_dir, quick=count < FEW, unroll=False)
-    total = code.function("digest", ctypes.c_uint64, [ADDRESS, ctypes.c_int64, ADDRESS])(states, count, sizes)
+    code = compile_module(emit, key, cache_dir, quick=count < MIN_STATES_TO_OPTIMIZE, unroll=False)
+    total = code.function("digest", ctypes.c_uint64, [ADDRESS, ctypes.c_int64, ADDRESS])(address, count, sizes)
     return f"{total:016x}"
 
 
 def _emit_digest(module: Module, variables: tuple[tuple[str, Type], ...]) -> None:
-    """Add `digest(states, count, sizes) -> the sum of their hashes`, modulo 2**64, to a module."""
+    """Add `digest(states, count, sizes)` to a module. It returns the weighted sum of the hashes, modulo 2**64."""
     b, (states, end, sizes) = begin_function(module, "digest", I64, states=POINTER, count=I64, sizes=POINTER)
     layout = state_layout(variables)
-    kinds = dict.fromkeys(node for _, kind in variables for node in nodes_in(kind))
-    hashing = Colours(b, variables, layout, {kind: b.stack_array(I64, kind.cardinality) for kind in kinds})
+    kinds = dict.fromkeys(node for _, kind in variables for node in symmetric_node_types(kind))
+    hasher = SignatureEmitter(b, variables, layout, {kind: b.stack_array(I64, kind.cardinality) for kind in kinds})
     total = b.variable(I64, i64(0))
-    with b.for_range(i64(0), end) as number:
-        state = b.at(states, b.mul(number, i64(layout.words)))
-        hashing.refine(state)
-        hashing.seen = hashing.colours
+    with b.for_range(i64(0), end) as index:
+        state = b.gep(states, b.mul(index, i64(layout.words)))
+        hasher.emit_signatures(state)
+        hasher.labels = hasher.signatures
         size = b.variable(I64, i64(1))
         with b.if_(b.icmp_unsigned("!=", b.ptrtoint(sizes, I64), i64(0))):
-            size.set(b.load_at(sizes, number))
-        total.add(b.mul(size.get(), hashing.sequence(hashing.values(state))))
+            size.set(b.load_at(sizes, index))
+        total.add(b.mul(size.get(), hasher.hash_sequence(hasher.load_variables(state))))
     b.ret(total.get())

@@ -1,4 +1,4 @@
-"""The code behind an adapter, as tests drive it: one step after the other. Its methods may be coroutines."""
+"""Step-by-step execution of the code under test through its adapter, whose methods may be coroutines."""
 
 from __future__ import annotations
 
@@ -10,37 +10,35 @@ from typing import Any
 from quorate.analyses.conformance.adapter import Adapter
 
 
-class DrivenCode:
-    """A fresh program. What its adapter awaits runs on one event loop until `teardown`, as in a service."""
+class AdapterDriver:
+    """A fresh instance of the code under test. Its coroutines share one event loop until `teardown`."""
 
     def __init__(self, adapter: type[Adapter]) -> None:
-        self._loop: asyncio.Runner | None = None
-        self._code = adapter()
+        self._runner: asyncio.Runner | None = None
+        self._adapter = adapter()
 
-    def do(self, action: str, arguments: Mapping[str, Any]) -> None:
-        """Have the code take a step."""
-        self._awaited(getattr(self._code, action)(**arguments))
+    def call_action(self, action: str, arguments: Mapping[str, Any]) -> None:
+        self._await_if_needed(getattr(self._adapter, action)(**arguments))
 
     def state(self) -> Mapping[str, Any]:
-        """What can be seen of its state."""
-        seen: Mapping[str, Any] = self._awaited(self._code.state())
-        return seen
+        observed: Mapping[str, Any] = self._await_if_needed(self._adapter.state())
+        return observed
 
     def teardown(self) -> None:
-        """End the code, and what it has left on its loop."""
-        end: Callable[[], Any] = self._code.teardown
+        """Shut down the code and cancel the tasks that remain on its event loop."""
+        teardown: Callable[[], Any] = self._adapter.teardown
         try:
-            self._awaited(end())
+            self._await_if_needed(teardown())
         finally:
-            if self._loop is not None:
-                self._loop.close()
+            if self._runner is not None:
+                self._runner.close()
 
-    def _awaited(self, answer: Any) -> Any:
-        if not inspect.isawaitable(answer):
-            return answer
-        self._loop = self._loop or asyncio.Runner()
-        return self._loop.run(_wait_for(answer))
+    def _await_if_needed(self, result: Any) -> Any:
+        if not inspect.isawaitable(result):
+            return result
+        self._runner = self._runner or asyncio.Runner()
+        return self._runner.run(_as_coroutine(result))
 
 
-async def _wait_for(answer: Awaitable[Any]) -> Any:
-    return await answer
+async def _as_coroutine(awaitable: Awaitable[Any]) -> Any:
+    return await awaitable

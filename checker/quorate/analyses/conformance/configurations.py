@@ -1,8 +1,8 @@
-"""The situations that a model may be in while real code runs: its state, and what calls have done already.
+"""Monitor configurations: a model state together with the pending calls that have already taken effect.
 
-After each event all situations are kept that it leaves possible. A call that has begun takes effect at one moment
-before it returns, and hidden actions happen at any time; they are only followed as far as an event needs it (Lowe,
-Testing for linearizability, 2017).
+After each event the monitor keeps every configuration that is still possible. A pending call takes effect atomically at
+some point before it returns, and hidden actions may happen at any time. Both are explored only as far as an event
+requires: just-in-time linearization (Lowe, Testing for linearizability, 2017).
 """
 
 from __future__ import annotations
@@ -11,160 +11,162 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.matching_steps import Arguments, StepEngine
-from quorate.execution.state_estimation import Limit
+from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine
+from quorate.execution.state_estimation import EstimateLimit
 
-Calls: TypeAlias = frozenset[tuple[int, Arguments]]
-"""Calls by their slot, each with its arguments as the model has them."""
-
-
-Move: TypeAlias = tuple[int | None, Event, Arguments, Hashable]
-"""A step of a call under way, by its slot, or of a hidden action: its arguments, and the state behind it."""
+CallSet: TypeAlias = frozenset[tuple[int, PackedArgs]]
+"""A set of pending calls, as pairs of slot and the arguments that the model chose."""
 
 
-class Situation(NamedTuple):
-    """A `state`, which calls under way have `changed` it, and which might have taken effect without a trace."""
+SilentStep: TypeAlias = tuple[int | None, Event, PackedArgs, Hashable]
+"""A step of a pending call or hidden action: (slot, or None if hidden; event; arguments; successor)."""
+
+
+class Configuration(NamedTuple):
+    """A model state, the pending calls `linearized` to reach it, and those that may have run as pure `reads`."""
 
     state: Hashable
-    changed: Calls = frozenset()
-    seen: Calls = frozenset()
+    linearized: CallSet = frozenset()
+    reads: CallSet = frozenset()
 
 
-class Hop(NamedTuple):
-    """A step, and the situation that it was taken in. `slot` is that of a call under way."""
+class ConfigEdge(NamedTuple):
+    """A step and the configuration it starts from. `slot` is set if the step belongs to a pending call."""
 
-    before: Situation
-    arguments: Arguments
+    source: Configuration
+    arguments: PackedArgs
     event: Event
     slot: int | None = None
 
 
-class Moment:
-    """The situations that are possible between two events, and the `calls` under way, by their slot.
+class ConfigSet:
+    """The configurations possible between two events, and the pending `calls` by slot. Interned by the monitor."""
 
-    Equal moments are one object, if `Rules` have made them.
-    """
+    __slots__ = ("calls", "configs")
 
-    __slots__ = ("calls", "situations")
-
-    def __init__(self, situations: tuple[Situation, ...], calls: Mapping[int, Event]) -> None:
-        self.situations, self.calls = situations, calls
+    def __init__(self, configs: tuple[Configuration, ...], calls: Mapping[int, Event]) -> None:
+        self.configs, self.calls = configs, calls
 
 
 Position: TypeAlias = Hashable
-"""Where a program is between two events: a moment, or just a state if the model can be in no other, and no call is
-under way. Most programs tell so much that they never need a moment."""
+"""The monitor's position between two events: a `ConfigSet`, or a bare state if only one state is possible and no call
+is pending. Most programs report enough to stay in the second case."""
 
 
-def moment_at(position: Position) -> Moment:
-    """The moment that a position stands for."""
-    return position if isinstance(position, Moment) else Moment((Situation(position),), {})
+def as_config_set(position: Position) -> ConfigSet:
+    return position if isinstance(position, ConfigSet) else ConfigSet((Configuration(position),), {})
 
 
-class HiddenPaths:
-    """The situations that hidden actions and calls under way lead to from those of a moment, the nearest first. `hops`
-    has the step to each of them, and None for those of the moment itself, which `roots` has as they were there."""
+class SilentClosure:
+    """A breadth-first search of the configurations that hidden actions and pending calls reach from a set.
 
-    def __init__(self, engine: StepEngine, hidden: list[Event], moment: Moment, limit: Limit) -> None:
-        self.engine, self.moment, self.limit = engine, moment, limit
-        self.others = [*((None, event) for event in hidden), *moment.calls.items()]
-        self.hops: dict[Situation, Hop | None] = {}
-        self.roots: dict[Situation, Situation] = {}
-        self._todo: list[Situation] = []
-        self._known: dict[Hashable, tuple[Calls, list[Move]]] = {}
-        self._seen: dict[tuple[Hashable, Calls], Calls] = {}
-        for situation in moment.situations:
-            self.roots.setdefault(self._reach(situation, None), situation)
+    `parents` maps each configuration to the edge that reached it, or to None for a starting one. `roots` maps each
+    starting configuration to its original in the set, before further reads were added.
+    """
 
-    def __iter__(self) -> Iterator[Situation]:
-        # it grows while it is read
-        return iter(self._todo)
+    def __init__(self, engine: StepEngine, hidden: list[Event], start: ConfigSet, limit: EstimateLimit) -> None:
+        self.engine, self.start, self.limit = engine, start, limit
+        self.silent_events = [*((None, event) for event in hidden), *start.calls.items()]
+        self.parents: dict[Configuration, ConfigEdge | None] = {}
+        self.roots: dict[Configuration, Configuration] = {}
+        self._queue: list[Configuration] = []
+        self._step_cache: dict[Hashable, tuple[CallSet, list[SilentStep]]] = {}
+        self._read_cache: dict[tuple[Hashable, CallSet], CallSet] = {}
+        for config in start.configs:
+            self.roots.setdefault(self._enqueue(config, None), config)
 
-    def _from(self, state: Hashable) -> tuple[Calls, list[Move]]:
-        """The calls under way that can read their result in a state, and the steps that change the state."""
-        if state not in self._known:
-            taken = [
+    def __iter__(self) -> Iterator[Configuration]:
+        # `expand` appends to the queue during iteration.
+        return iter(self._queue)
+
+    def _silent_steps(self, state: Hashable) -> tuple[CallSet, list[SilentStep]]:
+        """Return the pending calls that can take effect without changing `state`, and the steps that change it."""
+        if state not in self._step_cache:
+            steps = [
                 (slot, event, arguments, after)
-                for slot, event in self.others
+                for slot, event in self.silent_events
                 for arguments, after in self.engine.steps(state, event)
             ]
-            seen = [(slot, one) for slot, _, one, after in taken if after == state and slot is not None]
-            self._known[state] = frozenset(seen), [move for move in taken if move[3] != state]
-        return self._known[state]
+            reads = [(slot, arguments) for slot, _, arguments, after in steps if after == state and slot is not None]
+            self._step_cache[state] = frozenset(reads), [step for step in steps if step[3] != state]
+        return self._step_cache[state]
 
-    def _seen_in(self, state: Hashable, changed: Calls) -> Calls:
-        """The calls that can read their result in a state, without those that have `changed` it."""
-        key = state, changed
-        if key not in self._seen:
-            slots = {slot for slot, _ in changed}
-            self._seen[key] = frozenset([call for call in self._from(state)[0] if call[0] not in slots])
-        return self._seen[key]
+    def _possible_reads(self, state: Hashable, linearized: CallSet) -> CallSet:
+        """Return the calls, except the `linearized` ones, that can take effect in `state` without changing it."""
+        key = state, linearized
+        if key not in self._read_cache:
+            slots = {slot for slot, _ in linearized}
+            self._read_cache[key] = frozenset([call for call in self._silent_steps(state)[0] if call[0] not in slots])
+        return self._read_cache[key]
 
-    def _reach(self, situation: Situation, hop: Hop | None) -> Situation:
-        """Note a situation, with all that calls under way may see in it."""
-        state, changed, seen = situation
-        if self.moment.calls:
-            more = self._seen_in(state, changed)
-            if not more <= seen:
-                situation = Situation(state, changed, seen | more)
-        if situation not in self.hops:
-            self.hops[situation] = hop
-            self._todo.append(situation)
-            self.limit.check(len(self._todo))
-        return situation
+    def _enqueue(self, config: Configuration, edge: ConfigEdge | None) -> Configuration:
+        """Extend a configuration with the reads that its state allows, enqueue it if it is new, and return it."""
+        state, linearized, reads = config
+        if self.start.calls:
+            possible = self._possible_reads(state, linearized)
+            if not possible <= reads:
+                config = Configuration(state, linearized, reads | possible)
+        if config not in self.parents:
+            self.parents[config] = edge
+            self._queue.append(config)
+            self.limit.check(len(self._queue))
+        return config
 
-    def go_on(self, situation: Situation, besides: int | None = None) -> None:
-        """Follow the hidden actions, and the calls under way that have not changed the state yet, `besides` one."""
-        if not self.others:
+    def expand(self, config: Configuration, skip_slot: int | None = None) -> None:
+        """Enqueue the successors under hidden actions and under calls not yet linearized, except `skip_slot`."""
+        if not self.silent_events:
             return
-        state, changed, seen = situation
-        slots = {besides, *(slot for slot, _ in changed)} - {None}
-        for slot, event, arguments, after in self._from(state)[1]:
+        state, linearized, reads = config
+        excluded = {skip_slot, *(slot for slot, _ in linearized)} - {None}
+        for slot, event, arguments, after in self._silent_steps(state)[1]:
             if slot is None:
-                self._reach(Situation(after, changed, seen), Hop(situation, arguments, event))
-            elif slot not in slots:
-                new = Situation(after, changed | {(slot, arguments)}, _without(seen, slot))
-                self._reach(new, Hop(situation, arguments, event, slot))
+                self._enqueue(Configuration(after, linearized, reads), ConfigEdge(config, arguments, event))
+            elif slot not in excluded:
+                successor = Configuration(after, linearized | {(slot, arguments)}, _without_slot(reads, slot))
+                self._enqueue(successor, ConfigEdge(config, arguments, event, slot))
 
 
-def _without(calls: Calls, slot: int | None) -> Calls:
+def _without_slot(calls: CallSet, slot: int | None) -> CallSet:
     return frozenset([call for call in calls if call[0] != slot]) if calls and slot is not None else calls
 
 
-def arrivals(path: HiddenPaths, event: Event, slot: int | None, looks: bool) -> dict[Situation, Hop | Situation]:
-    """The situations behind an event, or behind the return of the call in a slot. Each has the step that the event is,
-    or, if the call has taken effect before, the situation before it.
+def configs_after(
+    closure: SilentClosure, event: Event, slot: int | None, read_only: bool
+) -> dict[Configuration, ConfigEdge | Configuration]:
+    """Return the configurations that are possible after an event, or after the call in `slot` returns.
 
-    `looks` says that the action never changes the state. Then what else could happen before it can happen later, too.
+    Each maps to the edge that the event took, or to the preceding configuration if the call took effect earlier.
+    `read_only` means that the action never changes the state, so any silent step can be postponed until after it.
     """
-    engine, found = path.engine, dict[Situation, Hop | Situation]()
-    for situation in path:
-        state, seen = situation.state, _without(situation.seen, slot)
-        done = [arguments for number, arguments in situation.changed if number == slot]
-        if done:
-            if engine.is_like(done[0], event):
-                found.setdefault(Situation(state, _without(situation.changed, slot), seen), situation)
+    engine, reached = closure.engine, dict[Configuration, ConfigEdge | Configuration]()
+    for config in closure:
+        state, reads = config.state, _without_slot(config.reads, slot)
+        linearized = [arguments for call_slot, arguments in config.linearized if call_slot == slot]
+        if linearized:
+            if engine.matches_args(linearized[0], event):
+                reached.setdefault(Configuration(state, _without_slot(config.linearized, slot), reads), config)
             continue
-        # what is left out is what this call may have seen
-        mine = situation.seen - seen if len(seen) < len(situation.seen) else ()
-        is_found = any(engine.is_like(arguments, event) for _, arguments in mine)
-        if is_found or (event.action is None and engine.is_seen(state, event)):
-            found.setdefault(Situation(state, situation.changed, seen), situation)
+        # The reads that were removed above belong to the returning call.
+        call_reads = config.reads - reads if len(reads) < len(config.reads) else ()
+        has_read = any(engine.matches_args(arguments, event) for _, arguments in call_reads)
+        if has_read or (event.action is None and engine.matches_state(state, event)):
+            reached.setdefault(Configuration(state, config.linearized, reads), config)
         if event.action is not None:
             for arguments, after in engine.steps(state, event):
-                is_found = is_found or after == state
-                found.setdefault(Situation(after, situation.changed, seen), Hop(situation, arguments, event, slot))
-        if not (looks and is_found):
-            path.go_on(situation, slot)
-    return found
+                has_read = has_read or after == state
+                reached.setdefault(
+                    Configuration(after, config.linearized, reads), ConfigEdge(config, arguments, event, slot)
+                )
+        if not (read_only and has_read):
+            closure.expand(config, slot)
+    return reached
 
 
-def foremost(situations: Iterable[Situation]) -> tuple[Situation, ...]:
-    """Those that allow more than the others: of two that differ in what calls may have seen, one may have all that the
-    other has."""
-    alike: dict[tuple[Hashable, Calls], list[Situation]] = {}
-    for one in situations:
-        others = alike.setdefault((one.state, one.changed), [])
-        if not any(one.seen <= other.seen for other in others):
-            others[:] = [*(other for other in others if not other.seen <= one.seen), one]
-    return tuple(one for others in alike.values() for one in others)
+def drop_subsumed(configs: Iterable[Configuration]) -> tuple[Configuration, ...]:
+    """Drop each configuration whose reads are a subset of those of an otherwise equal configuration."""
+    groups: dict[tuple[Hashable, CallSet], list[Configuration]] = {}
+    for config in configs:
+        group = groups.setdefault((config.state, config.linearized), [])
+        if not any(config.reads <= other.reads for other in group):
+            group[:] = [*(other for other in group if not other.reads <= config.reads), config]
+    return tuple(config for group in groups.values() for config in group)

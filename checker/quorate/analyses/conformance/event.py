@@ -1,4 +1,4 @@
-"""Steps that a program has taken, as far as they are known, and what to say where the model has no such step."""
+"""Events, which are partially observed steps of a program, and the diagnosis of an event that the model rejects."""
 
 from __future__ import annotations
 
@@ -6,262 +6,259 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.conformance.id_binding import refuse_ids
-from quorate.analyses.conformance.inferred_steps import Story
-from quorate.analyses.conformance.normalize_values import plain_data
-from quorate.data.errors import ParameterError, nearest
+from quorate.analyses.conformance.id_binding import parse_node_name
+from quorate.analyses.conformance.inferred_steps import LogExplanation
+from quorate.analyses.conformance.normalize_values import normalize_value
+from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.reasons.conformance import (
     NoSuchArguments,
     NoSuchMessage,
     NoSuchValue,
+    RejectionReason,
     StateDiffers,
     StepBlocked,
     StepFails,
-    WhyForbidden,
 )
 from quorate.data.trace import Data
-from quorate.execution.explain_property import show
-from quorate.execution.explain_step import Attempt, attempt
-from quorate.execution.ignore_guards import forced
-from quorate.execution.partial_state_match import as_key, differences, fits, mismatches
-from quorate.execution.state_estimation import MOST_STATES
-from quorate.execution.step_patterns import value_meant
+from quorate.execution.explain_property import show_value
+from quorate.execution.explain_step import Attempt, attempt_step
+from quorate.execution.ignore_guards import force_step
+from quorate.execution.partial_state_match import mismatched_parts, mismatches, observation_key, partially_matches
+from quorate.execution.state_estimation import MAX_POSSIBLE_STATES
+from quorate.execution.step_patterns import resolve_value
 from quorate.language.model import Model
-from quorate.language.parsing.values import NodeReader, as_meant
-from quorate.language.state import State, Transition, data_of
-from quorate.language.types import GivenType, Type, losses, versions_in
+from quorate.language.parsing.values import NodeResolver, coerce_or_keep
+from quorate.language.state import State, Transition, value_to_data
+from quorate.language.types import GivenType, Type, loss_actions, version_types
 
-MOST_SHOWN = 3
-MOST_KEPT = 10_000
-"""The events of which it is kept what they mean."""
-NOTHING: Mapping[str, Any] = {}
+MAX_STATES_SHOWN = 3
+MAX_CACHED_EVENTS = 10_000
+NO_VALUES: Mapping[str, Any] = {}
 
 
 class Event:
-    """One line of a log, in the model's words: the `action` that was taken (None: nothing but what is seen), what is
-    known of its `arguments`, and what is seen of the `state` behind it; both as in `observed.mismatches`.
+    """An observed step of a program, in the model's terms. Equal observations have the same cache `key`.
 
-    `asked` is what the model is asked: it is the same for events that say the same of it.
+    `action` is None if only the state was observed. `arguments` and the resulting `state` may be partial.
     """
 
-    # a plain class, since one is made for each step
-    __slots__ = ("action", "arguments", "asked", "line", "state", "text")
+    # Not a dataclass, for speed: one event is created per step.
+    __slots__ = ("action", "arguments", "key", "line", "state", "text")
 
     def __init__(
         self,
         line: int,
         action: str | None = None,
-        arguments: Mapping[str, Any] = NOTHING,
-        state: Mapping[str, Any] = NOTHING,
+        arguments: Mapping[str, Any] = NO_VALUES,
+        state: Mapping[str, Any] = NO_VALUES,
         text: str = "",
     ) -> None:
         self.line, self.action, self.arguments, self.state, self.text = line, action, arguments, state, text
-        self.asked = as_key((action, arguments, state))
+        self.key = observation_key((action, arguments, state))
 
-    def as_data(self) -> Event:
-        """The same event without objects of the program. Raises ParameterError for one that says nothing."""
-        return Event(self.line, self.action, plain_data(self.arguments), plain_data(self.state), self.text)
+    def normalized(self) -> Event:
+        """Return a copy with program objects converted to plain data. Raises ParameterError for an opaque object."""
+        return Event(self.line, self.action, normalize_value(self.arguments), normalize_value(self.state), self.text)
 
-    def unlike(self, state: State) -> list[str]:
-        """The variables of a state that are not as the event says."""
+    def mismatches(self, state: State) -> list[str]:
+        """Return the variables of `state` that contradict the observed state."""
         return list(mismatches(state.to_data(), self.state)) if self.state else []
 
-    def is_like(self, arguments: Mapping[str, Any]) -> bool:
-        """True if arguments are as the event says."""
-        known = {name: data_of(value) for name, value in arguments.items()}
-        return all(name in known and fits(known[name], value) for name, value in self.arguments.items())
+    def matches_args(self, arguments: Mapping[str, Any]) -> bool:
+        actual = {name: value_to_data(value) for name, value in arguments.items()}
+        return all(name in actual and partially_matches(actual[name], value) for name, value in self.arguments.items())
 
 
 @dataclass(frozen=True)
-class Diverges:
-    """The model cannot follow the log beyond `event`. `events` were followed before it.
+class ConformanceFailure:
+    """The first `event` that the model cannot follow, after `event_count` events that it could.
 
-    `possible` are some of the states it may have been in, `count` of them all; `enabled` the steps that the first of
-    them allows. `nearest` is what comes closest: a step of the action that is blocked, or that leads to a state of
-    which `unlike` names the variables that are not as they were seen. It is tried in the state `before`. `missing` says
-    why there is no such step at all. `own` is the id of the node that it was judged for, if each was by itself;
-    `story` what may have happened, if that was asked.
+    `samples` holds a few of the `state_count` possible states, and `enabled` the steps enabled in the first of them.
+    `closest` is the best-matching step, attempted in the state `before`: it is blocked, fails, or reaches a state whose
+    `mismatched` variables contradict the observation. If there is no such step, `no_step_reason` explains why. `own` is
+    the node's id in a per-node check, and `explanation` holds the inferred steps if they were requested.
     """
 
     event: Event
-    events: int
-    possible: tuple[Mapping[str, Data], ...]
-    count: int
+    event_count: int
+    samples: tuple[Mapping[str, Data], ...]
+    state_count: int
     enabled: tuple[str, ...]
-    nearest: Attempt | None
-    unlike: tuple[str, ...]
+    closest: Attempt | None
+    mismatched: tuple[str, ...]
     before: State
-    missing: WhyForbidden | None = None
+    no_step_reason: RejectionReason | None = None
     own: Hashable = None
-    story: Story | None = None
+    explanation: LogExplanation | None = None
 
     @property
-    def why(self) -> WhyForbidden:
-        """Why the model does not have the step, by what comes closest."""
-        near = self.nearest
-        if self.unlike:
-            state = near.state if near is not None and near.state is not None else self.before
-            seen, own = self.event.state, state.to_data()
+    def reason(self) -> RejectionReason:
+        """The reason that the model forbids the event, derived from the closest step."""
+        closest = self.closest
+        if self.mismatched:
+            state = closest.state if closest is not None and closest.state is not None else self.before
+            seen, values = self.event.state, state.to_data()
             return StateDiffers(
-                tuple(part for name in self.unlike for part in differences(name, own[name], seen[name]))
+                tuple(part for name in self.mismatched for part in mismatched_parts(name, values[name], seen[name]))
             )
-        if near is not None and near.blocked is not None:
-            return StepBlocked(near.blocked.line())
-        if near is not None and near.fault is not None:
-            return StepFails(near.fault.message)
-        assert self.missing is not None, "a step that comes closest differs somehow"
-        return self.missing
+        if closest is not None and closest.blocked is not None:
+            return StepBlocked(closest.blocked.line())
+        if closest is not None and closest.fault is not None:
+            return StepFails(closest.fault.message)
+        assert self.no_step_reason is not None, "a step that comes closest differs somehow"
+        return self.no_step_reason
 
 
-class LogWords:
-    """The words of a log, held against those of the model; and what to say where the model cannot follow."""
+class EventInterpreter:
+    """A validator that converts events to the model's values and diagnoses the events that the model rejects."""
 
     def __init__(self, model: Model, hidden: Sequence[str]) -> None:
         self.model = model
         self.actions = {action.name: action for action in model.actions if action.kind != "init"}
-        self.arguments = {name: list(action.kinds) for name, action in self.actions.items()}
-        # a network that loses a message says which
-        self.arguments |= {name: ["m"] for name in losses(model.variables)}
-        self.node: NodeReader = refuse_ids
-        """How a node is read, unless ids were put in its place already."""
-        # None for an event that is as the model has it
-        self._understood: dict[bytes | str, tuple[Mapping[str, Any], Mapping[str, Any]] | None] = {}
+        self.arguments = {name: list(action.arg_types) for name, action in self.actions.items()}
+        # The loss action of a network takes the lost message as its argument.
+        self.arguments |= {name: ["m"] for name in loss_actions(model.variables)}
+        self.parse_node: NodeResolver = parse_node_name
+        """The parser for node names. It rejects program ids until the monitor starts binding them."""
+        # None marks an event that needs no conversion.
+        self._cache: dict[bytes | str, tuple[Mapping[str, Any], Mapping[str, Any]] | None] = {}
         for name in hidden:
-            self._refuse(name, "hidden: ")
+            self._require_action(name, "hidden: ")
 
-    def _refuse(self, name: str, what: str) -> None:
+    def _require_action(self, name: str, prefix: str) -> None:
         if name not in self.arguments:
-            hint = nearest(str(name), self.arguments) or f"its actions are {', '.join(self.arguments)}"
-            raise ParameterError(f"{what}{type(self.model).__name__} has no action {name}", hint=hint)
+            hint = did_you_mean(str(name), self.arguments) or f"its actions are {', '.join(self.arguments)}"
+            raise ParameterError(f"{prefix}{type(self.model).__name__} has no action {name}", hint=hint)
 
-    def refuse_unknown(self, event: Event) -> None:
-        """Refuse an event in words that the model does not have: it would diverge for that alone."""
-        # code that reports a step has no log with lines
-        where = f"line {event.line}: " if event.text else ""
+    def validate_names(self, event: Event) -> None:
+        """Raise ParameterError for a name that the model lacks, which would otherwise look like a violation."""
+        # A step that code reports directly has no log line.
+        prefix = f"line {event.line}: " if event.text else ""
         if event.action is not None:
-            self._refuse(event.action, where)
-            known = self.arguments[event.action]
+            self._require_action(event.action, prefix)
+            parameters = self.arguments[event.action]
             for name in event.arguments:
-                if name not in known:
-                    hint = nearest(str(name), known) or f"it has {', '.join(known) or 'none'}"
-                    raise ParameterError(f"{where}{event.action} has no argument {name}", hint=hint)
+                if name not in parameters:
+                    hint = did_you_mean(str(name), parameters) or f"it has {', '.join(parameters) or 'none'}"
+                    raise ParameterError(f"{prefix}{event.action} has no argument {name}", hint=hint)
             if event.action in self.actions:
-                _refuse_versions(self.actions[event.action].kinds, event.arguments, where)
+                _reject_versions(self.actions[event.action].arg_types, event.arguments, prefix)
         for name in event.state:
             if name not in self.model.variables:
                 hint = (
-                    nearest(str(name), self.model.variables) or f"its variables are {', '.join(self.model.variables)}"
+                    did_you_mean(str(name), self.model.variables)
+                    or f"its variables are {', '.join(self.model.variables)}"
                 )
-                raise ParameterError(f"{where}{type(self.model).__name__} has no variable {name}", hint=hint)
-        _refuse_versions(self.model.variables, event.state, where)
+                raise ParameterError(f"{prefix}{type(self.model).__name__} has no variable {name}", hint=hint)
+        _reject_versions(self.model.variables, event.state, prefix)
 
-    def understood(self, event: Event) -> Event:
-        """The event with what its values mean to the model, such as 1 for `"1"`. One that means nothing stays as it is:
-        the model has no such value.
+    def interpret(self, event: Event) -> Event:
+        """Return the event with its values converted to the model's types, such as `"1"` to 1.
 
-        Raises ParameterError for an action, argument or variable that the model does not have, HasIdsError for an id.
+        A value that cannot be converted is left unchanged, and matches no step. Raises ParameterError for an unknown
+        action, argument or variable, and UnboundIdError for a program id.
         """
-        if event.asked not in self._understood:
-            found = self.meant(event, self.node)
-            if len(self._understood) >= MOST_KEPT:
-                self._understood.clear()
-            is_same = as_key((event.action, *found)) == event.asked
-            self._understood[event.asked] = None if is_same else found
-        meant = self._understood[event.asked]
-        return event if meant is None else Event(event.line, event.action, *meant, event.text)
+        if event.key not in self._cache:
+            converted = self.convert(event, self.parse_node)
+            if len(self._cache) >= MAX_CACHED_EVENTS:
+                self._cache.clear()
+            is_unchanged = observation_key((event.action, *converted)) == event.key
+            self._cache[event.key] = None if is_unchanged else converted
+        cached = self._cache[event.key]
+        return event if cached is None else Event(event.line, event.action, *cached, event.text)
 
-    def meant(self, event: Event, node: NodeReader) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
-        """The arguments and the state of an event in data form."""
-        said = event.as_data()
-        self.refuse_unknown(said)
-        kinds = {} if event.action not in self.actions else self.actions[event.action].kinds
-        return _meant(kinds, said.arguments, node), _meant(self.model.variables, said.state, node)
+    def convert(self, event: Event, parse_node: NodeResolver) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
+        """Return the arguments and the state of an event in data form."""
+        data = event.normalized()
+        self.validate_names(data)
+        kinds = {} if event.action not in self.actions else self.actions[event.action].arg_types
+        return _convert(kinds, data.arguments, parse_node), _convert(self.model.variables, data.state, parse_node)
 
-    def refuse_meaningless(self, event: Event) -> None:
-        """Refuse an event with a value that no state or step ever has, such as a text for a number: then the words of
-        the log are wrong, and not what the program did. Raises ParameterError."""
-        kinds = {} if event.action not in self.actions else self.actions[event.action].kinds
-        for known, said in ((kinds, event.arguments), (self.model.variables, event.state)):
-            for name, value in said.items():
-                if name in known:
+    def validate_values(self, event: Event) -> None:
+        """Raise ParameterError for a value outside its type, which indicates a bad log rather than a bad program."""
+        kinds = {} if event.action not in self.actions else self.actions[event.action].arg_types
+        for types, values in ((kinds, event.arguments), (self.model.variables, event.state)):
+            for name, value in values.items():
+                if name in types:
                     try:
-                        value_meant(known[name], value)
+                        resolve_value(types[name], value)
                     except ParameterError as error:
                         message = f"line {event.line}: {name}: {error.message}"
                         raise ParameterError(message, hint=error.hint) from None
 
-    def _missing(self, event: Event) -> WhyForbidden:
-        """The reason if no step of an action ever has the arguments of an event."""
+    def _explain_missing_step(self, event: Event) -> RejectionReason:
         action = self.actions.get(event.action or "")
         if action is None or action.message is not None:
             return NoSuchMessage()
         for name, kind in action.arguments.items():
             value = event.arguments.get(name)
-            if name in event.arguments and not any(fits(kind.to_data(one), value) for one in kind.values()):
+            if name in event.arguments and not any(partially_matches(kind.to_data(v), value) for v in kind.values()):
                 return NoSuchValue(value, kind.describe())
         return NoSuchArguments()
 
-    # -- where it ends
+    # -- diagnosis
 
-    def divergence(self, possible: Sequence[State], event: Event, events: int) -> Diverges:
-        """The message for a line that the model cannot follow."""
-        shown, event = possible[:MOST_SHOWN], event.as_data()
-        enabled = [_call(step) for step in self.model.successors(shown[0])]
-        understood = self.understood(event)
-        before, step, unlike = self._nearest(possible, understood)
+    def diagnose(self, possible: Sequence[State], event: Event, count: int) -> ConformanceFailure:
+        """Build the failure report for an event that none of the `possible` states allows."""
+        shown, event = possible[:MAX_STATES_SHOWN], event.normalized()
+        enabled = [_format_step(step) for step in self.model.successors(shown[0])]
+        interpreted = self.interpret(event)
+        before, step, mismatched = self._closest_step(possible, interpreted)
         if step is not None and step.state is not None:
-            # a step that nobody reported is told only if the reason needs it, and the first states have the fewest
-            own = {name: step.state[name] for name in unlike}
-            before = next((state for state in possible if all(state[name] == own[name] for name in own)), before)
+            # Earlier states need fewer unreported steps, so report the first one that shows the same mismatch.
+            values = {name: step.state[name] for name in mismatched}
+            before = next((state for state in possible if all(state[name] == values[name] for name in values)), before)
         counters = {name for name, kind in self.model.variables.items() if isinstance(kind, GivenType)}
         states = tuple({n: value for n, value in state.to_data().items() if n not in counters} for state in shown)
         steps = tuple(dict.fromkeys(enabled))
-        missing = self._missing(understood) if step is None else None
-        return Diverges(event, events, states, len(possible), steps, step, tuple(unlike), before, missing)
+        reason = self._explain_missing_step(interpreted) if step is None else None
+        return ConformanceFailure(event, count, states, len(possible), steps, step, tuple(mismatched), before, reason)
 
-    def _nearest(self, possible: Sequence[State], event: Event) -> tuple[State, Attempt | None, list[str]]:
-        """The step that comes closest, and from where: one that is taken, unlike in the fewest variables; or one that
-        is blocked."""
+    def _closest_step(self, possible: Sequence[State], event: Event) -> tuple[State, Attempt | None, list[str]]:
+        """Return the source state, attempt and mismatched variables of the step that best matches the event: the fewest
+        mismatches win, and an enabled step wins a tie against a blocked one."""
         if event.action is None:
-            state = min(possible, key=lambda state: len(event.unlike(state)))
-            return state, None, event.unlike(state)
-        found: list[tuple[int, State, Attempt, list[str]]] = []
+            state = min(possible, key=lambda state: len(event.mismatches(state)))
+            return state, None, event.mismatches(state)
+        candidates: list[tuple[int, State, Attempt, list[str]]] = []
         action = self.actions.get(event.action)
         for state in possible if action is not None else ():
             assert action is not None
             for arguments, before in self.model.choices(action, state):
-                if not event.is_like(arguments):
+                if not event.matches_args(arguments):
                     continue
-                tried = attempt(self.model, action, arguments, before)
-                after = tried.state or (forced(self.model, action, arguments, before) if event.state else None)
-                unlike = [] if after is None else event.unlike(after)
-                # what would lead to the state that was seen is what the program meant
-                rank = len(unlike) if after is not None or not event.state else len(event.state) + 1
-                found.append((rank, state, tried, unlike if tried.state is not None else []))
-            if any(tried.state is not None for _, _, tried, _ in found) or len(found) > MOST_STATES:
+                outcome = attempt_step(self.model, action, arguments, before)
+                after = outcome.state or (force_step(self.model, action, arguments, before) if event.state else None)
+                mismatched = [] if after is None else event.mismatches(after)
+                # The step that would produce the observed state is probably the one that the program took.
+                rank = len(mismatched) if after is not None or not event.state else len(event.state) + 1
+                candidates.append((rank, state, outcome, mismatched if outcome.state is not None else []))
+            if (
+                any(outcome.state is not None for _, _, outcome, _ in candidates)
+                or len(candidates) > MAX_POSSIBLE_STATES
+            ):
                 break
-        if not found:
+        if not candidates:
             return possible[0], None, []
-        _, state, tried, unlike = min(found, key=lambda one: (one[0], one[2].state is None))
-        return state, tried, unlike
+        _, state, outcome, mismatched = min(candidates, key=lambda entry: (entry[0], entry[2].state is None))
+        return state, outcome, mismatched
 
 
-def _refuse_versions(kinds: Mapping[str, Type], given: Mapping[str, Any], where: str) -> None:
-    """Refuse values with versions: a model has others than the program. Raises ParameterError."""
-    for name in given:
-        for version in versions_in(kinds[name]):
-            what = f"{where}{name} holds {version.in_words()}, and a model numbers these in its own way"
-            raise ParameterError(what, hint=f"leave {name} out: the model finds out which fit")
+def _reject_versions(kinds: Mapping[str, Type], values: Mapping[str, Any], prefix: str) -> None:
+    """Raise ParameterError for a value that holds a version, which a model numbers differently from a program."""
+    for name in values:
+        for version in version_types(kinds[name]):
+            message = f"{prefix}{name} holds {version.noun_phrase()}, and a model numbers these in its own way"
+            raise ParameterError(message, hint=f"leave {name} out: the model finds out which fit")
 
 
-def _call(step: Transition) -> str:
-    return f"{step.action}({', '.join(f'{name}={show(value)}' for name, value in step.arguments.items())})"
+def _format_step(step: Transition) -> str:
+    return f"{step.action}({', '.join(f'{name}={show_value(value)}' for name, value in step.arguments.items())})"
 
 
-def _meant(kinds: Mapping[str, Type], given: Mapping[str, Any], node: NodeReader) -> dict[str, Any]:
-    """Values as the model has them, by their types."""
-    found = dict(given)
+def _convert(kinds: Mapping[str, Type], values: Mapping[str, Any], parse_node: NodeResolver) -> dict[str, Any]:
+    converted = dict(values)
     for name, kind in kinds.items():
-        if name in found:
-            found[name] = as_meant(kind, found[name], node)
-    return found
+        if name in converted:
+            converted[name] = coerce_or_keep(kind, converted[name], parse_node)
+    return converted

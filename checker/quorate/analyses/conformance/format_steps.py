@@ -1,33 +1,36 @@
-"""What a failing test tells of the steps that a program took."""
+"""Formatting of a monitored program's steps for the message of a failing test."""
 
 from __future__ import annotations
 
-from quorate.analyses.conformance.monitor import Judge
-from quorate.data.reasons.conformance import in_words
+from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.data.reasons.conformance import describe_rejection
 
-MOST_DRAWN = 200
-"""The steps of a run that is shown as a whole."""
-MOST_TOLD = 20
-"""The steps that are told of a program that fails by itself."""
-
-
-def last_steps(judge: Judge) -> list[str]:
-    """The last steps that the program has taken, a line each."""
-    steps = judge.run(MOST_TOLD)[1:][-MOST_TOLD:]
-    others = [f"   … {judge.events - len(steps):,} more"] if judge.events > len(steps) else []
-    # they are numbered from the first that is shown
-    return [*others, *(f"   {repr(step).partition('  ')[2]}" for step in steps)]
+MAX_FULL_TRACE_STEPS = 200
+"""Longer runs are shown only by their last steps."""
+MAX_RECENT_STEPS = 20
+"""The number of steps listed when a run is too long or the program raises an exception."""
 
 
-def up_to_failure(judge: Judge) -> str:
-    """The run up to the step that the model forbids; of a long one the end."""
-    assert judge.failure is not None
-    ids = f"\n\n{judge.ids}" if str(judge.ids) else ""
-    if judge.events <= MOST_DRAWN:
-        return f"{judge.run()}{ids}"
-    event = judge.failure.event
+def recent_steps(monitor: RuntimeMonitor) -> list[str]:
+    """Return one line for each of the program's most recent steps."""
+    steps = monitor.trace(MAX_RECENT_STEPS)[1:][-MAX_RECENT_STEPS:]
+    omitted = [f"   … {monitor.event_count - len(steps):,} more"] if monitor.event_count > len(steps) else []
+    # Strip the step numbers, which count from the first step shown instead of from the start of the run.
+    return [*omitted, *(f"   {repr(step).partition('  ')[2]}" for step in steps)]
+
+
+def format_failing_run(monitor: RuntimeMonitor) -> str:
+    """Format the run that ends in the forbidden step, or only its last steps if it is long."""
+    assert monitor.failure is not None
+    ids = f"\n\n{monitor.ids}" if str(monitor.ids) else ""
+    if monitor.event_count <= MAX_FULL_TRACE_STEPS:
+        return f"{monitor.trace()}{ids}"
+    event = monitor.failure.event
     arguments = ", ".join(map(str, event.arguments.values()))
-    last = f"   {event.action or 'what is seen'}({arguments})  forbidden: {in_words(judge.failure.why)}"
+    last = f"   {event.action or 'what is seen'}({arguments})  forbidden: {describe_rejection(monitor.failure.reason)}"
     return (
-        "\n".join([f"✗ {event.action} is forbidden after {judge.events:,} steps", "", *last_steps(judge), last]) + ids
+        "\n".join(
+            [f"✗ {event.action} is forbidden after {monitor.event_count:,} steps", "", *recent_steps(monitor), last]
+        )
+        + ids
     )

@@ -1,4 +1,4 @@
-"""Tests from the state graph of a model: what it allows is done to the code, and what it forbids is tried."""
+"""Model-based test generation: pytest cases that run allowed steps on the code and attempt forbidden ones."""
 
 from __future__ import annotations
 
@@ -7,97 +7,96 @@ from collections.abc import Callable
 
 import pytest
 
-from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, arguments_of, driven_by
-from quorate.analyses.conformance.adapter_driver import DrivenCode
+from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, adapter_arguments, implemented_actions
+from quorate.analyses.conformance.adapter_driver import AdapterDriver
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.format_steps import last_steps
-from quorate.analyses.conformance.monitor import Judge, Rules
-from quorate.analyses.conformance.transition_tours import Tour, TourGraph, call
+from quorate.analyses.conformance.format_steps import recent_steps
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.transition_tours import Tour, TourGenerator, format_step
 from quorate.data.errors import NothingCheckedError, UsageError
-from quorate.data.reasons.conformance import in_words
-from quorate.language.model import instance
+from quorate.data.reasons.conformance import describe_rejection
+from quorate.language.model import as_model_instance
 
 
 def covers(adapter: type[Adapter]) -> Callable[..., None]:
-    """Make tests of an adapter: `test_jobs = covers(Jobs)`.
+    """Generate a parametrized pytest test from the state graph of an adapter's model: `test_jobs = covers(Jobs)`.
 
-    For each two actions that can follow each other there is a test: the shortest run that ends with them, such as
-    `test_jobs[charge(w2) after take(w1)]`. So there is for each kind of outcome that an action has. For each action
-    that is forbidden behind another there is one that tries it, and one for each `require` that alone forbids it: the
-    code has to raise an exception, or stay as it is. What can be seen of the code is compared after each step. Where
-    the model allows several outcomes, any of them is right.
+    Each pair of actions that can occur in succession gets a test case, the shortest run that ends with the pair, such
+    as `test_jobs[charge(w2) after take(w1)]`. So does each kind of outcome of an action. Further cases attempt each
+    action that is forbidden after another, and each step that a single `require` forbids: the code must raise an
+    exception or keep its state. The observable state is compared after every step. If the model allows several
+    outcomes, any of them passes.
 
-    An action that the adapter neither has a method for nor hides is a test that is skipped. Raises UsageError for an
-    adapter that has no method for any, or no `state`.
+    An action that the adapter neither implements nor hides becomes a skipped test. Raises UsageError if the adapter
+    implements no action or has no `state` method.
     """
-    driven = driven_by(adapter)
-    rules = Rules(instance(adapter.model), adapter.hidden)
-    tours = list(TourGraph(rules.model, driven).tours())
+    implemented = implemented_actions(adapter)
+    dfa = MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
+    tours = list(TourGenerator(dfa.model, implemented).tours())
     if not any(tour.is_allowed for tour in tours):
-        raise NothingCheckedError(f"{type(rules.model).__name__} begins with no step that the adapter has a method for")
-    known = {*driven, *adapter.hidden}
-    never = [action.name for action in rules.model.actions if action.kind != "init" and action.name not in known]
+        raise NothingCheckedError(f"{type(dfa.model).__name__} begins with no step that the adapter has a method for")
+    handled = {*implemented, *adapter.hidden}
+    unhandled = [action.name for action in dfa.model.actions if action.kind != "init" and action.name not in handled]
     tests = [pytest.param(tour, id=tour.name) for tour in tours]
-    for name in never:
+    for name in unhandled:
         skipped = pytest.mark.skip(reason=f"{adapter.__name__} has no method {name}, and does not hide it")
         tests.append(pytest.param(None, id=name, marks=skipped))
 
     @pytest.mark.parametrize("tour", tests)
     def test(tour: Tour) -> None:
         __tracebackhide__ = True
-        take(tour, adapter, rules)
+        run_tour(tour, adapter, dfa)
 
     return test
 
 
-def take(tour: Tour, adapter: type[Adapter], rules: Rules) -> None:
-    """Do the steps of a tour to the code, and compare after each. Raises NotAsTheModel where it is unlike the model."""
+def run_tour(tour: Tour, adapter: type[Adapter], dfa: MonitorAutomaton) -> None:
+    """Run a tour on the code and compare states after each step. Raises NotAsTheModel at the first mismatch."""
     __tracebackhide__ = True
-    code, judge = DrivenCode(adapter), Judge(rules)
+    driver, monitor = AdapterDriver(adapter), RuntimeMonitor(dfa)
     try:
-        seen = code.state()
-        if not seen:
+        observed = driver.state()
+        if not observed:
             raise UsageError("the adapter's state() tells nothing, so that nothing would be compared")
-        judge.hear(Event(0, None, {}, seen))
-        if judge.failure is not None:
-            raise NotAsTheModel(f"at the start {in_words(judge.failure.why)}")
+        monitor.observe(Event(0, None, {}, observed))
+        if monitor.failure is not None:
+            raise NotAsTheModel(f"at the start {describe_rejection(monitor.failure.reason)}")
         for number, step in enumerate(tour.steps, start=1):
-            event = Event(number, step.action, arguments_of(step, adapter))
-            if judge.allows(event):
-                _do(code, event, judge)
+            event = Event(number, step.action, adapter_arguments(step, adapter))
+            if monitor.allows(event):
+                _run_allowed_step(driver, event, monitor)
             elif step.state is None:
-                _try(code, event, judge)
+                _attempt_forbidden_step(driver, event, monitor)
             else:
                 pytest.skip(
-                    f"the code went another way, which the model allows, and {call(step)} is not possible there"
+                    f"the code went another way, which the model allows, and {format_step(step)} is not possible there"
                 )
-            if judge.failure is not None:
-                raise NotAsTheModel(str(judge.run()))
+            if monitor.failure is not None:
+                raise NotAsTheModel(str(monitor.trace()))
     finally:
-        code.teardown()
+        driver.teardown()
 
 
-def _do(code: DrivenCode, event: Event, judge: Judge) -> None:
-    """Take a step that is allowed."""
+def _run_allowed_step(driver: AdapterDriver, event: Event, monitor: RuntimeMonitor) -> None:
     assert event.action is not None
     try:
-        code.do(event.action, event.arguments)
-        seen = code.state()
+        driver.call_action(event.action, event.arguments)
+        observed = driver.state()
     except Exception as error:
-        before = "".join(f"\n{line}" for line in last_steps(judge))
-        error.add_note(f"The code fails in {event.action}{', after these steps:' if before else ''}{before}")
+        history = "".join(f"\n{line}" for line in recent_steps(monitor))
+        error.add_note(f"The code fails in {event.action}{', after these steps:' if history else ''}{history}")
         raise
-    judge.hear(Event(event.line, event.action, event.arguments, seen))
+    monitor.observe(Event(event.line, event.action, event.arguments, observed))
 
 
-def _try(code: DrivenCode, event: Event, judge: Judge) -> None:
-    """Try a step that is forbidden. The code may refuse it, or do nothing."""
+def _attempt_forbidden_step(driver: AdapterDriver, event: Event, monitor: RuntimeMonitor) -> None:
+    """Attempt a step that the model forbids. The code passes if it raises an exception or keeps its state."""
     assert event.action is not None
-    before = copy.deepcopy(code.state())
+    before = copy.deepcopy(driver.state())
     try:
-        code.do(event.action, event.arguments)
-    except Exception:  # noqa: BLE001 - it may refuse in any way
+        driver.call_action(event.action, event.arguments)
+    except Exception:  # noqa: BLE001 - any exception counts as a refusal
         return
-    seen = code.state()
-    if seen != before:
-        judge.hear(Event(event.line, event.action, event.arguments, seen))
+    observed = driver.state()
+    if observed != before:
+        monitor.observe(Event(event.line, event.action, event.arguments, observed))

@@ -1,56 +1,55 @@
-"""The ids of a program. A model has a few nodes, and a program has orders and workers with ids of their own."""
+"""Binding of a program's own ids, such as order numbers, to the few nodes of its model."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from quorate.data.errors import ParameterError, listed
-from quorate.language.parsing.values import node_meant
+from quorate.data.errors import ParameterError, join_names
+from quorate.language.parsing.values import resolve_node_name
 from quorate.language.types import NodeType
 
 
-class HasIdsError(Exception):
-    """The program names something by an id that is no name of the model."""
+class UnboundIdError(Exception):
+    """An event refers to a node by a program id instead of by its name in the model."""
 
 
-def is_id(kind: NodeType, given: Any) -> bool:
-    """True for what may be an id. A name such as `w9` is a slip where there are two workers."""
-    if not isinstance(given, str | int) or isinstance(given, bool):
+def is_program_id(kind: NodeType, value: Any) -> bool:
+    """Return True if `value` can be a program id. A node-like name such as `w9` counts as a typo, not as an id."""
+    if not isinstance(value, str | int) or isinstance(value, bool):
         return False
-    text = str(given)
+    text = str(value)
     return not (text.startswith(kind.prefix) and text.removeprefix(kind.prefix).isdecimal())
 
 
-def refuse_ids(kind: NodeType, given: Any) -> str | None:
-    """The node that is meant by its name. Raises HasIdsError for an id."""
-    found = node_meant(kind, given)
-    if found is None and kind.symmetric and is_id(kind, given):
-        raise HasIdsError
-    return found
+def parse_node_name(kind: NodeType, value: Any) -> str | None:
+    """Return the node that `value` names, or None. Raises UnboundIdError if `value` is a program id."""
+    name = resolve_node_name(kind, value)
+    if name is None and kind.symmetric and is_program_id(kind, value):
+        raise UnboundIdError
+    return name
 
 
-class Ids:
-    """Which node of the model stands for each id in a run. Nodes are alike, and given out in the order in which ids
-    appear."""
+class IdBindings:
+    """The model node bound to each program id in one run. Nodes are symmetric, so they are assigned in order."""
 
     def __init__(self) -> None:
         self.nodes: dict[NodeType, dict[str, str]] = {}
 
-    def node(self, kind: NodeType, given: Any) -> str | None:
-        """The node that an id stands for. Raises ParameterError if the model has too few."""
-        known, name = self.nodes.setdefault(kind, {}), node_meant(kind, given)
+    def bind(self, kind: NodeType, value: Any) -> str | None:
+        """Return the node for an id, binding a free one on first use. Raises ParameterError if none is free."""
+        table, name = self.nodes.setdefault(kind, {}), resolve_node_name(kind, value)
         if name is not None:
-            return known.setdefault(name, name)
-        if not is_id(kind, given):
+            return table.setdefault(name, name)
+        if not is_program_id(kind, value):
             return None
-        if str(given) not in known:
-            free = [name for name in map(kind.label, range(kind.n)) if name not in known.values()]
+        if str(value) not in table:
+            free = [name for name in map(kind.label, range(kind.n)) if name not in table.values()]
             if not free:
-                message = f"the model has {kind.n} of {kind.describe()}, and {given} is one more: {self}"
+                message = f"the model has {kind.n} of {kind.describe()}, and {value} is one more: {self}"
                 raise ParameterError(message, hint="let the test use fewer, or give the model more")
-            known[str(given)] = free[0]
-        return known[str(given)]
+            table[str(value)] = free[0]
+        return table[str(value)]
 
     def __str__(self) -> str:
-        pairs = [(name, one) for known in self.nodes.values() for one, name in known.items() if one != name]
-        return listed([f"{name} is {one}" for name, one in pairs])
+        pairs = [(name, key) for table in self.nodes.values() for key, name in table.items() if key != name]
+        return join_names([f"{name} is {key}" for name, key in pairs])

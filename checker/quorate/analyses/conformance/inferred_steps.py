@@ -1,4 +1,4 @@
-"""What must have happened though nobody reported it."""
+"""Unreported steps that were inferred to explain a log."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from quorate.language.state import Transition
 
 @dataclass(frozen=True)
 class UnreportedStep:
-    """A step that nobody reported, taken between two lines of a log; `after` is 0 before the first one."""
+    """An inferred step, `after` one log line and `before` the next. `after` is 0 before the first line."""
 
     step: Transition
     after: int
@@ -17,10 +17,10 @@ class UnreportedStep:
 
 
 @dataclass(frozen=True)
-class Story:
-    """The fewest `steps` that have to be added to so many `events` of a log, to make them possible. `ends` is the line
-    that no story explains; None if there is none."""
+class LogExplanation:
+    """The fewest unreported `steps` that make `event_count` events of a log conform to the model. `unexplained_line` is
+    the first line that no inferred steps can explain, or None."""
 
     steps: tuple[UnreportedStep, ...]
-    events: int
-    ends: int | None = None
+    event_count: int
+    unexplained_line: int | None = None

@@ -1,4 +1,4 @@
-"""Programs beside their models as the first release had them: `stateful(LockServer(clients=2), LockAdapter)`."""
+"""Support for the first release's calling convention: `stateful(LockServer(clients=2), LockAdapter)`."""
 
 from __future__ import annotations
 
@@ -8,14 +8,12 @@ from quorate.analyses.conformance.adapter import Adapter
 from quorate.language.model import Model
 
 
-def adapter_of(model: Model | type[Model], program: type) -> type[Adapter]:
-    """The adapter that a class is which has a method for each action, and `state`, but is none yet.
-
-    The methods are given values in data form (see `quorate.data.trace`).
-    """
-    own = {"model": model, "hidden": (), "logger": None, "_given": staticmethod(_as_it_is)}
-    return type(program.__name__, (program, Adapter), own)
+def legacy_adapter(model: Model | type[Model], program: type) -> type[Adapter]:
+    """Build an Adapter subclass from an ordinary class that has `state` and a method for each action. The methods
+    receive their arguments in data form (see `quorate.data.trace`)."""
+    namespace = {"model": model, "hidden": (), "logger": None, "_given": staticmethod(_identity)}
+    return type(program.__name__, (program, Adapter), namespace)
 
 
-def _as_it_is(data: Any) -> Any:
+def _identity(data: Any) -> Any:
     return data

@@ -1,4 +1,4 @@
-"""The steps of a model that are like what is known of them: taken by Python at first, by machine code once it pays."""
+"""Engines that enumerate the model steps matching an event: in Python at first, compiled once that pays off."""
 
 from __future__ import annotations
 
@@ -8,203 +8,202 @@ from collections.abc import Hashable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.observation_masks import Bits, SeenParts, UnlikeAll
-from quorate.codegen.packing.codec import decode_part
+from quorate.analyses.conformance.observation_masks import FieldMaskReader, KnownBits, NoMatchingValue
+from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import StateLayout
 from quorate.data.errors import InternalError
-from quorate.execution.state_estimation import StepPattern, steps_like
+from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.host.cache import default_cache_dir
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import Type
 
 if TYPE_CHECKING:
-    from quorate.analyses.conformance.matching_steps_codegen import Step
+    from quorate.analyses.conformance.matching_steps_codegen import PackedStep
 
-Arguments: TypeAlias = Hashable
-"""The arguments of a step, in a form of the engine's own."""
-Taken: TypeAlias = Sequence[tuple[Arguments, Hashable]]
-"""Steps: their arguments, and the states that they lead to."""
+PackedArgs: TypeAlias = Hashable
+"""The arguments of a step in an engine-specific encoding."""
+Matches: TypeAlias = Sequence[tuple[PackedArgs, Hashable]]
+"""Pairs of packed arguments and packed successor state."""
 
-LONG = 0.2
-"""The seconds of processor time that Python has before machine code is made. That takes about as long."""
-TIMED = 16
-"""Of so many steps one is timed."""
-MOST_KEPT = 100_000
-"""The answers that are kept in mind."""
-MOST_READ = 10_000
-"""The events of which it is kept what they say."""
+WARMUP_SECONDS = 0.2
+"""The CPU time that the Python engine may use before the model is compiled, which takes about as long."""
+TIMING_INTERVAL = 16
+"""Only one step in this many is timed."""
+MAX_CACHED_RESULTS = 100_000
+MAX_CACHED_EVENTS = 10_000
 
 
 class StepEngine(Protocol):
-    """Takes the steps of a model. Its states are in a form of its own, and equal if they are the same."""
+    """An enumerator of the model steps that match an event. Equal states have equal packed forms."""
 
-    def packed(self, state: State) -> Hashable:
-        """A state in the engine's form."""
+    def pack(self, state: State) -> Hashable:
+        """Encode a state in the engine's own form."""
 
-    def state(self, packed: Any) -> State:
-        """The state that it stands for."""
+    def unpack(self, packed: Any) -> State:
+        """Decode a state that `pack` or `steps` returned."""
 
-    def steps(self, state: Any, event: Event) -> Taken:
-        """The steps with the action of an event, and like it."""
+    def steps(self, state: Any, event: Event) -> Matches:
+        """Return the steps from a packed state that match the event's action, arguments and observed state."""
 
-    def is_seen(self, state: Any, event: Event) -> bool:
-        """True if a state is as an event says."""
+    def matches_state(self, state: Any, event: Event) -> bool:
+        """Return True if a packed state agrees with the state that the event observed."""
 
-    def is_like(self, arguments: Any, event: Event) -> bool:
-        """True if arguments of the action of an event are as it says."""
+    def matches_args(self, arguments: Any, event: Event) -> bool:
+        """Return True if packed arguments of the event's action agree with the arguments that it observed."""
 
-    def values(self, arguments: Any) -> dict[str, Any]:
-        """Arguments by their names."""
+    def unpack_args(self, arguments: Any) -> dict[str, Any]:
+        """Decode packed arguments into a dict by parameter name."""
 
 
-class NativeSteps:
-    """The steps as Python takes them: the reference, and there at once. A state is its number in `states`."""
+class PythonEngine:
+    """The reference engine, which runs the model in Python with no startup cost. States are indexes into `states`."""
 
     def __init__(self, model: Model) -> None:
         self.model, self.seconds = model, 0.0
         self.states: list[State] = []
-        self._numbers: dict[State, int] = {}
-        self._known: dict[tuple[int, bytes | str], Taken] = {}
-        self._like: dict[tuple[Arguments, bytes | str], bool] = {}
+        self._indexes: dict[State, int] = {}
+        self._step_cache: dict[tuple[int, bytes | str], Matches] = {}
+        self._match_cache: dict[tuple[PackedArgs, bytes | str], bool] = {}
 
-    def packed(self, state: State) -> int:
-        if state not in self._numbers:
-            self._numbers[state] = len(self.states)
+    def pack(self, state: State) -> int:
+        if state not in self._indexes:
+            self._indexes[state] = len(self.states)
             self.states.append(state)
-        return self._numbers[state]
+        return self._indexes[state]
 
-    def state(self, packed: int) -> State:
+    def unpack(self, packed: int) -> State:
         return self.states[packed]
 
-    def steps(self, state: int, event: Event) -> Taken:
-        key = state, event.asked
-        if key not in self._known:
-            if len(self._known) >= MOST_KEPT:
-                self._known.clear()
-            # the clock may cost more than the step
-            is_timed = len(self._known) % TIMED == 0
-            began = time.process_time() if is_timed else 0.0
-            like = StepPattern(event.action, event.is_like, lambda after: not event.unlike(after))
-            found = steps_like(self.model, self.states[state], like)
-            self._known[key] = [
-                (tuple(step.arguments.items()), self.packed(step.state)) for step in found if step.state is not None
+    def steps(self, state: int, event: Event) -> Matches:
+        key = state, event.key
+        if key not in self._step_cache:
+            if len(self._step_cache) >= MAX_CACHED_RESULTS:
+                self._step_cache.clear()
+            # Reading the clock can cost more than the step, so only a sample is timed.
+            is_timed = len(self._step_cache) % TIMING_INTERVAL == 0
+            started = time.process_time() if is_timed else 0.0
+            pattern = StepPattern(event.action, event.matches_args, lambda after: not event.mismatches(after))
+            steps = matching_steps(self.model, self.states[state], pattern)
+            self._step_cache[key] = [
+                (tuple(step.arguments.items()), self.pack(step.state)) for step in steps if step.state is not None
             ]
             if is_timed:
-                self.seconds += TIMED * (time.process_time() - began)
-        return self._known[key]
+                self.seconds += TIMING_INTERVAL * (time.process_time() - started)
+        return self._step_cache[key]
 
-    def is_seen(self, state: int, event: Event) -> bool:
-        return not event.unlike(self.states[state])
+    def matches_state(self, state: int, event: Event) -> bool:
+        return not event.mismatches(self.states[state])
 
-    def is_like(self, arguments: Any, event: Event) -> bool:
-        key = arguments, event.asked
-        if key not in self._like:
-            self._like[key] = event.is_like(dict(arguments))
-        return self._like[key]
+    def matches_args(self, arguments: Any, event: Event) -> bool:
+        key = arguments, event.key
+        if key not in self._match_cache:
+            self._match_cache[key] = event.matches_args(dict(arguments))
+        return self._match_cache[key]
 
-    def values(self, arguments: Any) -> dict[str, Any]:
+    def unpack_args(self, arguments: Any) -> dict[str, Any]:
         return dict(arguments)
 
 
-class PackedSteps:
-    """The steps as machine code takes them. States and arguments are the bytes of their packed form."""
+class CompiledEngine:
+    """The engine that runs the model as machine code. States and arguments are bit-packed bytes."""
 
     def __init__(self, model: Model) -> None:
-        """Raises LoadError for a model that does not compile."""
-        # what compiles is loaded when there is something to compile
-        from quorate.analyses.conformance.matching_steps_codegen import FollowCode
+        """Compile the model. Raises LoadError if it does not compile."""
+        # Import the compiler lazily, because most runs never need it.
+        from quorate.analyses.conformance.matching_steps_codegen import MatchingStepKernel
         from quorate.compiler.compile import compile_model
 
         system = compile_model(model, ())
-        self.model, self.code = model, FollowCode(system, default_cache_dir())
-        self._variables = _seen_parts(self.code.layout, system.variables)
-        self._arguments: dict[str | None, list[tuple[int, SeenParts]]] = {}
-        for number, action in enumerate(system.actions):
-            parts = _seen_parts(self.code.arguments[number], self.code.argument_types[number])
-            self._arguments.setdefault(action.name, []).append((number, parts))
-        self._read: dict[bytes | str, Reading] = {}
-        self.values = functools.lru_cache(MOST_KEPT)(self._values)
+        self.model, self.kernel = model, MatchingStepKernel(system, default_cache_dir())
+        self._state_reader = _make_mask_reader(self.kernel.layout, system.variables)
+        self._arguments: dict[str | None, list[tuple[int, FieldMaskReader]]] = {}
+        for index, action in enumerate(system.actions):
+            reader = _make_mask_reader(self.kernel.arguments[index], self.kernel.argument_types[index])
+            self._arguments.setdefault(action.name, []).append((index, reader))
+        self._event_cache: dict[bytes | str, EventMasks] = {}
+        self.unpack_args = functools.lru_cache(MAX_CACHED_RESULTS)(self._values)
 
-    def packed(self, state: State) -> bytes:
-        return b"".join(word.to_bytes(8, "little") for word in self.code.codec.encode(state))
+    def pack(self, state: State) -> bytes:
+        return b"".join(word.to_bytes(8, "little") for word in self.kernel.codec.encode(state))
 
-    def state(self, packed: bytes) -> State:
-        numbers = [int.from_bytes(packed[at : at + 8], "little") for at in range(0, len(packed), 8)]
-        return self.code.codec.decode(numbers, self.model.variables)
+    def unpack(self, packed: bytes) -> State:
+        words = [int.from_bytes(packed[offset : offset + 8], "little") for offset in range(0, len(packed), 8)]
+        return self.kernel.codec.decode(words, self.model.variables)
 
-    def steps(self, state: bytes, event: Event) -> Taken:
-        reading = self._read.get(event.asked) or self._reading(event)
-        found: list[Step] = []
-        for number, arguments in reading.steps:
-            found += self.code.steps(number, state, reading.seen, arguments)
-        if reading.is_all:
-            return found
-        return [step for step in found if self.is_like(step[0], event) and not event.unlike(self.state(step[1]))]
+    def steps(self, state: bytes, event: Event) -> Matches:
+        masks = self._event_cache.get(event.key) or self._encode_event(event)
+        steps: list[PackedStep] = []
+        for index, arguments in masks.actions:
+            steps += self.kernel.steps(index, state, masks.state_bytes, arguments)
+        if masks.is_exact:
+            return steps
+        return [
+            step for step in steps if self.matches_args(step[0], event) and not event.mismatches(self.unpack(step[1]))
+        ]
 
-    def is_seen(self, state: bytes, event: Event) -> bool:
-        reading = self._read.get(event.asked) or self._reading(event)
-        if int.from_bytes(state, "little") & reading.after.mask != reading.after.value:
+    def matches_state(self, state: bytes, event: Event) -> bool:
+        masks = self._event_cache.get(event.key) or self._encode_event(event)
+        if int.from_bytes(state, "little") & masks.state_bits.mask != masks.state_bits.value:
             return False
-        return reading.is_all or not event.unlike(self.state(state))
+        return masks.is_exact or not event.mismatches(self.unpack(state))
 
-    def _reading(self, event: Event) -> Reading:
-        """Read what an event says, and keep it."""
-        if len(self._read) >= MOST_READ:
-            self._read.clear()
-        after, seen = NOTHING_SEEN, b""
+    def _encode_event(self, event: Event) -> EventMasks:
+        if len(self._event_cache) >= MAX_CACHED_EVENTS:
+            self._event_cache.clear()
+        state_bits, state_bytes = MATCH_ANY_STATE, b""
         if event.state:
             try:
-                after = self._variables.known(event.state)
-            except UnlikeAll:
-                after = NO_STATE
-            seen = _bytes(after, self.code.layout.words)
-        is_all, steps = after.is_all, []
-        for number, parts in self._arguments.get(event.action, ()):
+                state_bits = self._state_reader.known_bits(event.state)
+            except NoMatchingValue:
+                state_bits = MATCH_NO_STATE
+            state_bytes = _mask_to_bytes(state_bits, self.kernel.layout.words)
+        is_exact, actions = state_bits.is_exact, []
+        for index, reader in self._arguments.get(event.action, ()):
             try:
-                arguments = parts.known(event.arguments)
-            except UnlikeAll:
+                arguments = reader.known_bits(event.arguments)
+            except NoMatchingValue:
                 continue
-            steps.append((number, _bytes(arguments, self.code.arguments[number].words)))
-            is_all = is_all and arguments.is_all
-        found = self._read[event.asked] = Reading(after, seen, steps, is_all)
-        return found
+            actions.append((index, _mask_to_bytes(arguments, self.kernel.arguments[index].words)))
+            is_exact = is_exact and arguments.is_exact
+        masks = self._event_cache[event.key] = EventMasks(state_bits, state_bytes, actions, is_exact)
+        return masks
 
-    def is_like(self, arguments: bytes, event: Event) -> bool:
-        return event.is_like(self.values(arguments))
+    def matches_args(self, arguments: bytes, event: Event) -> bool:
+        return event.matches_args(self.unpack_args(arguments))
 
     def _values(self, arguments: bytes) -> dict[str, Any]:
-        number, packed = int.from_bytes(arguments[:8], "little"), int.from_bytes(arguments[8:], "little")
-        firsts = self.code.arguments[number].firsts
-        return {name: decode_part(kind, packed, firsts[name]) for name, kind in self.code.argument_types[number]}
+        index, packed = int.from_bytes(arguments[:8], "little"), int.from_bytes(arguments[8:], "little")
+        offsets = self.kernel.arguments[index].offsets
+        return {name: decode_at(kind, packed, offsets[name]) for name, kind in self.kernel.argument_types[index]}
 
 
-NOTHING_SEEN = Bits(0, 0)
-NO_STATE = Bits(0, 1)
-"""No bit is seen, and one is 1."""
+MATCH_ANY_STATE = KnownBits(0, 0)
+MATCH_NO_STATE = KnownBits(0, 1)
+"""An unsatisfiable pattern: the mask is empty, but the expected value is 1."""
 
 
-class Reading(NamedTuple):
-    """An event in bits: those that are known of the state behind it, also as machine code takes them (`seen`), and of
-    the arguments of each action that it may mean, by its number. `is_all` says that bits can say it all."""
+class EventMasks(NamedTuple):
+    """An event as bit masks: `state_bits` for the successor (`state_bytes` in the kernel's format), and an argument
+    mask for each candidate in `actions`, by index. `is_exact` means that the masks capture the whole event."""
 
-    after: Bits
-    seen: bytes
-    steps: list[tuple[int, bytes]]
-    is_all: bool
-
-
-def _bytes(known: Bits, size: int) -> bytes:
-    return known.mask.to_bytes(8 * size, "little") + known.value.to_bytes(8 * size, "little")
+    state_bits: KnownBits
+    state_bytes: bytes
+    actions: list[tuple[int, bytes]]
+    is_exact: bool
 
 
-def _seen_parts(layout: StateLayout, variables: Iterable[tuple[str, Type]]) -> SeenParts:
-    return SeenParts({name: (layout.firsts[name], kind) for name, kind in variables})
+def _mask_to_bytes(bits: KnownBits, words: int) -> bytes:
+    return bits.mask.to_bytes(8 * words, "little") + bits.value.to_bytes(8 * words, "little")
 
 
-def native(model: Model, before: State, action: str, arguments: dict[str, Any], after: State) -> Transition:
-    """The step that machine code has taken, as Python takes it. Raises InternalError if it does not."""
-    same = StepPattern(action, lambda chosen: dict(chosen) == arguments, lambda state: state == after)
-    for step in steps_like(model, before, same):
+def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]) -> FieldMaskReader:
+    return FieldMaskReader({name: (layout.offsets[name], kind) for name, kind in variables})
+
+
+def replay_step(model: Model, before: State, action: str, arguments: dict[str, Any], after: State) -> Transition:
+    """Replay an engine's step in Python and return the transition. Raises InternalError if Python disagrees."""
+    pattern = StepPattern(action, lambda chosen: dict(chosen) == arguments, lambda state: state == after)
+    for step in matching_steps(model, before, pattern):
         return step
     raise InternalError(f"Python does not take the step {action}({arguments}) that machine code takes")

@@ -1,8 +1,8 @@
-"""The steps that real code may have taken: from one state, by one action, and like what is known of them.
+"""Code generation for the kernel that finds the steps of one action from one state that match an observation.
 
-`follow_K(job)` goes through the choices of action K like the search's `expand_K`. What is known are bits of the packed
-arguments and of the new state: a mask, and what they are. For each step the buffer gets the number of the action, the
-arguments and the new state. A step that fails, or that a bound does not allow, is none.
+`follow_K(job)` enumerates the argument choices of action K, like the search's `expand_K`. The observation is a mask and
+the expected bits, for both the packed arguments and the successor. Each matching step appends the action index, the
+arguments and the successor to the buffer. Steps that fail or that a bound prunes are omitted.
 """
 
 from __future__ import annotations
@@ -15,145 +15,144 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeAlias
 
-from quorate.codegen.coverage import Plan
-from quorate.codegen.entry_points import ActionBody
-from quorate.codegen.fan_out import fan_out
-from quorate.codegen.kernel import ADDRESS, MOST_CHOICES, emitter_digest
+from quorate.codegen.coverage import CoveragePlan
+from quorate.codegen.entry_points import ActionEmitter
+from quorate.codegen.fan_out import max_fan_out
+from quorate.codegen.kernel import ADDRESS, MAX_FAN_OUT, codegen_digest
 from quorate.codegen.kernel_abi import Job
-from quorate.codegen.llvm.jit import Compiled, compile_module
-from quorate.codegen.llvm.lookup_tables import emit_prepare
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
+from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import POINTER, Module, Value, i64
-from quorate.codegen.packing.access import PackedPlace, place_of
+from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 from quorate.data.errors import LoadError
 from quorate.language.types import Type
 
-LONG = 50_000
-"""The steps after which optimised code is worth its compilation."""
+OPTIMIZE_AFTER_CALLS = 50_000
+"""The number of kernel calls after which an optimized build repays its compile time."""
 
-Step: TypeAlias = tuple[bytes, bytes]
-"""The number of an action, a word, with the arguments; and the new state. Both are packed."""
+PackedStep: TypeAlias = tuple[bytes, bytes]
+"""A pair of the action index (one word) followed by the packed arguments, and the packed successor."""
 
 
-class FollowBody(ActionBody):
-    """Emits `follow_K(job)`."""
+class MatchingStepEmitter(ActionEmitter):
+    """The emitter of `follow_K(job)` for one action."""
 
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
-        super().__init__(module, system, layout, number, Plan(0, ()), name="follow")
-        self.lying = state_layout(argument_types(self.action))
-        self.arguments = self.b.stack_array("i64", 1 + self.lying.words)
+        super().__init__(module, system, layout, number, CoveragePlan(0, ()), name="follow")
+        self.arg_layout = state_layout(argument_types(self.action))
+        self.arguments = self.b.stack_array("i64", 1 + self.arg_layout.words)
 
     def emit_function(self) -> None:
-        # one state each time
-        self.put(Job.FIRST, i64(0))
-        self.put(Job.FILLED, i64(0))
+        # Each call expands a single state into an empty buffer.
+        self.store_job(Job.FIRST, i64(0))
+        self.store_job(Job.FILLED, i64(0))
         super().emit_function()
 
-    def step(self, queue: PackedPlace | None) -> None:
-        # before the body, which may assign to its arguments
-        self.b.store_at(self.arguments, 0, i64(self.number))
-        packed = self.b.at(self.arguments, 1)
-        for word in range(self.lying.words):
+    def emit_step(self, queue: PackedRef | None) -> None:
+        # Pack the arguments first, because the action body may assign to them.
+        self.b.store_at(self.arguments, 0, i64(self.action_index))
+        packed = self.b.gep(self.arguments, 1)
+        for word in range(self.arg_layout.words):
             self.b.store_at(packed, word, i64(0))
         for choice, (name, kind) in zip(self.action.choices, argument_types(self.action), strict=True):
-            self.store(place_of(self.b, self.lying, name, kind, packed), self.emit(ir.Local(kind, choice.slot)))
-        self.compare(Job.KNOWN_ARGUMENTS, packed, self.lying.words)
-        super().step(queue)
+            self.store(
+                state_var_ref(self.b, self.arg_layout, name, kind, packed), self.emit(ir.Local(kind, choice.slot))
+            )
+        self.emit_mask_check(Job.OBSERVED_ARGUMENTS, packed, self.arg_layout.words)
+        super().emit_step(queue)
 
-    def compare(self, cell: Job, value: Value, size: int) -> None:
-        """Leave this choice if a value of so many words is not like what is known of it."""
+    def emit_mask_check(self, cell: Job, value: Value, words: int) -> None:
+        """Emit code that skips the current choice unless `value` matches the mask and bits that `cell` points to."""
         b = self.b
-        known = b.load_at(self.job, int(cell), POINTER)
-        with b.for_range(0, size) as word:
-            seen = b.and_(b.load_at(value, word), b.load_at(known, word))
-            b.if_leave(b.icmp_unsigned("!=", seen, b.load_at(known, b.add(word, i64(size)))), self.disabled)
+        pattern = b.load_at(self.job, int(cell), POINTER)
+        with b.for_range(0, words) as word:
+            masked = b.and_(b.load_at(value, word), b.load_at(pattern, word))
+            b.branch_if(b.icmp_unsigned("!=", masked, b.load_at(pattern, b.add(word, i64(words)))), self.disabled)
 
-    def hand_over(self) -> None:
-        b, size = self.b, 1 + self.lying.words
-        if self.ranks is not None:
-            b.call(self.ranks, [self.new])
-        self.compare(Job.KNOWN_STATE, self.new, self.layout.words)
-        target = b.at(self.buffer, b.mul(self.filled.get(), i64(size + self.layout.words)))
+    def output_successor(self) -> None:
+        b, size = self.b, 1 + self.arg_layout.words
+        if self.rank_function is not None:
+            b.call(self.rank_function, [self.new])
+        self.emit_mask_check(Job.OBSERVED_STATE, self.new, self.layout.words)
+        target = b.gep(self.buffer, b.mul(self.filled.get(), i64(size + self.layout.words)))
         for word in range(size):
             b.store_at(target, word, b.load_at(self.arguments, word))
         for word in range(self.layout.words):
             b.store_at(target, size + word, b.load_at(self.new, word))
         self.filled.add(i64(1))
 
-    def cut(self, site: int) -> None:
-        """No step, and nobody counts it."""
+    def record_pruned(self, site: int) -> None:
+        """Emit nothing: a pruned step is neither recorded nor counted."""
 
-    def fault(self, site: int) -> None:
+    def emit_fault(self, site: int) -> None:
         self.b.branch(self.disabled)
 
 
 def argument_types(action: ir.ActionIR) -> tuple[tuple[str, Type], ...]:
-    """The arguments of an action by name. They are packed like the variables of a state."""
+    """Return the name and type of each argument of an action, for packing them like state variables."""
     return tuple((choice.name, choice.domain.type) for choice in action.choices)
 
 
-class FollowCode:
-    """The machine code that takes the steps of a model one by one."""
+class MatchingStepKernel:
+    """The compiled `follow_K` functions of a model, and their buffers."""
 
     def __init__(self, system: ir.System, cache_dir: Path | None) -> None:
-        """Compile it, or load it from the cache. Raises LoadError for a model that is too large for that."""
+        """Compile the kernel or load it from the cache. Raises LoadError if an action has too many choices."""
         self._job = (ctypes.c_uint64 * Job.CELLS)()
-        self._at_job = ctypes.addressof(self._job)
-        followed = replace(system, properties=(), constraints=(), temporal=())
+        self._job_address = ctypes.addressof(self._job)
+        stripped = replace(system, properties=(), constraints=(), temporal=())
         self.actions, self.layout = system.actions, state_layout(system.variables)
         self.codec = StateCodec(system.variables, self.layout)
-        room = max(map(fan_out, self.actions), default=1)
-        if room > MOST_CHOICES:
-            raise LoadError(f"an action has {room:,} choices of its arguments")
+        capacity = max(map(max_fan_out, self.actions), default=1)
+        if capacity > MAX_FAN_OUT:
+            raise LoadError(f"an action has {capacity:,} choices of its arguments")
 
-        def emit() -> Module:
+        def emit_module() -> Module:
             module = Module()
-            for number in range(len(followed.actions)):
-                FollowBody(module, followed, self.layout, number).emit_function()
-            emit_prepare(module)
+            for index in range(len(stripped.actions)):
+                MatchingStepEmitter(module, stripped, self.layout, index).emit_function()
+            emit_module_init(module)
             return module
 
-        key = hashlib.sha256(f"follow\n{emitter_digest('analyses/conformance')}\n{followed!r}".encode()).hexdigest()
-        self._compiled = functools.partial(compile_module, emit, key, cache_dir)
-        self._use(self._compiled(quick=True))
+        key = hashlib.sha256(f"follow\n{codegen_digest('analyses/conformance')}\n{stripped!r}".encode()).hexdigest()
+        self._compile = functools.partial(compile_module, emit_module, key, cache_dir)
+        self._bind_functions(self._compile(quick=True))
         self.argument_types = list(map(argument_types, self.actions))
         self.arguments = list(map(state_layout, self.argument_types))
-        size, most, job = 8 * self.layout.words, 8 * max((one.words for one in self.arguments), default=0), self._job
+        size, widest, job = 8 * self.layout.words, 8 * max((a.words for a in self.arguments), default=0), self._job
 
-        def memory(size: int) -> tuple[int, memoryview]:
+        def allocate(size: int) -> tuple[int, memoryview]:
             array = (ctypes.c_uint64 * (size // 8))()
             return ctypes.addressof(array), memoryview(array).cast("B")
 
-        job[Job.END], job[Job.ROOM] = 1, room
-        job[Job.LIVE], self._live = memory(8)
-        job[Job.BUFFER], self._found = memory(room * (8 + most + size))
-        self._steps = [struct.Struct(f"{8 + 8 * one.words}s{size}s") for one in self.arguments]
-        # the state, and what is known of the next one and of the arguments, lie one behind the other
-        job[Job.STORE], self._given = memory(3 * size + 2 * most)
-        job[Job.KNOWN_STATE] = job[Job.STORE] + size
-        job[Job.KNOWN_ARGUMENTS] = job[Job.STORE] + 3 * size
-        self._give = struct.Struct(f"{size}s{2 * size}s{2 * most}s").pack_into
+        job[Job.END], job[Job.CAPACITY] = 1, capacity
+        job[Job.LIVE], self._live = allocate(8)
+        job[Job.BUFFER], self._output = allocate(capacity * (8 + widest + size))
+        self._step_structs = [struct.Struct(f"{8 + 8 * a.words}s{size}s") for a in self.arguments]
+        # The input buffer holds the state, the successor's mask and bits, and the arguments' mask and bits.
+        job[Job.STORE], self._input = allocate(3 * size + 2 * widest)
+        job[Job.OBSERVED_STATE] = job[Job.STORE] + size
+        job[Job.OBSERVED_ARGUMENTS] = job[Job.STORE] + 3 * size
+        self._pack_input = struct.Struct(f"{size}s{2 * size}s{2 * widest}s").pack_into
 
-    def _use(self, code: Compiled) -> None:
-        names = [f"follow_{number}" for number in range(len(self.actions))]
+    def _bind_functions(self, code: CompiledModule) -> None:
+        names = [f"follow_{index}" for index in range(len(self.actions))]
         self._functions = [code.function(name, ctypes.c_int64, [ADDRESS]) for name in names]
-        self._left = LONG if code.quick else -1
+        self._calls_until_optimize = OPTIMIZE_AFTER_CALLS if code.quick else -1
 
-    def steps(self, number: int, state: bytes, after: bytes, arguments: bytes) -> list[Step]:
-        """The steps of an action from a packed state.
-
-        What is known of the state `after` them is a mask, as long as a state, and what these bits are; then the same of
-        the `arguments`. No bytes at all say that nothing is known.
-        """
-        self._give(self._given, 0, state, after, arguments)
-        count = self._functions[number](self._at_job)
-        if self._left == 0:
-            self._use(self._compiled(quick=False))
-        self._left -= 1
-        step = self._steps[number]
+    def steps(self, action_index: int, state: bytes, state_mask: bytes, argument_mask: bytes) -> list[PackedStep]:
+        """Return the steps of an action from a packed state that match both masks. Each mask, for the successor or the
+        arguments, is followed by its expected bits. Empty bytes match anything."""
+        self._pack_input(self._input, 0, state, state_mask, argument_mask)
+        count = self._functions[action_index](self._job_address)
+        if self._calls_until_optimize == 0:
+            self._bind_functions(self._compile(quick=False))
+        self._calls_until_optimize -= 1
+        record = self._step_structs[action_index]
         if count == 1:
-            # most often
-            return [step.unpack_from(self._found)]
-        return list(step.iter_unpack(self._found[: count * step.size]))
+            # Fast path for the common case.
+            return [record.unpack_from(self._output)]
+        return list(record.iter_unpack(self._output[: count * record.size]))

@@ -1,7 +1,7 @@
-"""A model that follows what a program does: all states that it may be in, until the program does what none allows.
+"""The runtime monitor, which tracks every model state consistent with a program's events until none is left.
 
-With nothing but calls and returns this is a test for linearizability. Many runs of a program ask the same questions, so
-that the answers are kept: then a step costs one look-up.
+On a history of calls and returns, this is a linearizability check. Runs of a program repeat the same transitions, so
+transitions are memoized and a typical event costs one dictionary lookup.
 """
 
 from __future__ import annotations
@@ -13,278 +13,283 @@ from functools import cached_property
 from itertools import count
 
 from quorate.analyses.conformance.configurations import (
-    HiddenPaths,
-    Moment,
+    ConfigSet,
+    Configuration,
     Position,
-    Situation,
-    arrivals,
-    foremost,
-    moment_at,
+    SilentClosure,
+    as_config_set,
+    configs_after,
+    drop_subsumed,
 )
-from quorate.analyses.conformance.event import Diverges, Event, LogWords
-from quorate.analyses.conformance.id_binding import HasIdsError, Ids
-from quorate.analyses.conformance.matching_steps import LONG, NativeSteps, PackedSteps, StepEngine, Taken
-from quorate.analyses.conformance.witness_run import Retrace
+from quorate.analyses.conformance.event import ConformanceFailure, Event, EventInterpreter
+from quorate.analyses.conformance.id_binding import IdBindings, UnboundIdError
+from quorate.analyses.conformance.matching_steps import (
+    WARMUP_SECONDS,
+    CompiledEngine,
+    Matches,
+    PythonEngine,
+    StepEngine,
+)
+from quorate.analyses.conformance.witness_run import WitnessBuilder
 from quorate.data.errors import LoadError, NothingCheckedError
-from quorate.data.reasons.conformance import in_words
+from quorate.data.reasons.conformance import describe_rejection
 from quorate.data.trace import Fault, Trace
 from quorate.execution.participants import Participants
-from quorate.execution.state_estimation import Limit
+from quorate.execution.state_estimation import EstimateLimit
 from quorate.language.model import Model
-from quorate.language.parsing.values import node_meant
+from quorate.language.parsing.values import resolve_node_name
 from quorate.language.state import State
 
-MOST_KEPT = 20_000
-"""The moments, and the answers, that are kept in mind."""
+MAX_CACHE_ENTRIES = 20_000
+"""The limit on interned configuration sets, and separately on memoized transitions."""
 NO_CALLS: Mapping[int, Event] = {}
-UNKNOWN = Moment((), {})
-"""In place of an answer that nobody has asked for yet."""
+CACHE_MISS = ConfigSet((), {})
+"""A sentinel for a transition that is not memoized yet, since None means forbidden."""
 
 
-class Rules:
-    """All that a model allows, for many runs: its steps, and the moments that events lead to. `hidden` actions may
-    happen at any time.
-
-    Raises ParameterError for a hidden action that the model does not have, NothingCheckedError for a model without an
-    initial state.
-    """
+class MonitorAutomaton:
+    """The lazily determinized automaton of a model, shared by the monitors of many runs. The `hidden` actions may
+    happen at any time. Raises ParameterError for an unknown one, and NothingCheckedError without an initial state."""
 
     def __init__(self, model: Model, hidden: Sequence[str] = (), start: Sequence[State] = ()) -> None:
-        """Runs begin in one of the states `start`, by default in an initial one."""
-        self.model, self.words = model, LogWords(model, hidden)
+        """Runs begin in any of the `start` states, which default to the model's initial states."""
+        self.model, self.interpreter = model, EventInterpreter(model, hidden)
         self.hidden = [Event(0, name) for name in hidden]
         self.initial = start or model.initial_states()
         if not self.initial:
             raise NothingCheckedError(f"{type(model).__name__} has no initial state")
-        self._native = NativeSteps(model)
-        self.engine: StepEngine = self._native
-        self._is_tried = False
-        self._moments: dict[Hashable, Moment] = {}
-        self.after: dict[Hashable, Position | None] = {}
-        self.taken: set[str | None] = set()
+        self._python_engine = PythonEngine(model)
+        self.engine: StepEngine = self._python_engine
+        self._compile_attempted = False
+        self._interned: dict[Hashable, ConfigSet] = {}
+        self.transitions: dict[Hashable, Position | None] = {}
+        self.taken_actions: set[str | None] = set()
         self.has_ids = False
-        """True once a program has named something by an id of its own."""
+        """True once any run has referred to a node by a program id."""
 
-    def beginning(self) -> Position:
-        """The position at which a run begins."""
-        if self.is_slow:
+    def initial_position(self) -> Position:
+        """Return the position at which a run begins, compiling the model first if that now pays off."""
+        if self.should_compile:
             self.compile()
-        return self.position([Situation(self.engine.packed(state)) for state in self.initial])
+        return self.intern([Configuration(self.engine.pack(state)) for state in self.initial])
 
     @property
-    def never(self) -> list[str]:
-        """The actions that no run has taken, as far as anybody reports them."""
+    def unused_actions(self) -> list[str]:
         hidden = [event.action for event in self.hidden]
-        return [name for name in self.words.actions if name not in self.taken and name not in hidden]
+        return [name for name in self.interpreter.actions if name not in self.taken_actions and name not in hidden]
 
     @property
-    def is_slow(self) -> bool:
-        """True if machine code would pay."""
-        return self._native.seconds > LONG and not self._is_tried
+    def should_compile(self) -> bool:
+        """True if the Python engine has used enough time to justify compiling, and that has not been attempted."""
+        return self._python_engine.seconds > WARMUP_SECONDS and not self._compile_attempted
 
-    def looks(self, event: Event, slot: int | None) -> bool:
-        """True if an event never changes the state: it is only seen, or the return of a call that only looks."""
-        return event.action is None or (slot is not None and event.action in self._only_looking)
+    def is_read_only(self, event: Event, slot: int | None) -> bool:
+        """Return True if the event only observes the state, or is the return of a call that never changes it."""
+        return event.action is None or (slot is not None and event.action in self._read_only_actions)
 
     @cached_property
-    def _only_looking(self) -> frozenset[str]:
-        """The actions that never change the state, as far as that is known."""
+    def _read_only_actions(self) -> frozenset[str]:
+        """The actions that static analysis shows never change the state; empty if the model does not compile."""
         from quorate.compiler.compile import compile_model
-        from quorate.compiler.ir_walk import written
+        from quorate.compiler.ir_walk import write_set
 
         with contextlib.suppress(LoadError):
             actions = compile_model(self.model, ()).actions
-            changing = {one.name for one in actions if one.receives is not None or written(one.body)}
-            return frozenset(one.name for one in actions if one.name not in changing)
+            writers = {action.name for action in actions if action.receives is not None or write_set(action.body)}
+            return frozenset(action.name for action in actions if action.name not in writers)
         return frozenset()
 
     def compile(self) -> None:
-        """Have machine code take the steps from now on, if the model compiles."""
-        if not self._is_tried:
-            self._is_tried = True
+        """Switch to the compiled engine, unless the model does not compile."""
+        if not self._compile_attempted:
+            self._compile_attempted = True
             with contextlib.suppress(LoadError):
-                self.engine = PackedSteps(self.model)
-                self.forget()
+                self.engine = CompiledEngine(self.model)
+                self.clear_caches()
 
-    def forget(self) -> None:
-        """Forget what was found out."""
-        self._moments.clear()
-        self.after.clear()
+    def clear_caches(self) -> None:
+        self._interned.clear()
+        self.transitions.clear()
 
-    def position(self, situations: Sequence[Situation], calls: Mapping[int, Event] = NO_CALLS) -> Position:
-        """The position with these situations and calls under way."""
-        if len(situations) == 1 and not calls:
-            return situations[0].state
-        key = frozenset(situations), tuple((slot, event.asked) for slot, event in calls.items())
-        found = self._moments.get(key)
-        if found is None:
-            if len(self._moments) >= MOST_KEPT:
-                self.forget()
-            found = self._moments[key] = Moment(tuple(situations), calls)
-        return found
+    def intern(self, configs: Sequence[Configuration], calls: Mapping[int, Event] = NO_CALLS) -> Position:
+        """Return the canonical position for these configurations and pending calls."""
+        if len(configs) == 1 and not calls:
+            return configs[0].state
+        key = frozenset(configs), tuple((slot, event.key) for slot, event in calls.items())
+        interned = self._interned.get(key)
+        if interned is None:
+            if len(self._interned) >= MAX_CACHE_ENTRIES:
+                self.clear_caches()
+            interned = self._interned[key] = ConfigSet(tuple(configs), calls)
+        return interned
 
 
-class Judge:
-    """Follows a program, until it takes a step that the model forbids: then there is a `failure`.
+class RuntimeMonitor:
+    """The monitor for one run of a program. It sets `failure` at the first step that the model forbids.
 
-    Raises ParameterError for an action or variable that the model does not have, UsageError when the model could be in
-    too many states, KeyboardInterrupt once `interrupted`.
+    Its methods raise ParameterError for an action or variable that the model lacks, UsageError if too many states are
+    possible, and KeyboardInterrupt once `interrupted` returns True.
     """
 
     def __init__(
-        self, rules: Rules, interrupted: Callable[[], bool] = lambda: False, *, kept: int | None = None
+        self, dfa: MonitorAutomaton, interrupted: Callable[[], bool] = lambda: False, *, max_history: int | None = None
     ) -> None:
-        """`kept` is how many of the last events are kept for `run`; None: all."""
-        self.rules = rules
-        self.limit = Limit("let it tell more of the state, or hide fewer actions", interrupted)
-        self.position = rules.beginning()
-        self.engine = rules.engine
-        self._past: deque[tuple[Position, Event, int | None]] = deque(maxlen=kept)
+        """`max_history` is the number of recent events retained for `trace`; None retains all of them."""
+        self.dfa = dfa
+        self.limit = EstimateLimit("let it tell more of the state, or hide fewer actions", interrupted)
+        self.position = dfa.initial_position()
+        self.engine = dfa.engine
+        self._history: deque[tuple[Position, Event, int | None]] = deque(maxlen=max_history)
         self._slots: dict[int, int] = {}
-        self.ids = Ids()
-        self.events = 0
-        self.failure: Diverges | None = None
+        self.ids = IdBindings()
+        self.event_count = 0
+        self.failure: ConformanceFailure | None = None
 
     def compile(self, positions: Sequence[Position]) -> list[Position]:
-        """Have machine code take the steps from now on: these positions as it has them. No call may be under way, and
-        the run up to here is lost."""
-        known = [[self.engine.state(one.state) for one in moment_at(position).situations] for position in positions]
-        self.rules.compile()
-        self.engine = self.rules.engine
-        self._past.clear()
-        return [self.rules.position([Situation(self.engine.packed(one)) for one in states]) for states in known]
+        """Switch to the compiled engine and re-encode `positions`. No call may be pending; the history is discarded."""
+        decoded = [[self.engine.unpack(c.state) for c in as_config_set(position).configs] for position in positions]
+        self.dfa.compile()
+        self.engine = self.dfa.engine
+        self._history.clear()
+        return [self.dfa.intern([Configuration(self.engine.pack(state)) for state in states]) for states in decoded]
 
     @property
-    def count(self) -> int:
-        """The states that the model may be in, as far as they had to be followed."""
-        return len(moment_at(self.position).situations)
+    def config_count(self) -> int:
+        """The number of configurations tracked, excluding those that only further silent steps would reach."""
+        return len(as_config_set(self.position).configs)
 
-    def possible(self, slot: int | None = None) -> list[State]:
-        """The states that the model may be in, unless the call in a slot has changed them."""
-        known = [one for one in self._whole().hops if all(number != slot for number, _ in one.changed)]
-        states = dict.fromkeys(situation.state for situation in known or self._whole().hops)
-        return [self.engine.state(state) for state in states]
+    def possible_states(self, slot: int | None = None) -> list[State]:
+        """Return the states that the model may be in, preferring those that the call in `slot` has not changed."""
+        configs = [c for c in self._full_closure().parents if all(other != slot for other, _ in c.linearized)]
+        states = dict.fromkeys(config.state for config in configs or self._full_closure().parents)
+        return [self.engine.unpack(state) for state in states]
 
-    def call(self, event: Event) -> None:
-        """A step begins that takes effect at one moment before it returns. `event.line` is its number from now on."""
-        under_way = moment_at(self.position).calls
-        self._slots[event.line] = slot = next(slot for slot in count() if slot not in under_way)
-        self.begin(event, slot)
+    def begin_call(self, event: Event) -> None:
+        """Begin a call that takes effect atomically before it returns. `event.line` becomes its id for `observe`."""
+        pending = as_config_set(self.position).calls
+        self._slots[event.line] = slot = next(slot for slot in count() if slot not in pending)
+        self.begin_in_slot(event, slot)
 
-    def begin(self, event: Event, slot: int) -> None:
-        """A step begins in a slot that is free."""
-        now = moment_at(self.position)
-        self.position = self.rules.position(now.situations, {**now.calls, slot: self._understood(event)})
+    def begin_in_slot(self, event: Event, slot: int) -> None:
+        current = as_config_set(self.position)
+        self.position = self.dfa.intern(current.configs, {**current.calls, slot: self._interpret(event)})
 
     def allows(self, event: Event) -> bool:
-        """True if the model has such a step now, whatever it leads to."""
-        return bool(arrivals(self._path(self.position), event, None, looks=False))
+        """Return True if the model has a step that matches the event, without advancing the monitor."""
+        return bool(configs_after(self._closure(self.position), event, None, read_only=False))
 
-    def hear(self, event: Event, call: int | None = None) -> None:
-        """A step has happened, or the `call` of that number has returned."""
-        self.end(event, None if call is None else self._slots[call])
-        if call is not None and self.failure is None:
-            del self._slots[call]
+    def observe(self, event: Event, call_id: int | None = None) -> None:
+        """Advance over a completed step, or over the return of the pending call `call_id`."""
+        self.advance(event, None if call_id is None else self._slots[call_id])
+        if call_id is not None and self.failure is None:
+            del self._slots[call_id]
 
-    def end(self, event: Event, slot: int | None) -> None:
-        """A step has happened, or that in a slot has ended."""
-        if self.rules.has_ids:
-            event = self._understood(event)
-        now, past = self.position, []
-        for part in self._parts(event) if event.state else (event,):
+    def advance(self, event: Event, slot: int | None) -> None:
+        """Advance over a completed step, or over the return of the call in `slot`. Set `failure` if it is forbidden."""
+        if self.dfa.has_ids:
+            event = self._interpret(event)
+        position, history = self.position, []
+        for part in self._split_event(event) if event.state else (event,):
             try:
-                after = self._after(now, part, slot)
-            except HasIdsError:
-                self._learn_ids()
-                self.end(event, slot)
+                after = self._next_position(position, part, slot)
+            except UnboundIdError:
+                self._enable_id_binding()
+                self.advance(event, slot)
                 return
             if after is None:
-                self.failure = self.rules.words.divergence(self.possible(slot), event, self.events)
+                self.failure = self.dfa.interpreter.diagnose(self.possible_states(slot), event, self.event_count)
                 return
-            past.append((now, part, slot))
-            now, slot = after, None
-        self._past += past
-        self.position = now
-        self.events += 1
-        self.rules.taken.add(event.action)
+            history.append((position, part, slot))
+            position, slot = after, None
+        self._history += history
+        self.position = position
+        self.event_count += 1
+        self.dfa.taken_actions.add(event.action)
 
-    def _understood(self, event: Event) -> Event:
-        """An event with the model's names in place of ids, if the program has any."""
-        if self.rules.has_ids:
-            return Event(event.line, event.action, *self.rules.words.meant(event, self.ids.node), event.text)
+    def _interpret(self, event: Event) -> Event:
+        """Convert an event to the model's values, replacing any program ids with node names."""
+        if self.dfa.has_ids:
+            return Event(event.line, event.action, *self.dfa.interpreter.convert(event, self.ids.bind), event.text)
         try:
-            return self.rules.words.understood(event)
-        except HasIdsError:
-            self._learn_ids()
-            return self._understood(event)
+            return self.dfa.interpreter.interpret(event)
+        except UnboundIdError:
+            self._enable_id_binding()
+            return self._interpret(event)
 
-    def _learn_ids(self) -> None:
-        """From now on events may have ids. What has been named up to here stands for itself."""
-        self.rules.has_ids, self.rules.words.node = True, node_meant
-        for _, event, _ in self._past:
-            self._understood(event)
+    def _enable_id_binding(self) -> None:
+        """Start binding program ids. Nodes that earlier events named directly stay bound to themselves."""
+        self.dfa.has_ids, self.dfa.interpreter.parse_node = True, resolve_node_name
+        for _, event, _ in self._history:
+            self._interpret(event)
 
-    def _parts(self, event: Event) -> tuple[Event, ...]:
-        """An event, or first its step and then what is seen of the state, if something may happen in between."""
-        if event.action is None or not (self.rules.hidden or moment_at(self.position).calls):
+    def _split_event(self, event: Event) -> tuple[Event, ...]:
+        """Split an event into its step and its state observation if silent steps may happen between them."""
+        if event.action is None or not (self.dfa.hidden or as_config_set(self.position).calls):
             return (event,)
         return Event(event.line, event.action, event.arguments), Event(event.line, None, {}, event.state)
 
-    def _after(self, position: Position, event: Event, slot: int | None) -> Position | None:
-        """The position behind an event; None if it is forbidden."""
-        key, known = (position, event.asked, slot), self.rules.after
-        after = known.get(key, UNKNOWN)
-        if after is UNKNOWN:
-            if len(known) >= MOST_KEPT:
-                self.rules.forget()
-            after = known[key] = self._found(position, event, slot)
+    def _next_position(self, position: Position, event: Event, slot: int | None) -> Position | None:
+        """Return the memoized position after an event, or None if the event is forbidden."""
+        key, cache = (position, event.key, slot), self.dfa.transitions
+        after = cache.get(key, CACHE_MISS)
+        if after is CACHE_MISS:
+            if len(cache) >= MAX_CACHE_ENTRIES:
+                self.dfa.clear_caches()
+            after = cache[key] = self._compute_next(position, event, slot)
         return after
 
-    def _found(self, position: Position, event: Event, slot: int | None) -> Position | None:
-        rules, engine = self.rules, self.engine
-        if event.action in rules.words.arguments and not rules.hidden:
-            # unless calls are under way, nothing else can have happened: most programs tell all that they do
-            steps = self._of_all(position, event) if isinstance(position, Moment) else engine.steps(position, event)
+    def _compute_next(self, position: Position, event: Event, slot: int | None) -> Position | None:
+        dfa, engine = self.dfa, self.engine
+        if event.action in dfa.interpreter.arguments and not dfa.hidden:
+            # Fast path: without hidden actions or pending calls, no silent step can precede the event.
+            steps = (
+                self._steps_from(position, event) if isinstance(position, ConfigSet) else engine.steps(position, event)
+            )
             if len(steps) == 1:
                 return steps[0][1]
             if steps:
-                return rules.position([Situation(state) for state in {after: None for _, after in steps}])
-        # most programs say it as the model does, and need no reading
-        event = rules.words.understood(event)
-        moment = moment_at(position)
-        found = foremost(arrivals(self._path(moment), event, slot, looks=rules.looks(event, slot)))
-        calls = {number: call for number, call in moment.calls.items() if number != slot}
-        return rules.position(found, calls) if found else None
+                return dfa.intern([Configuration(state) for state in {after: None for _, after in steps}])
+        # Convert values only on the slow path, because most programs already report them in the model's form.
+        event = dfa.interpreter.interpret(event)
+        current = as_config_set(position)
+        configs = drop_subsumed(
+            configs_after(self._closure(current), event, slot, read_only=dfa.is_read_only(event, slot))
+        )
+        calls = {other: call for other, call in current.calls.items() if other != slot}
+        return dfa.intern(configs, calls) if configs else None
 
-    def _of_all(self, moment: Moment, event: Event) -> Taken:
-        """The steps from all states of a moment, if no call is under way."""
-        situations = moment.situations if not moment.calls else ()
-        return [step for situation in situations for step in self.engine.steps(situation.state, event)]
+    def _steps_from(self, current: ConfigSet, event: Event) -> Matches:
+        """Return the matching steps from every configuration, or none if a call is pending."""
+        configs = current.configs if not current.calls else ()
+        return [step for config in configs for step in self.engine.steps(config.state, event)]
 
-    def _path(self, position: Position) -> HiddenPaths:
-        return HiddenPaths(self.engine, self.rules.hidden, moment_at(position), self.limit)
+    def _closure(self, position: Position) -> SilentClosure:
+        return SilentClosure(self.engine, self.dfa.hidden, as_config_set(position), self.limit)
 
-    def _whole(self) -> HiddenPaths:
-        """All situations that are possible now."""
-        path = self._path(self.position)
-        for situation in path:
-            path.go_on(situation)
-        return path
+    def _full_closure(self) -> SilentClosure:
+        closure = self._closure(self.position)
+        for config in closure:
+            closure.expand(config)
+        return closure
 
-    # -- the run
+    # -- trace reconstruction
 
-    def run(self, most: int | None = None) -> Trace:
-        """The steps of the program in the model's words, the last `most` of them; after a `failure` up to the one that
-        is forbidden."""
-        model, wanted = self.rules.model, self.failure.before if self.failure is not None else None
-        path = self._whole()
-        at = next(one for one in path.hops if wanted is None or self.engine.state(one.state) == wanted)
-        understood = self.rules.words.understood
-        past = ((position, understood(event), slot) for position, event, slot in reversed(self._past))
-        run = Retrace(model, self.engine, self._path, self.rules.looks).run(path, at, past, most)
+    def trace(self, max_steps: int | None = None) -> Trace:
+        """Reconstruct the run as a model trace, or about its last `max_steps`, ending with any forbidden step."""
+        model, target = self.dfa.model, self.failure.before if self.failure is not None else None
+        closure = self._full_closure()
+        end = next(c for c in closure.parents if target is None or self.engine.unpack(c.state) == target)
+        interpret = self.dfa.interpreter.interpret
+        history = ((position, interpret(event), slot) for position, event, slot in reversed(self._history))
+        run = WitnessBuilder(model, self.engine, self._closure, self.dfa.is_read_only).build(
+            closure, end, history, max_steps
+        )
         kind, fault = "run", None
         if self.failure is not None:
             event = self.failure.event
             action = event.action or "what is seen"
-            kind, fault = "fault", Fault("forbidden", in_words(self.failure.why), action, dict(event.arguments))
+            kind, fault = (
+                "fault",
+                Fault("forbidden", describe_rejection(self.failure.reason), action, dict(event.arguments)),
+            )
         return Participants(model).trace(kind, None, run, fault)

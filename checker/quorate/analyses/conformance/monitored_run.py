@@ -1,4 +1,4 @@
-"""Code that runs by itself, with its model as the judge, whatever loop it runs on."""
+"""Runtime attach_monitor of code that runs on its own, on any event loop or thread, and reports its steps."""
 
 from __future__ import annotations
 
@@ -9,145 +9,148 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any, NoReturn
 
-from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, name_of, refuse_other
+from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, action_name, require_adapter_class
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.format_steps import up_to_failure
-from quorate.analyses.conformance.logs.line import LogEvent, event_of, said_by
-from quorate.analyses.conformance.monitor import Judge, Rules
-from quorate.analyses.conformance.reported_steps import LISTENER, NOTHING, OF_THREADS
-from quorate.analyses.conformance.tracebacks import place_of_call
+from quorate.analyses.conformance.format_steps import format_failing_run
+from quorate.analyses.conformance.logs.line import LogEvent, make_event, parse_log_record
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.reported_steps import CONTEXT_LISTENER, GLOBAL_LISTENERS, NO_OBSERVED_STATE
+from quorate.analyses.conformance.tracebacks import caller_traceback
 from quorate.data.errors import NothingCheckedError, UsageError
-from quorate.language.model import instance
+from quorate.language.model import as_model_instance
 
-NO_STEP = "the code reported no step, so that nothing was judged"
-HINT = 'call quorate.step("...") where the code takes a step of the model'
+NO_STEP_MESSAGE = "the code reported no step, so that nothing was judged"
+NO_STEP_HINT = 'call quorate.step("...") where the code takes a step of the model'
 
 
 @contextmanager
-def judged(adapter: type[Adapter]) -> Iterator[JudgedRun]:
-    """Judge what the code in this block reports, in any test and on any event loop:
+def judged(adapter: type[Adapter]) -> Iterator[MonitoredRun]:
+    """Check the steps that code reports inside this block against the adapter's model, on any event loop:
 
         with judged(Jobs):
             asyncio.run(deploy())
 
-    Raises NotAsTheModel at the end of the block if the code took a step that the model forbids, and NothingCheckedError
-    if it reported none. `check()` of what the block is given raises it at once: a loop that explores schedules of its
-    own can call it after each callback.
+    At the end of the block, raises NotAsTheModel if the code took a step that the model forbids, and
+    NothingCheckedError if it reported no step. Call `check()` on the yielded object to raise a violation earlier, for
+    example after each callback of an event loop that explores its own schedules.
     """
-    refuse_other(adapter)
-    judge = Judge(Rules(instance(adapter.model), adapter.hidden))
-    with listening(adapter(), judge, threading.RLock()) as heard:
-        OF_THREADS.append(heard)
+    require_adapter_class(adapter)
+    monitor = RuntimeMonitor(MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden))
+    with attach_monitor(adapter(), monitor, threading.RLock()) as listener:
+        GLOBAL_LISTENERS.append(listener)
         try:
-            yield heard
+            yield listener
         finally:
-            OF_THREADS.remove(heard)
-        heard.check()
-    if not judge.events:
-        raise NothingCheckedError(NO_STEP, hint=HINT)
+            GLOBAL_LISTENERS.remove(listener)
+        listener.check()
+    if not monitor.event_count:
+        raise NothingCheckedError(NO_STEP_MESSAGE, hint=NO_STEP_HINT)
 
 
-class JudgedRun(logging.Handler):
-    """Hands what the code reports, and what it logs, to the judge."""
+class MonitoredRun(logging.Handler):
+    """A listener and logging handler that forwards reported steps and log records to the monitor."""
 
-    def __init__(self, adapter: Adapter, judge: Judge, turn: AbstractContextManager[Any] | None = None) -> None:
-        """`turn` lets one thread at a time report, if there are several."""
+    def __init__(
+        self, adapter: Adapter, monitor: RuntimeMonitor, lock: AbstractContextManager[Any] | None = None
+    ) -> None:
+        """`lock` serializes reports if several threads may send them."""
         super().__init__()
-        self._adapter, self._judge, self._turn, self._lines = adapter, judge, turn or nullcontext(), 0
+        self._adapter, self._monitor, self._lock, self._reports = adapter, monitor, lock or nullcontext(), 0
         self._error: Exception | None = None
         self.told: Callable[[str], None] | None = None
-        """Is called with the name of each action, where the code reports it."""
-        self._begun: dict[Hashable, LogEvent] = {}
+        """An optional callback that receives the name of each action when the code reports it."""
+        self._pending: dict[Hashable, LogEvent] = {}
 
     def check(self) -> None:
-        """Raise what is wrong with the reports up to now, with the steps that the code took. It is not raised where the
-        code reports, which might catch it."""
+        """Raise the first error in the reports so far; a violation lists the steps that the code took. Errors are
+        deferred to this method because the reporting code might catch them."""
         if isinstance(self._error, NotAsTheModel):
-            raise NotAsTheModel(up_to_failure(self._judge)) from None
+            raise NotAsTheModel(format_failing_run(self._monitor)) from None
         self.stop()
 
     def stop(self) -> None:
-        """The same without the steps, which take long to find."""
+        """Raise the first error like `check`, but skip the slow reconstruction of the steps."""
         if self._error is not None:
             raise self._error
 
     def emit(self, record: logging.LogRecord) -> None:
-        """The code has logged something."""
+        """Translate a log record with the adapter and pass the resulting event to the monitor."""
         if self._error is None:
-            with self._turn, self._kept():
-                event = event_of(self._lines + 1, self._adapter.observe(said_by(record)))
+            with self._lock, self._defer_errors():
+                event = make_event(self._reports + 1, self._adapter.observe(parse_log_record(record)))
                 if event is not None:
-                    self._log(event)
+                    self._handle_log_event(event)
 
-    def _log(self, event: LogEvent) -> None:
-        """Judge what a line of the log says. Its step may have begun in another one."""
+    def _handle_log_event(self, event: LogEvent) -> None:
+        """Pass a log event to the monitor, pairing the end of a step with the line that began it."""
         if event.begins is not None:
-            self._lines += 1
-            self._begun[event.begins] = event
-            self._judge.call(event)
+            self._reports += 1
+            self._pending[event.begins] = event
+            self._monitor.begin_call(event)
             return
-        first = self._begun.pop(event.ends, None)
-        if first is None:
-            self._judge_it(event)
+        opening = self._pending.pop(event.ends, None)
+        if opening is None:
+            self._check(event)
         else:
-            self._judge_it(first.ended_by(event), first.line)
+            self._check(opening.merge_with_end(event), opening.line)
 
-    def hear(self, report: Mapping[str, Any]) -> None:
-        """Something has happened."""
+    def observe(self, report: Mapping[str, Any]) -> None:
         if self._error is None:
-            with self._turn, self._kept():
-                action, state = name_of(report["action"]), report.get("state", NOTHING)
+            with self._lock, self._defer_errors():
+                action, state = action_name(report["action"]), report.get("state", NO_OBSERVED_STATE)
                 if not isinstance(state, Mapping):
-                    self._refuse(action, state)
-                self._judge_it(Event(self._lines + 1, action, report["arguments"], state), report.get("returns"))
+                    self._reject_positional_argument(action, state)
+                self._check(Event(self._reports + 1, action, report["arguments"], state), report.get("returns"))
 
-    def _refuse(self, action: str, given: Any) -> NoReturn:
-        """Refuse an argument without a name: in its place is what can be seen of the state."""
-        names = self._judge.rules.words.arguments.get(action) or ["name"]
-        raise UsageError(f"step({action!r}, {given!r}) does not name its argument", hint=f"write {names[0]}={given!r}")
+    def _reject_positional_argument(self, action: str, value: Any) -> NoReturn:
+        """Raise UsageError for an action argument that was passed to `step` in the position of the state."""
+        names = self._monitor.dfa.interpreter.arguments.get(action) or ["name"]
+        raise UsageError(f"step({action!r}, {value!r}) does not name its argument", hint=f"write {names[0]}={value!r}")
 
-    def call(self, action: str, arguments: Mapping[str, Any]) -> int:
-        """A step begins that takes effect at one moment before it returns."""
-        with self._turn:
-            self._lines += 1
-            number = self._lines
+    def begin_call(self, action: str, arguments: Mapping[str, Any]) -> int:
+        """Begin a call that takes effect atomically before it returns, and return its id."""
+        with self._lock:
+            self._reports += 1
+            call_id = self._reports
             if self._error is None:
-                with self._kept():
-                    self._judge.call(Event(number, name_of(action), arguments))
-            return number
+                with self._defer_errors():
+                    self._monitor.begin_call(Event(call_id, action_name(action), arguments))
+            return call_id
 
-    def _judge_it(self, event: Event, call: int | None = None) -> None:
-        self._lines += 1
+    def _check(self, event: Event, call_id: int | None = None) -> None:
+        self._reports += 1
         if self.told is not None and event.action is not None:
             self.told(event.action)
-        self._judge.hear(event, call)
-        if self._judge.failure is not None:
+        self._monitor.observe(event, call_id)
+        if self._monitor.failure is not None:
             raise NotAsTheModel
 
     @contextmanager
-    def _kept(self) -> Iterator[None]:
+    def _defer_errors(self) -> Iterator[None]:
         try:
             yield
-        except Exception as error:  # noqa: BLE001 - the test fails with it, not the code
-            # what matters is where the code says it, and not how it is read
-            error = error.with_traceback(place_of_call(sys._getframe()))
+        except Exception as error:  # noqa: BLE001 - it must fail the test, not the code under test
+            # Point the traceback at the line that reported the step instead of at the monitor.
+            error = error.with_traceback(caller_traceback(sys._getframe()))
             self._error = self._error or error
 
 
 @contextmanager
-def listening(adapter: Adapter, judge: Judge, turn: AbstractContextManager[Any] | None = None) -> Iterator[JudgedRun]:
-    """Have the judge hear what this thread does."""
-    heard = JudgedRun(adapter, judge, turn)
-    token = LISTENER.set(heard)
+def attach_monitor(
+    adapter: Adapter, monitor: RuntimeMonitor, lock: AbstractContextManager[Any] | None = None
+) -> Iterator[MonitoredRun]:
+    """Forward the steps reported in this context, and the records of the adapter's logger, to the monitor."""
+    listener = MonitoredRun(adapter, monitor, lock)
+    token = CONTEXT_LISTENER.set(listener)
     logger = logging.getLogger(adapter.logger) if adapter.logger is not None else None
-    level = logger.level if logger is not None else 0
+    old_level = logger.level if logger is not None else 0
     if logger is not None:
-        logger.addHandler(heard)
+        logger.addHandler(listener)
         logger.setLevel(logging.DEBUG)
     try:
-        yield heard
+        yield listener
     finally:
-        LISTENER.reset(token)
+        CONTEXT_LISTENER.reset(token)
         if logger is not None:
-            logger.removeHandler(heard)
-            logger.setLevel(level)
+            logger.removeHandler(listener)
+            logger.setLevel(old_level)

@@ -1,5 +1,4 @@
-"""What code says of itself, as plain data: it has ids, bytes and classes of its own where a model has names and
-numbers."""
+"""Conversion of a program's values, such as UUIDs, bytes and dataclasses, to plain data that a model can match."""
 
 from __future__ import annotations
 
@@ -9,43 +8,40 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from quorate.data.errors import ParameterError
-from quorate.data.trace_values import Fields
+from quorate.data.trace_values import FieldDict
 
 
-def plain_data(value: Any) -> Any:
-    """A value as JSON has it, and as a model may understand it: a UUID is a text, a dataclass has fields.
-
-    Members of an enumeration stay as they are. Raises ParameterError for an object that says nothing.
-    """
-    if value is None or value is ... or isinstance(value, int | float | str | enum.Enum | Fields):
+def normalize_value(value: Any) -> Any:
+    """Convert a value to JSON-like data: for example, a UUID to a string and a dataclass to a dict. Enum members are
+    left unchanged. Raises ParameterError for an object without a meaningful `str`."""
+    if value is None or value is ... or isinstance(value, int | float | str | enum.Enum | FieldDict):
         return value
     match value:
         case bytes() | bytearray() | memoryview():
             return bytes(value).decode(errors="backslashreplace")
         case Mapping():
-            return {_key(key): plain_data(item) for key, item in value.items()}
+            return {_normalize_key(key): normalize_value(item) for key, item in value.items()}
         case list() | tuple() | Set():
             fields = getattr(value, "_asdict", None)
-            return plain_data(fields()) if fields is not None else [plain_data(item) for item in value]
+            return normalize_value(fields()) if fields is not None else [normalize_value(item) for item in value]
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {field.name: plain_data(getattr(value, field.name)) for field in dataclasses.fields(value)}
-    return _number(value) if hasattr(value, "__float__") else _text(value)
+        return {field.name: normalize_value(getattr(value, field.name)) for field in dataclasses.fields(value)}
+    return _to_builtin_number(value) if hasattr(value, "__float__") else _to_string(value)
 
 
-def _key(key: Any) -> Any:
-    """A key of a map, which is hashable."""
-    found = plain_data(key)
-    return key if isinstance(found, list | dict) else found
+def _normalize_key(key: Any) -> Any:
+    """Normalize a mapping key, unless the result would be unhashable."""
+    normalized = normalize_value(key)
+    return key if isinstance(normalized, list | dict) else normalized
 
 
-def _number(value: Any) -> Any:
-    """A number of another library, such as a Decimal."""
+def _to_builtin_number(value: Any) -> Any:
     number = float(value)
     return int(value) if number.is_integer() else number
 
 
-def _text(value: Any) -> str:
-    """An id, a path or a date."""
+def _to_string(value: Any) -> str:
+    """Convert an id, path or date to a string. Raises ParameterError if it has only the default `repr`."""
     text = str(value)
     if text == object.__repr__(value):
         message = f"an object of the class {type(value).__name__} says nothing to a model"

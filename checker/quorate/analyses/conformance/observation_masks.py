@@ -1,6 +1,7 @@
-"""Values that were seen, or parts of them, as bits of the packed form, which machine code compares in no time.
+"""Translation of partially observed values into bit masks over the packed form, for fast compiled matching.
 
-It means the same as `fits` in the module `observed`. Where bits cannot say it, they say as much as they can.
+A mask has the semantics of `fits` in `partial_state_match`. If bits cannot express an observation exactly, the mask
+over-approximates it.
 """
 
 from __future__ import annotations
@@ -11,9 +12,9 @@ from operator import getitem
 from typing import Any, NamedTuple, TypeAlias
 
 from quorate.codegen.packing.codec import decode, encode
-from quorate.codegen.packing.layout import body, cells, field_bit, head, narrow, own_bits
-from quorate.data.trace_values import fields_of
-from quorate.execution.partial_state_match import simple
+from quorate.codegen.packing.layout import cell_layout, field_offset, header, is_narrow, occupied_bits, payload_offset
+from quorate.data.trace_values import message_fields
+from quorate.execution.partial_state_match import normalize_observation
 from quorate.language.types import (
     BagType,
     MapType,
@@ -27,223 +28,222 @@ from quorate.language.types import (
     UnionType,
 )
 
-MOST_KEPT = 10_000
+MAX_CACHE_ENTRIES = 10_000
 
 
-class UnlikeAll(Exception):  # noqa: N818 - it is no error, but an answer
-    """No value of the type is like what was seen."""
+class NoMatchingValue(Exception):  # noqa: N818 - a result, not an error
+    """No value of the type matches the observation."""
 
 
-class Bits(NamedTuple):
-    """The bits of a packed value that are known (`mask`), and what they are. `is_all`: they are all that was seen;
-    `is_whole`: only one value has them."""
+class KnownBits(NamedTuple):
+    """A constraint `packed & mask == value` on a packed value. `is_exact` means that it captures the whole observation,
+    and `is_complete` that only one value satisfies it."""
 
     mask: int
     value: int
-    is_all: bool = True
-    is_whole: bool = False
+    is_exact: bool = True
+    is_complete: bool = False
 
 
-Reader: TypeAlias = Callable[[Any], Bits]
-NOTHING = Bits(0, 0, is_all=False)
-SIMPLE = frozenset({str, int, bool, type(None)})
-"""What numbers and names are seen as."""
-MAPPINGS = dict, Mapping
-"""For `isinstance`, which knows a dict at once."""
+BitsReader: TypeAlias = Callable[[Any], KnownBits]
+NO_KNOWN_BITS = KnownBits(0, 0, is_exact=False)
+SCALAR_TYPES = frozenset({str, int, bool, type(None)})
+MAPPING_TYPES = dict, Mapping
+"""`dict` comes first so that `isinstance` usually avoids the slow ABC check."""
 
 
-class SeenParts:
-    """Named parts of something packed: the fields of a record, the arguments of an action, the variables of a state.
+class FieldMaskReader:
+    """A translator from observed fields to known bits, for a record, a map, an action's arguments or a state.
 
-    The same numbers and names are seen of them again and again. For each *kind* of what is seen, which is the names of
-    the parts and the Python types, it is worked out once which bits are known, and for each value what they are.
+    Observations repeat, so the mask is cached per shape (field names and Python types), and the bits per scalar value.
     """
 
-    def __init__(self, places: Mapping[str, tuple[int, Type]]) -> None:
-        """`places` has the first bit of each part, and its type."""
-        self._places = {name: (shift, reader(kind)) for name, (shift, kind) in places.items()}
-        self._kinds: dict[tuple[Any, ...], tuple[int, list[SeenPart], bool]] = {}
+    def __init__(self, fields: Mapping[str, tuple[int, Type]]) -> None:
+        """`fields` maps each name to its bit offset and type."""
+        self._fields = {name: (shift, bits_reader_for(kind)) for name, (shift, kind) in fields.items()}
+        self._shapes: dict[tuple[Any, ...], tuple[int, list[ScalarBitsCache], bool]] = {}
 
-    def known(self, observed: Mapping[str, Any]) -> Bits:
-        """The known bits of the whole, if some parts were seen. Raises UnlikeAll."""
-        if len(observed) == len(self._places) == 1:
+    def known_bits(self, observed: Mapping[str, Any]) -> KnownBits:
+        """Return the bits that the observed fields determine. Raises NoMatchingValue if no value matches them."""
+        if len(observed) == len(self._fields) == 1:
             ((name, item),) = observed.items()
-            if isinstance(item, dict) and name in self._places:
-                # a message that is received is the only argument, and read as fast as its fields are
-                return self._places[name][1](simple(item))
-        seen_as = (*observed, *map(type, observed.values()))
-        kind = self._kinds.get(seen_as)
-        if kind is not None:
-            mask, parts, is_whole = kind
-            return Bits(mask, sum(map(getitem, parts, observed.values())), True, is_whole)
+            if isinstance(item, dict) and name in self._fields:
+                # A received message is the only argument, so delegate to the cache for its fields.
+                return self._fields[name][1](normalize_observation(item))
+        shape = (*observed, *map(type, observed.values()))
+        cached = self._shapes.get(shape)
+        if cached is not None:
+            mask, tables, is_complete = cached
+            return KnownBits(mask, sum(map(getitem, tables, observed.values())), True, is_complete)
         mask = value = 0
-        is_all, is_whole = True, True
+        is_exact, is_complete = True, True
         for name, item in observed.items():
-            if name not in self._places:
-                raise UnlikeAll
-            shift, read = self._places[name]
-            bits = read(simple(item))
+            if name not in self._fields:
+                raise NoMatchingValue
+            shift, read = self._fields[name]
+            bits = read(normalize_observation(item))
             mask |= bits.mask << shift
             value |= bits.value << shift
-            is_all, is_whole = is_all and bits.is_all, is_whole and bits.is_whole
-        is_simple = is_whole and SIMPLE.issuperset(seen_as[len(observed) :])
-        is_whole = is_whole and len(observed) == len(self._places)
-        if is_simple:
-            if len(self._kinds) >= MOST_KEPT:
-                self._kinds.clear()
-            self._kinds[seen_as] = mask, [SeenPart(*self._places[name]) for name in observed], is_whole
-        return Bits(mask, value, is_all, is_whole)
+            is_exact, is_complete = is_exact and bits.is_exact, is_complete and bits.is_complete
+        is_cacheable = is_complete and SCALAR_TYPES.issuperset(shape[len(observed) :])
+        is_complete = is_complete and len(observed) == len(self._fields)
+        if is_cacheable:
+            if len(self._shapes) >= MAX_CACHE_ENTRIES:
+                self._shapes.clear()
+            self._shapes[shape] = mask, [ScalarBitsCache(*self._fields[name]) for name in observed], is_complete
+        return KnownBits(mask, value, is_exact, is_complete)
 
 
-class SeenPart(dict[Any, int]):
-    """The numbers or names that were seen of a part, and their bits. They are worked out when they are asked for."""
+class ScalarBitsCache(dict[Any, int]):
+    """A lazily filled table from the observed values of a scalar field to their shifted bits."""
 
-    def __init__(self, shift: int, read: Reader) -> None:
+    def __init__(self, shift: int, read: BitsReader) -> None:
         super().__init__()
         self._shift, self._read = shift, read
 
     def __missing__(self, item: Any) -> int:
-        if len(self) >= MOST_KEPT:
+        if len(self) >= MAX_CACHE_ENTRIES:
             self.clear()
-        self[item] = found = self._read(item).value << self._shift
-        return found
+        self[item] = bits = self._read(item).value << self._shift
+        return bits
 
 
-def known(kind: Type, observed: Any) -> Bits:
-    """The known bits of a value of a type. Raises UnlikeAll."""
-    return reader(kind)(simple(observed))
+def known_bits(kind: Type, observed: Any) -> KnownBits:
+    """Return the bits that an observation determines in a value of type `kind`. Raises NoMatchingValue."""
+    return bits_reader_for(kind)(normalize_observation(observed))
 
 
 @functools.cache
-def reader(kind: Type) -> Reader:
-    """The function that finds the known bits of values of a type, which were seen as `simple` has them."""
+def bits_reader_for(kind: Type) -> BitsReader:
+    """Return the function that computes the known bits of a type from an observation in plain JSON form."""
     match kind:
         case OptionType():
-            return functools.partial(_option, kind)
+            return functools.partial(_option_bits, kind)
         case UnionType():
-            return functools.partial(_union, kind)
+            return functools.partial(_union_bits, kind)
         case RecordType():
-            return functools.partial(_record, kind, _fields(kind))
+            return functools.partial(_record_bits, kind, _record_reader(kind))
         case MapType():
-            return functools.partial(_map, kind)
+            return functools.partial(_map_bits, kind)
         case SeqType():
-            return functools.partial(_sequence, kind)
+            return functools.partial(_sequence_bits, kind)
         case SetType() | BagType():
-            return functools.partial(_collection, kind)
-    return functools.partial(_scalar, kind)
+            return functools.partial(_collection_bits, kind)
+    return functools.partial(_scalar_bits, kind)
 
 
-def _whole(kind: Type, value: Any) -> Bits:
-    """All bits of a value."""
-    return Bits((1 << own_bits(kind)) - 1, encode(kind, value), is_whole=True)
+def _complete_bits(kind: Type, value: Any) -> KnownBits:
+    return KnownBits((1 << occupied_bits(kind)) - 1, encode(kind, value), is_complete=True)
 
 
-def _scalar(kind: Type, observed: Any) -> Bits:
+def _scalar_bits(kind: Type, observed: Any) -> KnownBits:
     if not isinstance(observed, str | int | None):
-        raise UnlikeAll
+        raise NoMatchingValue
     try:
         value = kind.from_data(observed)
     except (ModelFault, TypeError, ValueError):
-        raise UnlikeAll from None
+        raise NoMatchingValue from None
     data = kind.to_data(value)
-    # 1 is not True, though Python says so
+    # Compare the types too, because 1 == True in Python.
     if type(data) is not type(observed) or data != observed:
-        raise UnlikeAll
-    return _whole(kind, value)
+        raise NoMatchingValue
+    return _complete_bits(kind, value)
 
 
-def _together(parts: list[tuple[int, Bits]], count: int) -> Bits:
-    """The bits of some of `count` parts, each moved to its place."""
+def _merge_bits(parts: list[tuple[int, KnownBits]], count: int) -> KnownBits:
+    """Merge (offset, bits) pairs. The result is complete only if all `count` parts are present and complete."""
     mask = value = 0
     for shift, part in parts:
         mask |= part.mask << shift
         value |= part.value << shift
-    known_parts = [part for _, part in parts]
-    is_whole = len(parts) == count and all(part.is_whole for part in known_parts)
-    return Bits(mask, value, all(part.is_all for part in known_parts), is_whole)
+    constraints = [part for _, part in parts]
+    is_complete = len(parts) == count and all(part.is_complete for part in constraints)
+    return KnownBits(mask, value, all(part.is_exact for part in constraints), is_complete)
 
 
-def _option(kind: OptionType, observed: Any) -> Bits:
+def _option_bits(kind: OptionType, observed: Any) -> KnownBits:
     if observed is None:
-        return NOTHING if isinstance(kind.of, OptionType) else _whole(kind, None)
-    inner = known(kind.of, observed)
-    if not narrow(kind):
-        behind = body(kind)
-        return Bits(1 | inner.mask << behind, 1 | inner.value << behind, inner.is_all, inner.is_whole)
-    # its code is one more than that of the value, and no bit of it stays in its place
-    return _whole(kind, decode(kind.of, inner.value)) if inner.is_whole else NOTHING
+        return NO_KNOWN_BITS if isinstance(kind.of, OptionType) else _complete_bits(kind, None)
+    inner = known_bits(kind.of, observed)
+    if not is_narrow(kind):
+        offset = payload_offset(kind)
+        return KnownBits(1 | inner.mask << offset, 1 | inner.value << offset, inner.is_exact, inner.is_complete)
+    # A narrow option stores the value's code plus one, so partial bits of the value do not carry over.
+    return _complete_bits(kind, decode(kind.of, inner.value)) if inner.is_complete else NO_KNOWN_BITS
 
 
-def _union(kind: UnionType, observed: Any) -> Bits:
-    tags = [number for number, option in enumerate(kind.options) if _is_tagged(option, observed)]
+def _union_bits(kind: UnionType, observed: Any) -> KnownBits:
+    tags = [index for index, option in enumerate(kind.options) if _matches_tag(option, observed)]
     if not tags:
-        raise UnlikeAll
+        raise NoMatchingValue
     if len(tags) > 1:
-        return NOTHING
-    return _together([(0, _head(kind, tags[0])), (body(kind), known(kind.options[tags[0]], observed))], 2)
-
-
-def _head(kind: SeqType | UnionType, number: int) -> Bits:
-    """The length of a sequence, or the position of a message among its kinds."""
-    first, bits = head(kind)
-    return Bits((1 << bits) - 1 << first, number << first, is_whole=True)
-
-
-def _is_tagged(message: MessageType, observed: Any) -> bool:
-    return isinstance(observed, MAPPINGS) and observed.get("tag", message.name) == message.name
-
-
-def _record(kind: RecordType, fields: SeenParts, observed: Any) -> Bits:
-    if not isinstance(observed, MAPPINGS):
-        raise UnlikeAll
-    if isinstance(kind, MessageType):
-        if not _is_tagged(kind, observed):
-            raise UnlikeAll
-        observed = fields_of(observed, kind.fields.keys())
-    return fields.known(observed)
-
-
-def _fields(kind: RecordType) -> SeenParts:
-    return SeenParts({name: (field_bit(kind, name), part) for name, part in kind.fields.items()})
-
-
-def _map(kind: MapType, observed: Any) -> Bits:
-    if not isinstance(observed, MAPPINGS):
-        raise UnlikeAll
-    return _cells(kind).known({str(key): item for key, item in observed.items()})
-
-
-@functools.cache
-def _cells(kind: MapType) -> SeenParts:
-    """The cells of a map, by their keys as they are written in a log."""
-    keys = enumerate(kind.key_type.values())
-    return SeenParts(
-        {str(kind.key_type.to_data(key)): (cells(kind).bit(number), kind.value_type) for number, key in keys}
+        return NO_KNOWN_BITS
+    return _merge_bits(
+        [(0, _header_bits(kind, tags[0])), (payload_offset(kind), known_bits(kind.options[tags[0]], observed))], 2
     )
 
 
-def _sequence(kind: SeqType, observed: Any) -> Bits:
+def _header_bits(kind: SeqType | UnionType, number: int) -> KnownBits:
+    """Return the bits that store a sequence's length or a union's tag."""
+    offset, width = header(kind)
+    return KnownBits((1 << width) - 1 << offset, number << offset, is_complete=True)
+
+
+def _matches_tag(message: MessageType, observed: Any) -> bool:
+    return isinstance(observed, MAPPING_TYPES) and observed.get("tag", message.name) == message.name
+
+
+def _record_bits(kind: RecordType, fields: FieldMaskReader, observed: Any) -> KnownBits:
+    if not isinstance(observed, MAPPING_TYPES):
+        raise NoMatchingValue
+    if isinstance(kind, MessageType):
+        if not _matches_tag(kind, observed):
+            raise NoMatchingValue
+        observed = message_fields(observed, kind.fields.keys())
+    return fields.known_bits(observed)
+
+
+def _record_reader(kind: RecordType) -> FieldMaskReader:
+    return FieldMaskReader({name: (field_offset(kind, name), part) for name, part in kind.fields.items()})
+
+
+def _map_bits(kind: MapType, observed: Any) -> KnownBits:
+    if not isinstance(observed, MAPPING_TYPES):
+        raise NoMatchingValue
+    return _map_reader(kind).known_bits({str(key): item for key, item in observed.items()})
+
+
+@functools.cache
+def _map_reader(kind: MapType) -> FieldMaskReader:
+    """Return the reader for a map's entries, keyed by the strings that a log uses for the keys."""
+    keys = enumerate(kind.key_type.values())
+    return FieldMaskReader(
+        {str(kind.key_type.to_data(key)): (cell_layout(kind).offset(index), kind.value_type) for index, key in keys}
+    )
+
+
+def _sequence_bits(kind: SeqType, observed: Any) -> KnownBits:
     if not isinstance(observed, list | tuple) or len(observed) > kind.max_len:
-        raise UnlikeAll
-    items = [known(kind.element, item) for item in observed]
-    if all(item.is_whole for item in items):
-        return _whole(kind, kind.check([decode(kind.element, item.value) for item in items]))
-    parts = [(cells(kind).bit(number), item) for number, item in enumerate(items)]
-    return _together([*parts, (0, _head(kind, len(items)))], len(parts) + 2)
+        raise NoMatchingValue
+    items = [known_bits(kind.element, item) for item in observed]
+    if all(item.is_complete for item in items):
+        return _complete_bits(kind, kind.check([decode(kind.element, item.value) for item in items]))
+    parts = [(cell_layout(kind).offset(index), item) for index, item in enumerate(items)]
+    return _merge_bits([*parts, (0, _header_bits(kind, len(items)))], len(parts) + 2)
 
 
-def _collection(kind: SetType | BagType, observed: Any) -> Bits:
-    """A set or bag: its elements are in an order of its own, so that something is known only if all is."""
+def _collection_bits(kind: SetType | BagType, observed: Any) -> KnownBits:
+    """Return the bits of a set or bag. Elements are stored in canonical order, so all must be fully observed."""
     if not isinstance(observed, list | tuple | set | frozenset):
-        raise UnlikeAll
-    items = [known(kind.element, item) for item in observed]
-    if not all(item.is_whole for item in items):
-        return NOTHING
+        raise NoMatchingValue
+    items = [known_bits(kind.element, item) for item in observed]
+    if not all(item.is_complete for item in items):
+        return NO_KNOWN_BITS
     elements = [decode(kind.element, item.value) for item in items]
     try:
         value = kind.check(set(elements) if isinstance(kind, SetType) else elements)
     except ModelFault:
-        raise UnlikeAll from None
+        raise NoMatchingValue from None
     if len(value) != len(elements):
-        raise UnlikeAll
-    return _whole(kind, value)
+        raise NoMatchingValue
+    return _complete_bits(kind, value)

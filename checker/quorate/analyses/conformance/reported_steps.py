@@ -1,9 +1,9 @@
-"""What code says of itself while it runs: the steps of its model that it takes.
+"""Instrumentation with which running code reports the model steps that it takes.
 
-Production code imports this. It needs only the standard library, and costs next to nothing while no test listens.
+Production code imports this module, so it uses only the standard library and costs almost nothing outside tests.
 """
 
-# `during` reads as a word: with during("read") as op
+# `during` is lowercase so that it reads like a function: with during("read") as op
 # ruff: noqa: N801
 
 from __future__ import annotations
@@ -13,61 +13,63 @@ from contextvars import ContextVar
 from types import SimpleNamespace, TracebackType
 from typing import Any, Protocol
 
-NOTHING: Mapping[str, Any] = {}
+NO_OBSERVED_STATE: Mapping[str, Any] = {}
 
 
-class Listener(Protocol):
-    """Who hears what the code reports."""
+class StepListener(Protocol):
+    """A receiver of the steps that code reports."""
 
-    def hear(self, report: Any) -> None:
-        """Something has happened."""
+    def observe(self, report: Any) -> None:
+        """Handle a completed step, or the return of a pending call."""
 
-    def call(self, action: str, arguments: Mapping[str, Any]) -> int:
-        """A step begins that takes effect at one moment before it returns. The number is its own."""
-
-
-LISTENER: ContextVar[Listener | None] = ContextVar("listener", default=None)
-OF_THREADS: list[Listener] = []
-"""Those who hear the threads of the process, too: a thread does not know in which block it was started."""
+    def begin_call(self, action: str, arguments: Mapping[str, Any]) -> int:
+        """Begin a call that takes effect atomically before it returns, and return its id."""
 
 
-def listener_here() -> Listener | None:
-    """Who hears what is reported here. Where two blocks are open, nobody knows which one a thread belongs to."""
-    listener = LISTENER.get()
-    return OF_THREADS[0] if listener is None and len(OF_THREADS) == 1 else listener
+CONTEXT_LISTENER: ContextVar[StepListener | None] = ContextVar("listener", default=None)
+GLOBAL_LISTENERS: list[StepListener] = []
+"""The listeners of all open `judged` blocks, as a fallback for threads, which do not inherit the context."""
 
 
-def step(action: str, state: Mapping[str, Any] = NOTHING, /, **arguments: Any) -> None:
-    """The code has just taken this step of its model: `step("charge", w="w1")`.
+def current_listener() -> StepListener | None:
+    """Return the context's listener, or else the global one if exactly one `judged` block is open."""
+    listener = CONTEXT_LISTENER.get()
+    return GLOBAL_LISTENERS[0] if listener is None and len(GLOBAL_LISTENERS) == 1 else listener
 
-    `state` is what can be seen of the state after it, such as `{"charges": 1}`. What is left out may have any value.
+
+def step(action: str, state: Mapping[str, Any] = NO_OBSERVED_STATE, /, **arguments: Any) -> None:
+    """Report that the code has just taken the step `action` of its model: `step("charge", w="w1")`.
+
+    Pass the action's arguments by keyword. `state` is the observable state after the step, such as `{"charges": 1}`.
+    Omitted arguments and variables may have any value.
     """
-    listener = listener_here()
+    listener = current_listener()
     if listener is not None:
-        listener.hear({"action": action, "arguments": arguments, "state": state})
+        listener.observe({"action": action, "arguments": arguments, "state": state})
 
 
 class during:
-    """The code takes this step at one moment inside the block, and nobody can see when.
+    """A context manager that reports a step which takes effect atomically at an unknown point inside the block.
 
         with during("read", key="a") as op:
             op.v = await database.read("a")
 
-    What becomes known in the block is set on `op`. After an exception the step may have happened or not.
+    Assign arguments that become known inside the block to attributes of `op`. If the block raises an exception, the
+    step may or may not have happened.
     """
 
-    __slots__ = ("_action", "_listener", "_number", "_operation")
+    __slots__ = ("_action", "_call_id", "_listener", "_operation")
 
     def __init__(self, action: str, /, **arguments: Any) -> None:
         self._action, self._operation = action, SimpleNamespace(**arguments)
-        self._listener = listener_here()
+        self._listener = current_listener()
 
     def __enter__(self) -> Any:
         if self._listener is not None:
-            self._number = self._listener.call(self._action, dict(vars(self._operation)))
+            self._call_id = self._listener.begin_call(self._action, dict(vars(self._operation)))
         return self._operation
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
         if self._listener is not None and error is None:
-            report = {"action": self._action, "arguments": vars(self._operation), "returns": self._number}
-            self._listener.hear(report)
+            report = {"action": self._action, "arguments": vars(self._operation), "returns": self._call_id}
+            self._listener.observe(report)

@@ -1,5 +1,4 @@
-"""A program and its model driven side by side by Hypothesis: it draws steps that the model allows, and shrinks what
-fails."""
+"""Stateful property-based testing: Hypothesis draws steps that the model allows and shrinks failing runs."""
 
 from __future__ import annotations
 
@@ -12,53 +11,53 @@ from hypothesis import Phase, Verbosity, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
-from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, arguments_of, driven_by
-from quorate.analyses.conformance.adapter_driver import DrivenCode
+from quorate.analyses.conformance.adapter import Adapter, NotAsTheModel, adapter_arguments, implemented_actions
+from quorate.analyses.conformance.adapter_driver import AdapterDriver
 from quorate.analyses.conformance.configurations import Position
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.legacy_adapters import adapter_of
-from quorate.analyses.conformance.monitor import Judge, Rules
+from quorate.analyses.conformance.legacy_adapters import legacy_adapter
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.data.errors import NothingCheckedError, UsageError
-from quorate.data.reasons.conformance import in_words
-from quorate.language.model import Model, instance
+from quorate.data.reasons.conformance import describe_rejection
+from quorate.language.model import Model, as_model_instance
 
-MOST_KEPT = 10_000
-"""The moments whose calls are kept in mind: a run is drawn again and again, with small changes."""
+MAX_CACHED_POSITIONS = 10_000
+"""Enabled calls are cached per position because Hypothesis replays a run many times with small changes."""
 
 
 def stateful(adapter: type[Adapter] | Model | type[Model], program: type | None = None) -> type[RuleBasedStateMachine]:
-    """A Hypothesis state machine that drives an adapter: long random runs, where `covers` has the shortest ones.
+    """Return a Hypothesis state machine that drives an adapter through long random runs; `covers` makes short ones.
 
         TestLock = stateful(LockAdapter).TestCase
 
-    Its rules are the actions of the model that the adapter has a method for. After each step it compares what can be
-    seen; hidden actions may have happened meanwhile. Raises UsageError for an adapter that has no method for an action,
-    or no `state`; and while it runs, if that tells nothing. What fails is a `NotAsTheModel`, or an exception of the
-    code; both tell the fewest steps that lead there.
+    The machine takes the actions that the adapter implements and compares the observable state after each step,
+    allowing for hidden actions in between. Raises UsageError if the adapter implements no action or has no `state`
+    method, or during the test if `state` returns nothing. A test fails with `NotAsTheModel` or with the code's own
+    exception, and either lists the shortest failing sequence of steps found.
 
-    `stateful(model, program)` takes a class that is no adapter, as earlier releases did.
+    The legacy form `stateful(model, program)` accepts a class `program` that does not derive from `Adapter`.
     """
-    driven = cast("type[Adapter]", adapter) if program is None else adapter_of(cast("Model", adapter), program)
-    allowed, known = Allowed(driven), dict[type, ProgramFailure]()
+    cls = cast("type[Adapter]", adapter) if program is None else legacy_adapter(cast("Model", adapter), program)
+    allowed, best_failures = EnabledCalls(cls), dict[type, FailingRun]()
 
-    class DrivenProgram(SideBySide):
-        """Hypothesis makes one for each run."""
+    class BoundMachine(LockstepMachine):
+        """The state machine bound to this adapter. Hypothesis creates one instance per run."""
 
         def __init__(self) -> None:
-            super().__init__(driven, allowed, known)
+            super().__init__(cls, allowed, best_failures)
 
-    DrivenProgram.__name__ = DrivenProgram.__qualname__ = f"{type(allowed.rules.model).__name__}Machine"
-    chosen = DrivenProgram.TestCase.settings
-    if chosen.verbosity == Verbosity.normal:
-        # the failure tells the steps; Hypothesis would tell them again with detours, and explain our lines
-        phases = [phase for phase in chosen.phases if phase is not Phase.explain]
-        DrivenProgram.TestCase.settings = settings(chosen, verbosity=Verbosity.quiet, phases=phases)
-    return DrivenProgram
+    BoundMachine.__name__ = BoundMachine.__qualname__ = f"{type(allowed.dfa.model).__name__}Machine"
+    defaults = BoundMachine.TestCase.settings
+    if defaults.verbosity == Verbosity.normal:
+        # Our failure lists the steps. Hypothesis would print a longer list and explain Quorate's own lines.
+        phases = [phase for phase in defaults.phases if phase is not Phase.explain]
+        BoundMachine.TestCase.settings = settings(defaults, verbosity=Verbosity.quiet, phases=phases)
+    return BoundMachine
 
 
 @dataclass(frozen=True)
-class ProgramCall:
-    """A step of the model, as the adapter is asked for it."""
+class AdapterCall:
+    """A model step expressed as a call of an adapter method."""
 
     action: str
     arguments: dict[str, Any]
@@ -67,153 +66,151 @@ class ProgramCall:
         return f"{self.action}({', '.join(f'{name}={value!r}' for name, value in self.arguments.items())})"
 
 
-class Allowed:
-    """The calls that the model allows at a moment."""
+class EnabledCalls:
+    """A cache of the adapter calls that the model enables at each monitor position."""
 
     def __init__(self, adapter: type[Adapter]) -> None:
-        self.adapter, self.driven = adapter, driven_by(adapter)
-        self.rules = Rules(instance(adapter.model), adapter.hidden)
-        self._known: dict[Position, list[ProgramCall]] = {}
+        self.adapter, self.implemented = adapter, implemented_actions(adapter)
+        self.dfa = MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
+        self._cache: dict[Position, list[AdapterCall]] = {}
 
-    def calls(self, judge: Judge) -> list[ProgramCall]:
-        """Those at the moment that a judge has come to."""
-        if judge.position not in self._known:
-            if len(self._known) >= MOST_KEPT:
-                self._known.clear()
-            model = self.rules.model
-            steps = (step for state in judge.possible() for step in model.successors(state))
+    def calls(self, judge: RuntimeMonitor) -> list[AdapterCall]:
+        """Return the calls that are enabled at the monitor's current position."""
+        if judge.position not in self._cache:
+            if len(self._cache) >= MAX_CACHED_POSITIONS:
+                self._cache.clear()
+            model = self.dfa.model
+            steps = (step for state in judge.possible_states() for step in model.successors(state))
             calls = [
-                ProgramCall(step.action, arguments_of(step, self.adapter))
+                AdapterCall(step.action, adapter_arguments(step, self.adapter))
                 for step in steps
-                if step.action in self.driven
+                if step.action in self.implemented
             ]
-            # several states may allow the same one
-            self._known[judge.position] = list({repr(call): call for call in calls}.values())
-        return self._known[judge.position]
+            # Deduplicate, because several possible states may enable the same call.
+            self._cache[judge.position] = list({repr(call): call for call in calls}.values())
+        return self._cache[judge.position]
 
 
 @dataclass(frozen=True)
-class ProgramFailure:
-    """Steps from the start, and how the program differs from the model after the last of them, or what it raises."""
+class FailingRun:
+    """The calls of a failing run, and the mismatch description or exception (`wrong`) that the last one caused."""
 
-    calls: tuple[ProgramCall, ...]
+    calls: tuple[AdapterCall, ...]
     wrong: str | Exception
 
     @property
     def rank(self) -> tuple[int, str]:
-        """The fewer steps, the better it tells; of as many, the first in the order of their names."""
+        """The sort key that prefers fewer steps and breaks ties alphabetically."""
         return len(self.calls), str(self.calls)
 
 
-class ProgramRun:
-    """A fresh program, followed by its model."""
+class LockstepRun:
+    """A fresh instance of the program, and the monitor that follows it."""
 
-    def __init__(self, adapter: type[Adapter], allowed: Allowed) -> None:
-        self.program, self.judge = DrivenCode(adapter), Judge(allowed.rules)
-        self.seen = copy.deepcopy(self.program.state())
+    def __init__(self, adapter: type[Adapter], allowed: EnabledCalls) -> None:
+        self.driver, self.monitor = AdapterDriver(adapter), RuntimeMonitor(allowed.dfa)
+        self.seen = copy.deepcopy(self.driver.state())
         if self.seen:
-            self.judge.hear(Event(0, None, {}, self.seen))
+            self.monitor.observe(Event(0, None, {}, self.seen))
 
-    def take(self, call: ProgramCall) -> str | Exception | None:
-        """Take a step on both sides: how they differ behind it, or what the program raises."""
+    def take(self, call: AdapterCall) -> str | Exception | None:
+        """Take a step in both program and model. Return the mismatch, the program's exception, or None."""
         try:
-            self.program.do(call.action, call.arguments)
-            seen = self.program.state()
-        except Exception as error:  # noqa: BLE001 - whatever it raises, the test fails with it
+            self.driver.call_action(call.action, call.arguments)
+            observed = self.driver.state()
+        except Exception as error:  # noqa: BLE001 - any exception fails the test
             return error
-        self.judge.hear(Event(self.judge.events, call.action, call.arguments, seen))
-        return None if self.judge.failure is None else in_words(self.judge.failure.why)
+        self.monitor.observe(Event(self.monitor.event_count, call.action, call.arguments, observed))
+        return None if self.monitor.failure is None else describe_rejection(self.monitor.failure.reason)
 
 
-class SideBySide(RuleBasedStateMachine):
-    """A program, and its model as the judge.
+class LockstepMachine(RuleBasedStateMachine):
+    """The Hypothesis state machine that runs a program in lockstep with its model.
 
-    All actions are one rule, so that they may have any names, and Hypothesis, which leaves some rules out of each run,
-    leaves out no action. Where the model has no further step, a fresh program goes on from the start.
+    All actions share one rule. This allows arbitrary action names, and stops Hypothesis, which disables some rules in
+    each run, from disabling an action. When the model has no enabled step, a fresh program starts from the beginning.
     """
 
-    def __init__(self, adapter: type[Adapter], allowed: Allowed, known: dict[type, ProgramFailure]) -> None:
+    def __init__(self, adapter: type[Adapter], allowed: EnabledCalls, best_failures: dict[type, FailingRun]) -> None:
         super().__init__()
-        self.adapter, self.allowed, self.known = adapter, allowed, known
-        self.run = ProgramRun(adapter, allowed)
-        self.calls: list[ProgramCall] = []
+        self.adapter, self.allowed, self.known = adapter, allowed, best_failures
+        self.run = LockstepRun(adapter, allowed)
+        self.calls: list[AdapterCall] = []
 
     @initialize()
     def begin(self) -> None:
-        """Start where the program says that it starts."""
-        name = type(self.allowed.rules.model).__name__
+        """Check that the program starts in an initial state of the model and that some call is enabled."""
+        name = type(self.allowed.dfa.model).__name__
         if not self.run.seen:
             raise UsageError("the adapter's state() tells nothing, so that nothing would be compared")
-        if self.run.judge.failure is not None:
+        if self.run.monitor.failure is not None:
             raise NotAsTheModel(f"no initial state of {name} is like {self.run.seen}")
         if not self.possible():
             raise NothingCheckedError(f"{name} begins with no step that the adapter has a method for")
 
-    def possible(self) -> Sequence[ProgramCall]:
-        """The calls that the model allows now."""
-        return self.allowed.calls(self.run.judge)
+    def possible(self) -> Sequence[AdapterCall]:
+        return self.allowed.calls(self.run.monitor)
 
     @rule(call=st.runner().flatmap(lambda machine: st.sampled_from(machine.possible())))
-    def step(self, call: ProgramCall) -> None:
-        """Take a step on both sides, and compare."""
+    def step(self, call: AdapterCall) -> None:
+        """Take a step in both program and model, and raise the shortest known failure if they disagree."""
         __tracebackhide__ = True
         self.calls.append(call)
-        wrong = self.run.take(call)
-        if wrong is not None:
-            told = self.told_best(ProgramFailure(tuple(self.calls), wrong))
-            count = f"{len(told.calls)} step{'s' * (len(told.calls) > 1)}"
-            steps = "".join(f"\n{number:4}  {one}" for number, one in enumerate(told.calls, start=1))
-            if isinstance(wrong, Exception):
-                wrong.add_note(f"The program fails in the last of {count}:{steps}")
-                raise wrong
-            raise NotAsTheModel(f"after {count}, {told.wrong}{steps}")
+        problem = self.run.take(call)
+        if problem is not None:
+            shortest = self.told_best(FailingRun(tuple(self.calls), problem))
+            count = f"{len(shortest.calls)} step{'s' * (len(shortest.calls) > 1)}"
+            steps = "".join(f"\n{number:4}  {taken}" for number, taken in enumerate(shortest.calls, start=1))
+            if isinstance(problem, Exception):
+                problem.add_note(f"The program fails in the last of {count}:{steps}")
+                raise problem
+            raise NotAsTheModel(f"after {count}, {shortest.wrong}{steps}")
         if not self.possible():
             self.begin_again()
 
-    def told_best(self, failure: ProgramFailure) -> ProgramFailure:
-        """The failure of that kind with the fewest steps, of all that Hypothesis has come upon while it shrinks one."""
+    def told_best(self, failure: FailingRun) -> FailingRun:
+        """Record a failure and return the shortest one of the same type that shrinking has produced so far."""
         kind = type(failure.wrong)
         if kind not in self.known or failure.rank < self.known[kind].rank:
             self.known[kind] = self.shortened(failure)
         return self.known[kind]
 
-    def shortened(self, failure: ProgramFailure) -> ProgramFailure:
-        """A failure without the steps that the model can do without, if a fresh program goes wrong all the same.
+    def shortened(self, failure: FailingRun) -> FailingRun:
+        """Shrink a failure by deleting contiguous ranges of calls while a fresh program still fails in the same way.
 
-        Hypothesis takes out one step at a time, and some go only together: one way there and one back.
+        Hypothesis deletes one step at a time, but some steps can only be deleted together, such as a step and its undo.
         """
         calls = failure.calls
         for length in range(len(calls) - 1, 0, -1):
-            for first in range(len(calls) - length):
-                shorter = (*calls[:first], *calls[first + length :])
-                wrong = self.tried(shorter)
-                if type(wrong) is type(failure.wrong):
-                    return self.shortened(ProgramFailure(shorter, wrong))
+            for start in range(len(calls) - length):
+                shorter = (*calls[:start], *calls[start + length :])
+                problem = self.tried(shorter)
+                if type(problem) is type(failure.wrong):
+                    return self.shortened(FailingRun(shorter, problem))
         return failure
 
-    def tried(self, calls: Sequence[ProgramCall]) -> str | Exception | None:
-        """How a fresh program goes wrong at the last of these steps; None if it does not, or goes wrong before, or if
-        the model does not allow them."""
-        run = ProgramRun(self.adapter, self.allowed)
+    def tried(self, calls: Sequence[AdapterCall]) -> str | Exception | None:
+        """Replay calls on a fresh program and return the failure of the last call. Return None if that call succeeds,
+        an earlier call fails, or the model does not enable one of the calls."""
+        run = LockstepRun(self.adapter, self.allowed)
         try:
             for number, call in enumerate(calls, start=1):
-                if all(repr(call) != repr(one) for one in self.allowed.calls(run.judge)):
+                if all(repr(call) != repr(enabled) for enabled in self.allowed.calls(run.monitor)):
                     return None
-                wrong = run.take(call)
-                if wrong is not None:
-                    return wrong if number == len(calls) else None
+                problem = run.take(call)
+                if problem is not None:
+                    return problem if number == len(calls) else None
             return None
         finally:
-            run.program.teardown()
+            run.driver.teardown()
 
     def begin_again(self) -> None:
-        """Go on with a fresh program."""
-        before = self.run
-        before.program.teardown()
-        self.run, self.calls = ProgramRun(self.adapter, self.allowed), []
-        if self.run.seen != before.seen:
+        """Restart with a fresh program, which must begin in the same state as the previous one."""
+        previous = self.run
+        previous.driver.teardown()
+        self.run, self.calls = LockstepRun(self.adapter, self.allowed), []
+        if self.run.seen != previous.seen:
             raise NotAsTheModel("a fresh program is in another state than the one before it was at its start")
 
     def teardown(self) -> None:
-        """End the program."""
-        self.run.program.teardown()
+        self.run.driver.teardown()

@@ -1,4 +1,4 @@
-"""The tours through the state graph of a model that are worth a test each."""
+"""Transition tours: shortest paths through a model's state graph that cover action pairs, outcomes and guards."""
 
 from __future__ import annotations
 
@@ -10,140 +10,138 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any, TypeAlias
 
-from quorate.execution.explain_property import show
-from quorate.execution.ignore_guards import with_other
-from quorate.language.actions import Action, Disabled
+from quorate.execution.explain_property import show_value
+from quorate.execution.ignore_guards import replace_require
+from quorate.language.actions import Action, StepDisabled
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import MapValue
 
-MOST_STATES = 5_000
-"""The states that are looked at for tests, the nearest first."""
-Kind: TypeAlias = tuple[Any, ...]
+MAX_EXPLORED_STATES = 5_000
+"""The number of states, in breadth-first order, that are searched for tours."""
+CoverageGoal: TypeAlias = tuple[Any, ...]
 
 
 @dataclass(frozen=True)
 class Tour:
-    """The steps of a test. The last may be one that the model forbids; it leads to no state."""
+    """The steps of one generated test. The last step may be forbidden, and then has no successor state."""
 
     name: str
     steps: tuple[Transition, ...]
 
     @property
     def is_allowed(self) -> bool:
-        """True if the model allows all of it."""
         return self.steps[-1].state is not None
 
 
 @dataclass(frozen=True)
-class Ending:
-    """A step that a tour may end with, and what kinds it is of: one tour of each kind is enough."""
+class TourEnding:
+    """A candidate last step of a tour and the coverage goal that it meets. Each goal needs only one tour."""
 
     step: Transition
-    kind: Kind
+    goal: CoverageGoal
 
 
-class TourGraph:
-    """The states that a model reaches by some of its actions."""
+class TourGenerator:
+    """A generator of tours over the states that a model reaches with a subset of its actions."""
 
-    def __init__(self, model: Model, driven: list[str]) -> None:
+    def __init__(self, model: Model, action_names: list[str]) -> None:
         self._model = model
-        self._actions = [action for action in model.actions if action.name in driven]
-        self._came: dict[State, tuple[State, Transition] | None] = dict.fromkeys(model.initial_states())
-        self._known: dict[State, list[Ending]] = {}
-        self._seen: set[Kind] = set()
+        self._actions = [action for action in model.actions if action.name in action_names]
+        self._parents: dict[State, tuple[State, Transition] | None] = dict.fromkeys(model.initial_states())
+        self._ending_cache: dict[State, list[TourEnding]] = {}
+        self._covered: set[CoverageGoal] = set()
 
     def tours(self) -> Iterator[Tour]:
-        """The shortest tour to each two actions, to each kind of outcome, and to each action that is forbidden behind
-        another, or by one `require` alone. The same model gives the same ones."""
+        """Yield a shortest tour, uniquely named and in a deterministic order, for each coverage goal: a pair of
+        consecutive actions, a kind of outcome, an action forbidden after another, or a `require` that alone blocks a
+        step."""
         names = Counter[str]()
-        for tour in self._tours():
+        for tour in self._search_tours():
             names[tour.name] += 1
-            again = names[tour.name]
-            yield tour if again == 1 else Tour(f"{tour.name} ({again})", tour.steps)
+            occurrence = names[tour.name]
+            yield tour if occurrence == 1 else Tour(f"{tour.name} ({occurrence})", tour.steps)
 
-    def _tours(self) -> Iterator[Tour]:
-        order = list(self._came)
-        for state in list(order):
-            yield from self._ending(state, None)
-        # it grows while it is read: breadth first
-        for state in islice(order, MOST_STATES):
-            for ending in self._from(state):
+    def _search_tours(self) -> Iterator[Tour]:
+        queue = list(self._parents)
+        for state in list(queue):
+            yield from self._tours_through(state, None)
+        # Breadth-first search: the queue grows during iteration.
+        for state in islice(queue, MAX_EXPLORED_STATES):
+            for ending in self._endings_from(state):
                 step = ending.step
                 if step.state is None:
                     continue
-                if step.state not in self._came:
-                    self._came[step.state] = state, step
-                    order.append(step.state)
-                yield from self._ending(state, step)
+                if step.state not in self._parents:
+                    self._parents[step.state] = state, step
+                    queue.append(step.state)
+                yield from self._tours_through(state, step)
 
-    def _ending(self, state: State, step: Transition | None) -> Iterator[Tour]:
-        """The tours that end with this step from a state, and one more, if there was none like them."""
-        for last in self._from(state if step is None or step.state is None else step.state):
+    def _tours_through(self, state: State, step: Transition | None) -> Iterator[Tour]:
+        """Yield the tours that take `step` from `state` and then one more step, if they cover a new goal."""
+        for last in self._endings_from(state if step is None or step.state is None else step.state):
             is_forbidden = last.step.state is None
-            kinds = {("" if step is None else step.action, last.step.action, is_forbidden), last.kind}
-            if not kinds <= self._seen:
-                self._seen |= kinds
-                where = "at the start" if step is None else f"after {call(step)}"
-                name = f"{call(last.step)} {'forbidden ' if is_forbidden else ''}{where}"
-                yield Tour(name, (*self._path(state), *([] if step is None else [step]), last.step))
+            goals = {("" if step is None else step.action, last.step.action, is_forbidden), last.goal}
+            if not goals <= self._covered:
+                self._covered |= goals
+                context = "at the start" if step is None else f"after {format_step(step)}"
+                name = f"{format_step(last.step)} {'forbidden ' if is_forbidden else ''}{context}"
+                yield Tour(name, (*self._shortest_path_to(state), *([] if step is None else [step]), last.step))
 
-    def _from(self, state: State) -> list[Ending]:
-        """The steps from a state, then one of each action that is forbidden there, for each reason."""
-        if state not in self._known:
-            allowed, forbidden = [], dict[Kind, Ending]()
+    def _endings_from(self, state: State) -> list[TourEnding]:
+        """Return the enabled steps of a state, followed by one forbidden step per action and blocking `require`."""
+        if state not in self._ending_cache:
+            allowed, forbidden = [], dict[CoverageGoal, TourEnding]()
             for action in self._actions:
                 for arguments, before in self._model.choices(action, state):
-                    taken = self._model._run(action, arguments, before)
-                    if taken is None:
-                        kind = action.name, "by", _forbidden_by(self._model, action, arguments, before)
-                        forbidden.setdefault(kind, Ending(Transition(action.name, arguments, None), kind))
-                    elif taken.state is not None:
-                        allowed.append(Ending(taken, (action.name, "with", _outcome(state, taken.state))))
-            # what one condition alone forbids tells more
-            self._known[state] = [*allowed, *sorted(forbidden.values(), key=lambda one: one.kind[2] is None)]
-        return self._known[state]
+                    step = self._model._run_action(action, arguments, before)
+                    if step is None:
+                        goal = action.name, "by", _sole_blocking_line(self._model, action, arguments, before)
+                        forbidden.setdefault(goal, TourEnding(Transition(action.name, arguments, None), goal))
+                    elif step.state is not None:
+                        allowed.append(TourEnding(step, (action.name, "with", _classify_outcome(state, step.state))))
+            # Steps that a single condition blocks make better tests, so they come first.
+            self._ending_cache[state] = [*allowed, *sorted(forbidden.values(), key=lambda end: end.goal[2] is None)]
+        return self._ending_cache[state]
 
-    def _path(self, state: State) -> list[Transition]:
-        """The shortest way to a state."""
-        path, came = [], self._came[state]
-        while came is not None:
-            path.append(came[1])
-            came = self._came[came[0]]
+    def _shortest_path_to(self, state: State) -> list[Transition]:
+        path, parent = [], self._parents[state]
+        while parent is not None:
+            path.append(parent[1])
+            parent = self._parents[parent[0]]
         return path[::-1]
 
 
-def call(step: Transition) -> str:
-    """A step as it is written: `charge(w2)`."""
-    return f"{step.action}({', '.join(map(show, step.arguments.values()))})"
+def format_step(step: Transition) -> str:
+    """Format a step as a call, such as `charge(w2)`."""
+    return f"{step.action}({', '.join(map(show_value, step.arguments.values()))})"
 
 
-def _outcome(before: State, after: State) -> frozenset[tuple[str, str]]:
-    """What kind of change a step is: the variables that change, and which names and truth values they get."""
-    return frozenset((name, kind) for name in after for kind in _changes(before[name], after[name]))
+def _classify_outcome(before: State, after: State) -> frozenset[tuple[str, str]]:
+    """Summarize a step by the variables that it changes and their new enum, Boolean or None values, or else types."""
+    return frozenset((name, change) for name in after for change in _describe_changes(before[name], after[name]))
 
 
-def _changes(old: Any, new: Any) -> Iterator[str]:
+def _describe_changes(old: Any, new: Any) -> Iterator[str]:
     if isinstance(new, MapValue):
-        for one, other in zip(old._items, new._items, strict=True):
-            yield from _changes(one, other)
+        for old_item, new_item in zip(old._items, new._items, strict=True):
+            yield from _describe_changes(old_item, new_item)
     elif old != new:
         yield str(new) if new is None or isinstance(new, bool | enum.Enum) else type(new).__name__
 
 
-def _forbidden_by(model: Model, action: Action, arguments: dict[str, Any], before: State) -> int | None:
-    """The line of the `require` that alone keeps a step from happening, and from changing something. None if there is
-    no such one."""
+def _sole_blocking_line(model: Model, action: Action, arguments: dict[str, Any], before: State) -> int | None:
+    """Return the line of the only `require` that blocks a step which would otherwise change the state, or None."""
     lines: list[int] = []
 
-    def noted(condition: object, *_: object) -> None:
+    def record_require(condition: object, *_: object) -> None:
         if not condition:
             lines.append(sys._getframe(1).f_lineno)
 
-    body = with_other(action.body, noted)
-    working = model._begun(before, arguments)
+    body = replace_require(action.body, record_require)
+    working = model._begin_step(before, arguments)
     try:
         body(working, **arguments)
-    except (Disabled, Exception):  # noqa: BLE001 - there is more that keeps it from happening
+    except (StepDisabled, Exception):  # noqa: BLE001 - something else also blocks the step
         return None
-    return lines[0] if len(lines) == 1 and model._state(working._working) != before else None
+    return lines[0] if len(lines) == 1 and model._make_state(working._working) != before else None

@@ -1,81 +1,89 @@
-"""One run of the model that explains what a program did, found backwards from where it ended."""
+"""Reconstruction of one model execution that explains a program's events, working backward from the end."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from typing import TypeAlias
 
-from quorate.analyses.conformance.configurations import HiddenPaths, Hop, Position, Situation, arrivals
+from quorate.analyses.conformance.configurations import (
+    ConfigEdge,
+    Configuration,
+    Position,
+    SilentClosure,
+    configs_after,
+)
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.matching_steps import Arguments, StepEngine, native
-from quorate.execution.native_run import Run
+from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine, replay_step
+from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.state import Transition
 
-Past: TypeAlias = Iterable[tuple[Position, Event, int | None]]
-"""The events, the last first: the position before each, and the slot of the call that returned."""
+EventHistory: TypeAlias = Iterable[tuple[Position, Event, int | None]]
+"""Triples of preceding position, event, and slot of the returning call, most recent first."""
 
 
-class Retrace:
-    """Goes back from a situation to the beginning."""
+class WitnessBuilder:
+    """A builder that walks the monitor's history backward and collects the steps of one consistent execution."""
 
     def __init__(
         self,
         model: Model,
         engine: StepEngine,
-        path_of: Callable[[Position], HiddenPaths],
-        looks: Callable[[Event, int | None], bool],
+        closure_of: Callable[[Position], SilentClosure],
+        is_read_only: Callable[[Event, int | None], bool],
     ) -> None:
-        """`path_of` and `looks` are what the run was followed with."""
-        self.model, self.engine, self.path_of, self.looks = model, engine, path_of, looks
-        self.found: list[tuple[Transition, bool]] = []
-        """The steps, the last first, each with whether it is a guess: no event told of it when it happened."""
-        self.unplaced: list[Event] = []
+        """`closure_of` and `is_read_only` must be the functions that the monitor used on the way forward."""
+        self.model, self.engine, self.closure_of, self.is_read_only = model, engine, closure_of, is_read_only
+        self.reversed_steps: list[tuple[Transition, bool]] = []
+        """Pairs of a step and a flag that is True if the step was inferred instead of reported when it happened."""
+        self.unplaced_reads: list[Event] = []
 
-    def run(self, path: HiddenPaths, at: Situation, past: Past, most: int | None) -> Run:
-        """The run, or its last `most` steps. `at` is on the path from the last moment."""
-        before = self._back(path, at)
+    def build(self, closure: SilentClosure, end: Configuration, past: EventHistory, max_steps: int | None) -> Execution:
+        """Return an execution that ends in `end`, a member of `closure`, going back about `max_steps` steps if set."""
+        before = self._walk_to_root(closure, end)
         for position, event, slot in past:
-            if most is not None and len(self.found) >= most:
+            if max_steps is not None and len(self.reversed_steps) >= max_steps:
                 break
-            path = self.path_of(position)
-            link = arrivals(path, event, slot, looks=self.looks(event, slot))[before]
-            if isinstance(link, Hop):
-                self._take(link, before, is_guess=False)
-                link = link.before
-            elif slot is not None and all(number != slot for number, _ in link.changed):
-                # it took effect in some state on the way here
-                self.unplaced.append(event)
-            before = self._back(path, link)
-        steps = self.found[::-1]
+            closure = self.closure_of(position)
+            link = configs_after(closure, event, slot, read_only=self.is_read_only(event, slot))[before]
+            if isinstance(link, ConfigEdge):
+                self._record_edge(link, before, is_guess=False)
+                link = link.source
+            elif slot is not None and all(number != slot for number, _ in link.linearized):
+                # The call changed nothing, and took effect in some earlier state.
+                self.unplaced_reads.append(event)
+            before = self._walk_to_root(closure, link)
+        steps = self.reversed_steps[::-1]
         guesses = frozenset(number for number, (_, is_guess) in enumerate(steps, 1) if is_guess)
-        return Run(self.engine.state(before.state), [step for step, _ in steps], guesses)
+        return Execution(self.engine.unpack(before.state), [step for step, _ in steps], guesses)
 
-    def _back(self, path: HiddenPaths, at: Situation) -> Situation:
-        """Go back along a path, to the situation of the moment that it begins in."""
+    def _walk_to_root(self, closure: SilentClosure, config: Configuration) -> Configuration:
+        """Record the silent steps that led to `config`, and return the configuration that they started from."""
         while True:
-            self._place(at)
-            hop = path.hops[at]
-            if hop is None:
-                return path.roots[at]
-            self._take(hop, at, is_guess=True)
-            at = hop.before
+            self._place_reads(config)
+            edge = closure.parents[config]
+            if edge is None:
+                return closure.roots[config]
+            self._record_edge(edge, config, is_guess=True)
+            config = edge.source
 
-    def _take(self, hop: Hop, after: Situation, *, is_guess: bool) -> None:
-        assert hop.event.action is not None
-        self._add(hop.before, hop.event.action, hop.arguments, after, is_guess=is_guess)
+    def _record_edge(self, edge: ConfigEdge, after: Configuration, *, is_guess: bool) -> None:
+        assert edge.event.action is not None
+        self._record(edge.source, edge.event.action, edge.arguments, after, is_guess=is_guess)
 
-    def _place(self, at: Situation) -> None:
-        """Let the calls that changed nothing take effect in the last situation that they fit."""
-        for event in list(self.unplaced):
-            for arguments, after in self.engine.steps(at.state, event):
-                if after == at.state:
+    def _place_reads(self, config: Configuration) -> None:
+        """Linearize each unplaced read at `config` if it fits, which places it at the latest possible point."""
+        for event in list(self.unplaced_reads):
+            for arguments, after in self.engine.steps(config.state, event):
+                if after == config.state:
                     assert event.action is not None
-                    self._add(at, event.action, arguments, at, is_guess=False)
-                    self.unplaced.remove(event)
+                    self._record(config, event.action, arguments, config, is_guess=False)
+                    self.unplaced_reads.remove(event)
                     break
 
-    def _add(self, before: Situation, action: str, arguments: Arguments, after: Situation, *, is_guess: bool) -> None:
-        states = self.engine.state(before.state), self.engine.state(after.state)
-        step = native(self.model, states[0], action, self.engine.values(arguments), states[1])
-        self.found.append((step, is_guess))
+    def _record(
+        self, before: Configuration, action: str, arguments: PackedArgs, after: Configuration, *, is_guess: bool
+    ) -> None:
+        states = self.engine.unpack(before.state), self.engine.unpack(after.state)
+        step = replay_step(self.model, states[0], action, self.engine.unpack_args(arguments), states[1])
+        self.reversed_steps.append((step, is_guess))

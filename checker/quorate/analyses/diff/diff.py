@@ -1,4 +1,4 @@
-"""Two versions of a model compared: the states and the steps that only one of them reaches, and the first of them."""
+"""Comparison of the state graphs of two model versions, optionally through a refinement mapping."""
 
 from __future__ import annotations
 
@@ -10,27 +10,27 @@ from typing import Any
 
 import numpy as np
 
-from quorate.analyses.diff.explored_graph import ExploredModel, explored
-from quorate.analyses.diff.results import Difference, difference
-from quorate.analyses.diff.shared_numbering import Ids, numbered
-from quorate.compiler.build import Build, build_of
-from quorate.data.errors import REPORT, InternalError, LoadError, UsageError, listed
-from quorate.host.deadline import OutOfPatience, Patience
+from quorate.analyses.diff.explored_graph import ExploredModel, exploration_of
+from quorate.analyses.diff.results import Difference, diff_graphs
+from quorate.analyses.diff.shared_numbering import IdArray, assign_row_ids
+from quorate.compiler.build import ModelBuild, as_build
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, UsageError, join_names
+from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
-from quorate.language.refinement import image
+from quorate.language.refinement import map_state
 from quorate.language.types import Type
-from quorate.search.limits import Limits, memory_to_use
-from quorate.search.liveness.mapped_states import ImageMaker, MappingFails, Words
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.liveness.mapped_states import MappingFailure, PackedStates, StateMapper
 
-LARGEST_MAPPED = 200_000
-"""The most states that native Python maps, or compares with those of a specification."""
+MAX_NATIVE_STATES = 200_000
+"""The maximum number of states that native Python maps, or compares with a TLA+ specification."""
 
 
 def compare(
-    old: Model | type[Model] | Build,
-    new: Model | type[Model] | Build,
+    old: Model | type[Model] | ModelBuild,
+    new: Model | type[Model] | ModelBuild,
     *,
     mapping: Callable[[Any], Mapping[str, Any]] | None = None,
     max_states: int | None = None,
@@ -38,64 +38,63 @@ def compare(
     interrupted: Callable[[], bool] = lambda: False,
     cache_dir: Path | None = None,
 ) -> Difference:
-    """Explore two versions of a model, and compare the states and steps that they reach; properties are left aside.
+    """Explore two versions of a model and compare their reachable states and transitions, ignoring properties.
 
-    They must be over the same variables, of the same types. Otherwise `mapping` says, by a dict from the names of the
-    old one's variables to values, what a state of the new one (its view `m`, as a property sees it) is there.
-    Steps are pairs of states, whatever action takes them. `max_states` and `max_time` (seconds) limit each exploration,
-    and `max_time` the comparison.
+    Both must have the same variables and types, unless `mapping` is given. It receives a state of `new` (the view `m`
+    that a property sees) and returns a dict of values for the variables of `old`. Transitions are compared as pairs of
+    states, regardless of the action. `max_states` and `max_time` (seconds) limit each exploration, and `max_time` also
+    limits the comparison. `interrupted` is polled for cancellation; `cache_dir` holds compiled code.
 
-    Raises UsageError for versions that cannot be compared, or whose exploration does not come to an end; LoadError.
+    Raises UsageError if the versions are incomparable or an exploration is incomplete, LoadError if one is invalid.
     """
-    limits = Limits(max_states, None, max_time, memory_to_use())
-    with ExitStack() as closing:
+    limits = Limits(max_states, None, max_time, default_memory_limit())
+    with ExitStack() as stack:
         before, after = (
-            ExploredModel(closing.enter_context(explored(build_of(model, cache_dir), limits, interrupted)))
+            ExploredModel(stack.enter_context(exploration_of(as_build(model, cache_dir), limits, interrupted)))
             for model in (old, new)
         )
-        patience = Patience(max_time, interrupted)
+        deadline = Deadline(max_time, interrupted)
         try:
-            return difference(before, after, _numbers(before, after, mapping, patience), patience)
-        except OutOfPatience:
-            raise took_too_long(before.count, after.count, max_time) from None
+            return diff_graphs(before, after, _assign_state_ids(before, after, mapping, deadline), deadline)
+        except DeadlineExceeded:
+            raise comparison_timeout_error(before.count, after.count, max_time) from None
 
 
-def took_too_long(before: int, after: int, max_time: float | None) -> UsageError:
-    """The error that so many states were not compared in time."""
+def comparison_timeout_error(old_count: int, new_count: int, max_time: float | None) -> UsageError:
     return UsageError(
-        f"comparing {before:,} states with {after:,} took longer than {max_time:g} s",
+        f"comparing {old_count:,} states with {new_count:,} took longer than {max_time:g} s",
         hint="choose smaller parameters, or a larger --max-time",
     )
 
 
-def _numbers(
+def _assign_state_ids(
     old: ExploredModel,
     new: ExploredModel,
     mapping: Callable[[Any], Mapping[str, Any]] | None,
-    patience: Patience,
-) -> tuple[Ids, Ids]:
-    """The states of both, numbered together."""
+    deadline: Deadline,
+) -> tuple[IdArray, IdArray]:
+    """Return IDs for the states of each version, such that equal (mapped) states have equal IDs."""
     if mapping is None:
-        _refuse_other_variables(old, new)
-        images = new.states()
+        _require_same_variables(old, new)
+        mapped = new.states()
     else:
-        images = _mapped(old, new, mapping, patience)
-    numbers = numbered(np.concatenate([old.states(), images]))
-    return numbers[: old.count], numbers[old.count :]
+        mapped = _map_states(old, new, mapping, deadline)
+    ids = assign_row_ids(np.concatenate([old.states(), mapped]))
+    return ids[: old.count], ids[old.count :]
 
 
-def _refuse_other_variables(old: ExploredModel, new: ExploredModel) -> None:
-    before, after = ({name: _shape(kind) for name, kind in side.kernel.system.variables} for side in (old, new))
+def _require_same_variables(old: ExploredModel, new: ExploredModel) -> None:
+    before, after = ({name: _type_key(kind) for name, kind in side.kernel.system.variables} for side in (old, new))
     if list(before.items()) == list(after.items()):
         return
     differing = [name for name in dict.fromkeys((*before, *after)) if before.get(name) != after.get(name)]
-    own = {**old.model._declared, **new.model._declared}
-    if differing and all(isinstance(own.get(name), Process) for name in differing):
-        message = f"{listed(differing)} wait{'s' if len(differing) == 1 else ''} at other places in the new version"
+    declared = {**old.model._declared, **new.model._declared}
+    if differing and all(isinstance(declared.get(name), Process) for name in differing):
+        message = f"{join_names(differing)} wait{'s' if len(differing) == 1 else ''} at other places in the new version"
         raise UsageError(message, hint="run `quorate check` on each version: diff compares step by step")
     hidden = {*hidden_variables(old.model), *hidden_variables(new.model)}
     if differing and hidden.issuperset(differing):
-        # where a client stands in its method, and what it remembers
+        # Hidden variables hold each client's program counter and local variables.
         message = f"the transactions of {old.name} and {new.name} have other statements"
         raise UsageError(message, hint="run `quorate check` on each version: diff compares step by step")
     message = f"{old.name} and {new.name} differ in what {', '.join(differing) or 'their order'} is"
@@ -103,40 +102,40 @@ def _refuse_other_variables(old: ExploredModel, new: ExploredModel) -> None:
     raise UsageError(message, hint=hint)
 
 
-def _mapped(
-    old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], patience: Patience
-) -> Words:
-    """The images of the new one's states, packed as the old one's."""
+def _map_states(
+    old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], deadline: Deadline
+) -> PackedStates:
+    """Apply the mapping to every state of `new`, and pack the results in the layout of `old`."""
     try:
-        made = ImageMaker(new.model, new.kernel.layout, mapping, old.kernel, old.model)
-        return made.of(new.states())
+        mapper = StateMapper(new.model, new.kernel.layout, mapping, old.kernel, old.model)
+        return mapper.map_states(new.states())
     except LoadError:
-        # a function that Python alone can run
-        return _mapped_natively(old, new, mapping, patience)
-    except MappingFails as failing:
-        image(mapping, new.view(failing.state), old.model)
-        raise InternalError("native Python maps a state that the kernel does not", hint=REPORT) from None
+        # The mapping is outside the modeling language, so it cannot be compiled.
+        return _map_natively(old, new, mapping, deadline)
+    except MappingFailure as failing:
+        map_state(mapping, new.view(failing.state), old.model)
+        raise InternalError("native Python maps a state that the kernel does not", hint=BUG_REPORT_HINT) from None
 
 
-def _mapped_natively(
-    old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], patience: Patience
-) -> Words:
-    if new.count > LARGEST_MAPPED:
-        what = f"{new.count:,} states are too many to be mapped by Python: the limit is {LARGEST_MAPPED:,}"
-        raise UsageError(what, hint="write the mapping in the modelling language: then it is compiled")
+def _map_natively(
+    old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], deadline: Deadline
+) -> PackedStates:
+    if new.count > MAX_NATIVE_STATES:
+        message = f"{new.count:,} states are too many to be mapped by Python: the limit is {MAX_NATIVE_STATES:,}"
+        raise UsageError(message, hint="write the mapping in the modelling language: then it is compiled")
     words: list[int] = []
-    for number in range(new.count):
-        patience.check()
-        words += old.kernel.codec.encode(image(mapping, new.view(number), old.model))
+    for index in range(new.count):
+        deadline.check()
+        words += old.kernel.codec.encode(map_state(mapping, new.view(index), old.model))
     return np.array(words, np.uint64).reshape(new.count, old.search.store.words)
 
 
-def _shape(part: Any) -> Any:
-    """A type as something that is equal for the same declaration, though it was read from two files."""
+def _type_key(part: Any) -> Any:
+    """Return a key that is equal for identical type declarations, even if they were loaded from different files."""
     if isinstance(part, Type):
-        return type(part).__name__, _shape(part.key())
+        return type(part).__name__, _type_key(part.key())
     if isinstance(part, type) and issubclass(part, enum.Enum):
         return part.__name__, tuple(part.__members__)
     if isinstance(part, Mapping):
-        return tuple((name, _shape(item)) for name, item in part.items())
-    return tuple(map(_shape, part)) if isinstance(part, tuple | list) else part
+        return tuple((name, _type_key(item)) for name, item in part.items())
+    return tuple(map(_type_key, part)) if isinstance(part, tuple | list) else part

@@ -1,4 +1,4 @@
-"""The difference between two versions of a model: what only one of them does."""
+"""The difference between two state graphs: its result types and its computation."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from typing import Protocol
 
 import numpy as np
 
-from quorate.analyses.diff.shared_numbering import Ids, pairs
+from quorate.analyses.diff.shared_numbering import IdArray, pack_edges
 from quorate.data.trace import Trace
-from quorate.host.deadline import Patience
+from quorate.host.deadline import Deadline
 
 
 @dataclass(frozen=True)
 class Side:
-    """What one of two versions has that the other lacks.
+    """The behavior that one version has and the other lacks.
 
-    `states` and `steps` count those that it alone reaches; `roots`, by action, those of the steps that leave a state
-    that both reach: where the versions part. `trace` is a shortest one to such a step, or to an initial state, of the
-    kind "difference"; None if there is nothing.
+    `states` and `steps` count the states and transitions that only this version reaches. `roots` counts, per action,
+    those transitions that start in a shared state, where the versions diverge. `trace`, of kind "difference", is a
+    shortest trace to such a transition or to an unshared initial state, or None if there is none.
     """
 
     states: int
@@ -30,11 +30,11 @@ class Side:
 
 @dataclass(frozen=True)
 class Difference:
-    """How the behaviours of two versions differ. `gained` is what the new one has alone, `lost` what the old one has.
+    """The result of comparing two versions. `gained` is unique to the new one, and `lost` to the old one.
 
-    `refines` says whether every initial state of the new one is one of the old one's, and every step a step of the old
-    one or one that changes nothing there; one that takes no step of the old one at all refines nothing. `bounded` names
-    what cut either, beyond which nothing is known.
+    `old` and `new` are their names, and `common` counts the shared states. `refines` is True if every initial state and
+    transition of the new version is also one of the old version or stutters there, and at least one transition does not
+    stutter. `bounded` names the bounds that pruned either search; nothing is known beyond them.
     """
 
     old: str
@@ -47,12 +47,12 @@ class Difference:
 
     @property
     def same(self) -> bool:
-        """True if both begin in the same states, and reach the same ones by the same steps."""
+        """True if both versions have the same initial states, reachable states and transitions."""
         return not any(side.states or side.steps or side.trace for side in (self.gained, self.lost))
 
 
 class AllSteps(Protocol):
-    """All states of a version, numbered in the order of a breadth-first search, and all steps between them."""
+    """The complete state graph of one version, with states numbered in breadth-first order."""
 
     name: str
     bounded: tuple[str, ...]
@@ -63,63 +63,65 @@ class AllSteps(Protocol):
 
     @property
     def initial(self) -> int:
-        """The number of initial ones, which come first."""
+        """The number of initial states, which have the lowest numbers."""
 
-    def steps(self) -> tuple[Ids, Ids, Ids]:
-        """The sources, targets and numbers of the actions of all steps that change something and were not cut."""
+    def steps(self) -> tuple[IdArray, IdArray, IdArray]:
+        """Return the sources, targets and action numbers of all transitions that neither stutter nor are pruned."""
 
     def action(self, number: int) -> str:
-        """The name of an action."""
+        """Return the name of the action with this number."""
 
     def path(self, state: int) -> tuple[int, ...]:
-        """The states on a shortest way to a state."""
+        """Return the state numbers on a shortest path from an initial state to `state`."""
 
     def trace(self, path: tuple[int, ...], other: str) -> Trace:
-        """The trace along a path, whose last step `other` does not have."""
+        """Return the trace along `path`, whose last step is missing from the version named `other`."""
 
 
-def difference(old: AllSteps, new: AllSteps, numbers: tuple[Ids, Ids], patience: Patience) -> Difference:
-    """The difference between two versions, each of whose states has a number: the same for those that are alike."""
-    before, after = numbers
-    gained = _side(new, old, after, before, patience)
-    lost = _side(old, new, before, after, patience)
-    common = len(np.intersect1d(before, after))
+def diff_graphs(old: AllSteps, new: AllSteps, ids: tuple[IdArray, IdArray], deadline: Deadline) -> Difference:
+    """Compare two state graphs. `ids` gives each state of each graph an ID that is equal for corresponding states."""
+    old_ids, new_ids = ids
+    gained = _unique_behavior(new, old, new_ids, old_ids, deadline)
+    lost = _unique_behavior(old, new, old_ids, new_ids, deadline)
+    common = len(np.intersect1d(old_ids, new_ids))
     sources, targets, _ = new.steps()
-    moves = after[sources] != after[targets]
+    moves = new_ids[sources] != new_ids[targets]
     refines = gained.trace is None and bool(moves.any())
     return Difference(old.name, new.name, common, gained, lost, refines, (*old.bounded, *new.bounded))
 
 
-def _side(one: AllSteps, other: AllSteps, mine: Ids, theirs: Ids, patience: Patience) -> Side:
-    """The side of `one`: all that it has alone, by the joint numbers of its states."""
-    patience.check()
-    known = np.zeros(int(max(mine.max(initial=0), theirs.max(initial=0))) + 1, bool)
-    known[theirs] = True
-    sources, targets, actions = one.steps()
-    patience.check()
-    taken = pairs(mine[sources], mine[targets])
-    others, ends, _ = other.steps()
-    patience.check()
-    # where a mapping makes two states one, a step between them changes nothing
-    alone = ~np.isin(taken, pairs(theirs[others], theirs[ends])) & (mine[sources] != mine[targets])
-    patience.check()
-    parting = alone & known[mine[sources]]
+def _unique_behavior(graph: AllSteps, other: AllSteps, ids: IdArray, peer_ids: IdArray, deadline: Deadline) -> Side:
+    """Return the states and transitions that `graph` has and `other` lacks, compared by their shared IDs."""
+    deadline.check()
+    in_other = np.zeros(int(max(ids.max(initial=0), peer_ids.max(initial=0))) + 1, bool)
+    in_other[peer_ids] = True
+    sources, targets, actions = graph.steps()
+    deadline.check()
+    edges = pack_edges(ids[sources], ids[targets])
+    starts, ends, _ = other.steps()
+    deadline.check()
+    # A transition between two states that the mapping merges is a stuttering step.
+    unique = ~np.isin(edges, pack_edges(peer_ids[starts], peer_ids[ends])) & (ids[sources] != ids[targets])
+    deadline.check()
+    forks = unique & in_other[ids[sources]]
     roots = {
-        one.action(int(number)): int(count)
-        for number, count in zip(*np.unique(actions[parting], return_counts=True), strict=True)
+        graph.action(int(number)): int(count)
+        for number, count in zip(*np.unique(actions[forks], return_counts=True), strict=True)
     }
-    states = len(np.unique(mine[~known[mine]]))
-    steps = len(np.unique(taken[alone]))
-    return Side(states, steps, roots, _first(one, other, mine, theirs, sources[parting], targets[parting]))
+    states = len(np.unique(ids[~in_other[ids]]))
+    steps = len(np.unique(edges[unique]))
+    return Side(states, steps, roots, _witness(graph, other, ids, peer_ids, sources[forks], targets[forks]))
 
 
-def _first(one: AllSteps, other: AllSteps, mine: Ids, theirs: Ids, sources: Ids, targets: Ids) -> Trace | None:
-    """A shortest trace to what `one` has alone: an initial state, or a step from a state that both reach."""
-    strange = np.flatnonzero(~np.isin(mine[: one.initial], theirs[: other.initial]))
-    if len(strange):
-        return one.trace((int(strange[0]),), other.name)
+def _witness(
+    graph: AllSteps, other: AllSteps, ids: IdArray, peer_ids: IdArray, sources: IdArray, targets: IdArray
+) -> Trace | None:
+    """Return a shortest trace to an unshared initial state, or else to one of the diverging transitions."""
+    unshared = np.flatnonzero(~np.isin(ids[: graph.initial], peer_ids[: other.initial]))
+    if len(unshared):
+        return graph.trace((int(unshared[0]),), other.name)
     if not len(sources):
         return None
-    # states are numbered as they are met, so the least is among the nearest
+    # States are numbered in breadth-first order, so the lowest source has minimal depth.
     first = int(np.lexsort((targets, sources))[0])
-    return one.trace((*one.path(int(sources[first])), int(targets[first])), other.name)
+    return graph.trace((*graph.path(int(sources[first])), int(targets[first])), other.name)

@@ -1,4 +1,4 @@
-"""States and steps of two models, numbered together."""
+"""Integer IDs for the states and transitions of two graphs, so that they can be compared as arrays."""
 
 from __future__ import annotations
 
@@ -8,24 +8,24 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.data.errors import InternalError
-from quorate.search.liveness.mapped_states import Words
+from quorate.search.liveness.mapped_states import PackedStates
 
-Ids: TypeAlias = NDArray[np.int64]
+IdArray: TypeAlias = NDArray[np.int64]
 
 
-def numbered(rows: Words) -> Ids:
-    """A number for each row, the same for equal ones."""
+def assign_row_ids(rows: PackedStates) -> IdArray:
+    """Return a dense ID for each row, such that equal rows have equal IDs."""
     order = np.lexsort(rows.T)
     ordered = rows[order]
-    begins = np.zeros(len(rows), np.int64)
-    begins[1:] = (ordered[1:] != ordered[:-1]).any(axis=1)
-    numbers = np.empty(len(rows), np.int64)
-    numbers[order] = np.cumsum(begins)
-    return numbers
+    is_new = np.zeros(len(rows), np.int64)
+    is_new[1:] = (ordered[1:] != ordered[:-1]).any(axis=1)
+    ids = np.empty(len(rows), np.int64)
+    ids[order] = np.cumsum(is_new)
+    return ids
 
 
-def pairs(sources: Ids, targets: Ids) -> NDArray[np.uint64]:
-    """Pairs of states as single numbers."""
+def pack_edges(sources: IdArray, targets: IdArray) -> NDArray[np.uint64]:
+    """Pack each (source, target) pair of 32-bit state IDs into one 64-bit integer."""
     if len(sources) and max(int(sources.max()), int(targets.max())) >= 2**32:
         raise InternalError("more states than can be compared")
     return sources.astype(np.uint64) << np.uint64(32) | targets.astype(np.uint64)

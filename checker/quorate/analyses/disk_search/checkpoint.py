@@ -1,7 +1,7 @@
-"""What is known of a search when a level is complete, and the same as plain data, which later releases read too.
+"""The checkpoint of a disk search after a complete BFS level, and its JSON form, which later releases must read.
 
-Actions and properties have the numbers of `identity`. Sites do not: a later release may number them otherwise. So what
-is counted at one is kept under its *place*: its kind, and its number among the places of that kind in the text.
+Actions and properties are numbered as in `compute_resume_key`. Site numbers may change between releases, so per-site
+counts are stored under a stable key: the site's kind and its rank among the source spans of that kind.
 """
 
 from __future__ import annotations
@@ -11,110 +11,108 @@ from dataclasses import dataclass, field
 from operator import or_
 from typing import Any
 
-from quorate.analyses.disk_search.sorted_arrays import State
-from quorate.analyses.disk_search.tasks import Sighting, StatesPart
-from quorate.codegen.coverage import SITES_PER_WORD, Plan, observed
+from quorate.analyses.disk_search.sorted_arrays import PackedState
+from quorate.analyses.disk_search.tasks import StateFinding, StateSegment
+from quorate.codegen.coverage import SITES_PER_WORD, CoveragePlan, decode_coverage
 from quorate.compiler import ir
 from quorate.data.errors import QuorateError, Span
 from quorate.search.bfs import Violation
 
-SEEN = 3
-"""Both bits of a condition of which nothing is known: then nothing is said of it."""
+BOTH_OUTCOMES_SEEN = 3
+"""The coverage bits for a condition that the checkpoint lacks. Setting both suppresses any finding about it."""
 
 
 @dataclass
 class Checkpoint:
-    """All that is known of a search when a level is complete.
+    """The state of a disk search after a complete BFS level.
 
-    `old` are the files that together have all states of the `levels`. `counters` are the `Counters` of the expander,
-    `coverage` is that of the properties. `violations` and `witnesses` have the level on which they were seen, from 0.
-    `has_symmetry` is false if symmetry had to be given up. `paths` are the runs that were looked for.
+    `old` is the visited set: files that together hold all states of `levels`. `counters` are the expander's `ThreadCounters`,
+    and `coverage` belongs to the properties. `violations` and `witnesses` include their zero-based level.
+    `has_symmetry` is false if symmetry reduction was abandoned. `paths` caches the reconstructed traces.
     """
 
-    levels: list[list[StatesPart]] = field(default_factory=list)
-    old: list[list[StatesPart]] = field(default_factory=list)
+    levels: list[list[StateSegment]] = field(default_factory=list)
+    old: list[list[StateSegment]] = field(default_factory=list)
     counters: list[list[int]] = field(default_factory=list)
     coverage: list[int] = field(default_factory=list)
     variation: list[int] = field(default_factory=list)
     terminal: int = 0
     expanded: int = 0
     watched: list[int] = field(default_factory=list)
-    violations: list[tuple[int, Sighting]] = field(default_factory=list)
-    witnesses: dict[int, tuple[int, State]] = field(default_factory=dict)
+    violations: list[tuple[int, StateFinding]] = field(default_factory=list)
+    witnesses: dict[int, tuple[int, PackedState]] = field(default_factory=dict)
     is_over: bool = False
     has_symmetry: bool = True
-    paths: dict[str, list[State]] = field(default_factory=dict)
+    paths: dict[str, list[PackedState]] = field(default_factory=dict)
     seconds: float = 0.0
 
     @property
-    def files(self) -> set[str]:
-        """The names of the files that it speaks of."""
+    def file_names(self) -> set[str]:
         return {part.name for parts in (*self.levels, *self.old) for part in parts}
 
 
-class CountedPlaces:
-    """The places of a compiled model at which something is counted."""
+class CheckpointCodec:
+    """A converter between checkpoints and JSON data, which maps site numbers to stable keys."""
 
-    def __init__(self, system: ir.System, plans: tuple[Plan, ...]) -> None:
+    def __init__(self, system: ir.System, plans: tuple[CoveragePlan, ...]) -> None:
         self.system, self.plans = system, plans
         spans: dict[str, dict[Span, int]] = {}
         self.places: list[str] = []
         self.sites: dict[str, int] = {}
         for number, site in enumerate(system.sites):
-            # a helper is inlined wherever it is called, and is one place all the same
-            known = spans.setdefault(site.kind, {})
-            self.places.append(f"{site.kind} {known.setdefault(site.span, len(known))}")
+            # A helper is inlined at every call, but all its copies share one key.
+            ranks = spans.setdefault(site.kind, {})
+            self.places.append(f"{site.kind} {ranks.setdefault(site.span, len(ranks))}")
             self.sites.setdefault(self.places[-1], number)
 
-    def to_data(self, known: Checkpoint) -> dict[str, Any]:
-        """A checkpoint as plain data."""
-        counts, cuts, dropped, of_actions = known.counters
-        seen = [*of_actions, *known.coverage[len(of_actions) :]]
+    def to_data(self, checkpoint: Checkpoint) -> dict[str, Any]:
+        counts, cuts, dropped, action_words = checkpoint.counters
+        words = [*action_words, *checkpoint.coverage[len(action_words) :]]
         coverage: dict[str, int] = {}
-        for site, first, second in observed(self.plans, seen):
-            place = self.places[site]
-            coverage[place] = coverage.get(place, 0) | first | second << 1
-        cut: dict[str, int] = {}
-        for place, count in zip(self.places, cuts, strict=True):
+        for site, first, second in decode_coverage(self.plans, words):
+            key = self.places[site]
+            coverage[key] = coverage.get(key, 0) | first | second << 1
+        cuts_by_key: dict[str, int] = {}
+        for key, count in zip(self.places, cuts, strict=True):
             if count:
-                cut[place] = cut.get(place, 0) + count
+                cuts_by_key[key] = cuts_by_key.get(key, 0) + count
         return {
-            "levels": [list(map(_part_to_data, parts)) for parts in known.levels],
-            "old": [list(map(_part_to_data, parts)) for parts in known.old],
+            "levels": [list(map(_segment_to_data, parts)) for parts in checkpoint.levels],
+            "old": [list(map(_segment_to_data, parts)) for parts in checkpoint.old],
             "steps": list(zip(counts[::2], counts[1::2], strict=True)),
-            "cuts": cut,
+            "cuts": cuts_by_key,
             "dropped": dropped,
             "coverage": coverage,
-            "variation": known.variation,
-            "terminal": known.terminal,
-            "expanded": known.expanded,
-            "watched": known.watched,
-            "violations": [self._violation_to_data(level, seen) for level, seen in known.violations],
-            "witnesses": [[number, *seen] for number, seen in known.witnesses.items()],
-            "is_over": known.is_over,
-            "has_symmetry": known.has_symmetry,
-            "paths": known.paths,
-            "seconds": known.seconds,
+            "variation": checkpoint.variation,
+            "terminal": checkpoint.terminal,
+            "expanded": checkpoint.expanded,
+            "watched": checkpoint.watched,
+            "violations": [self._violation_to_data(level, finding) for level, finding in checkpoint.violations],
+            "witnesses": [[number, *witness] for number, witness in checkpoint.witnesses.items()],
+            "is_over": checkpoint.is_over,
+            "has_symmetry": checkpoint.has_symmetry,
+            "paths": checkpoint.paths,
+            "seconds": checkpoint.seconds,
         }
 
     def from_data(self, data: dict[str, Any]) -> Checkpoint:
-        """The checkpoint that plain data means. Raises QuorateError if it counts what this model does not have."""
+        """Restore a checkpoint. Raises QuorateError if the data refers to a site that this model does not have."""
         cuts = [0] * len(self.system.sites)
-        for place, count in data["cuts"].items():
-            cuts[self._site(place)] = count
-        coverage = self._coverage(data["coverage"])
-        of_actions = sum(plan.words for plan in self.plans[: len(self.system.actions)])
-        counts = [count for both in data["steps"] for count in both]
+        for key, count in data["cuts"].items():
+            cuts[self._site_for_key(key)] = count
+        coverage = self._coverage_words(data["coverage"])
+        action_words = sum(plan.words for plan in self.plans[: len(self.system.actions)])
+        counts = [count for pair in data["steps"] for count in pair]
         return Checkpoint(
-            levels=[[_part_from_data(part) for part in parts] for parts in data["levels"]],
-            old=[[_part_from_data(part) for part in parts] for parts in data["old"]],
-            counters=[counts, cuts, data["dropped"], coverage[:of_actions]],
+            levels=[[_segment_from_data(part) for part in parts] for parts in data["levels"]],
+            old=[[_segment_from_data(part) for part in parts] for parts in data["old"]],
+            counters=[counts, cuts, data["dropped"], coverage[:action_words]],
             coverage=coverage,
             variation=data["variation"],
             terminal=data["terminal"],
             expanded=data["expanded"],
             watched=data["watched"],
-            violations=[self._violation_from_data(one) for one in data["violations"]],
+            violations=[self._violation_from_data(entry) for entry in data["violations"]],
             witnesses={number: (level, tuple(state)) for number, level, state in data["witnesses"]},
             is_over=data["is_over"],
             has_symmetry=data["has_symmetry"],
@@ -122,53 +120,53 @@ class CountedPlaces:
             seconds=data["seconds"],
         )
 
-    def _coverage(self, known: dict[str, int]) -> list[int]:
-        """The words of `quorate.codegen.coverage`."""
+    def _coverage_words(self, bits_by_key: dict[str, int]) -> list[int]:
+        """Pack the stored coverage bits into the word layout of `quorate.codegen.coverage`."""
         words = [0] * sum(plan.words for plan in self.plans)
-        for word, shift, site in self._observed():
-            words[word] = or_(words[word], known.get(self.places[site], SEEN) << shift)
+        for word, shift, site in self._coverage_positions():
+            words[word] = or_(words[word], bits_by_key.get(self.places[site], BOTH_OUTCOMES_SEEN) << shift)
         return words
 
-    def _observed(self) -> Iterator[tuple[int, int, int]]:
-        """Where the bits of each observed site lie."""
+    def _coverage_positions(self) -> Iterator[tuple[int, int, int]]:
+        """Yield the word index, bit shift and site number of each site with coverage bits."""
         for plan in self.plans:
             for number, site in enumerate(plan.sites):
-                yield plan.first + number // SITES_PER_WORD, 2 * (number % SITES_PER_WORD), site
+                yield plan.first_word + number // SITES_PER_WORD, 2 * (number % SITES_PER_WORD), site
 
-    def _site(self, place: str) -> int:
-        if place not in self.sites:
+    def _site_for_key(self, key: str) -> int:
+        if key not in self.sites:
             raise QuorateError("this search counts what this version of Quorate does not", hint="name a new folder")
-        return self.sites[place]
+        return self.sites[key]
 
-    def _violation_to_data(self, level: int, seen: Sighting) -> dict[str, Any]:
-        what = seen.what
+    def _violation_to_data(self, level: int, finding: StateFinding) -> dict[str, Any]:
+        violation = finding.what
         return {
             "level": level,
-            "state": seen.state,
-            "kind": what.kind,
-            "property": what.property,
-            "action": what.action,
-            "successor": what.successor,
-            "place": None if what.site is None else self.places[what.site],
+            "state": finding.state,
+            "kind": violation.kind,
+            "property": violation.property,
+            "action": violation.action,
+            "successor": violation.successor,
+            "place": None if violation.site is None else self.places[violation.site],
         }
 
-    def _violation_from_data(self, data: dict[str, Any]) -> tuple[int, Sighting]:
-        successor, place = data["successor"], data["place"]
-        what = Violation(
+    def _violation_from_data(self, data: dict[str, Any]) -> tuple[int, StateFinding]:
+        successor, key = data["successor"], data["place"]
+        violation = Violation(
             data["kind"],
             0,
             data["property"],
             data["action"],
             None if successor is None else tuple(successor),
-            None if place is None else self._site(place),
+            None if key is None else self._site_for_key(key),
         )
-        return data["level"], Sighting(tuple(data["state"]), what)
+        return data["level"], StateFinding(tuple(data["state"]), violation)
 
 
-def _part_to_data(part: StatesPart) -> list[Any]:
-    return [part.name, part.count, part.blocks, part.size, part.first, part.last]
+def _segment_to_data(segment: StateSegment) -> list[Any]:
+    return [segment.name, segment.count, segment.blocks, segment.size, segment.first, segment.last]
 
 
-def _part_from_data(data: list[Any]) -> StatesPart:
+def _segment_from_data(data: list[Any]) -> StateSegment:
     name, count, blocks, size, first, last = data
-    return StatesPart(name, count, blocks, size, tuple(first), tuple(last))
+    return StateSegment(name, count, blocks, size, tuple(first), tuple(last))

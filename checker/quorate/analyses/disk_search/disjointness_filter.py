@@ -1,9 +1,8 @@
-"""A quick test that two sets of states have none in common.
+"""A filter that quickly proves two sets of states disjoint.
 
-The *profile* of a state says how many elements each set has, in how many cells of each map each bit is set, and what
-the small variables are. In many protocols that nearly tells how many steps have led there. The *census* of some states
-is the set of their profiles, each as a hash. States with different profiles differ, so a new level need not be compared
-with an old file whose census has nothing in common with its own.
+A state's *profile* consists of the size of each set, the number of cells of each map in which each bit is set, and the
+values of small variables. In many protocols it nearly determines the BFS depth. States with different profiles differ,
+so duplicate detection can skip any visited file whose profile hashes are disjoint from those of the new level.
 """
 
 from __future__ import annotations
@@ -14,64 +13,64 @@ from typing import TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from quorate.analyses.disk_search.sorted_arrays import Arrays, States
-from quorate.codegen.packing.layout import WORD, cells, own_bits, state_layout
+from quorate.analyses.disk_search.sorted_arrays import ArrayOps, StateArray
+from quorate.codegen.packing.layout import WORD, cell_layout, occupied_bits, state_layout
 from quorate.host.digest import digest
 from quorate.language.types import MapType, Type
 
-Census: TypeAlias = npt.NDArray[np.uint64]
-"""A number that says how profiles were made, and then their hashes in order; empty if they are not known."""
-UNKNOWN: Census = np.empty(0, np.uint64)
-SAMPLE = 2048
-SMALL = 4
-"""The most bits of a value that are counted each for itself."""
-_WAY = 1
-"""Raise it when `census_code` makes other hashes: they are in users' files."""
+ProfileSet: TypeAlias = npt.NDArray[np.uint64]
+"""An identifier of the hashing scheme, followed by the sorted profile hashes. It is empty if they are unknown."""
+NO_PROFILES: ProfileSet = np.empty(0, np.uint64)
+SAMPLE_SIZE = 2048
+MAX_EXACT_BITS = 4
+"""The width up to which each bit of a value is counted separately."""
+_HASH_VERSION = 1
+"""Increment this when `disjointness_filter_codegen` changes its hashes, because users' files store them."""
 
 
-class CensusTaker:
-    """Takes the census of states of one model. Any thread may use it."""
+class StateProfiler:
+    """A thread-safe calculator of profile sets for the states of one model."""
 
-    def __init__(self, variables: tuple[tuple[str, Type], ...], arrays: Arrays) -> None:
+    def __init__(self, variables: tuple[tuple[str, Type], ...], arrays: ArrayOps) -> None:
         self.arrays = arrays
         layout = state_layout(variables)
-        groups = [group << layout.firsts[name] for name, kind in variables for group in _counted_together(kind)]
+        groups = [group << layout.offsets[name] for name, kind in variables for group in _popcount_masks(kind)]
         terms = [
             (word, bits, int(digest(str(number))[:16], 16))
             for number, group in enumerate(groups)
             for word in range(layout.words)
             if (bits := group >> word * WORD & (1 << WORD) - 1)
         ]
-        self._terms, self._mark = np.array(terms, np.uint64), int(digest(f"{_WAY} {terms}")[:16], 16)
+        self._terms, self._scheme_id = np.array(terms, np.uint64), int(digest(f"{_HASH_VERSION} {terms}")[:16], 16)
 
-    def of(self, states: States) -> Census:
-        """The census of some states; unknown if they have too many profiles for it to be of use."""
-        found = self.arrays.profiles(states, self._terms)
-        return UNKNOWN if found is None else np.concatenate([np.array([self._mark], np.uint64), found])
+    def profile(self, states: StateArray) -> ProfileSet:
+        """Return the profile set of `states`, or `NO_PROFILES` if it would be too large to be useful."""
+        hashes = self.arrays.profile_hashes(states, self._terms)
+        return NO_PROFILES if hashes is None else np.concatenate([np.array([self._scheme_id], np.uint64), hashes])
 
-    def is_of_use(self, states: States, old: Sequence[tuple[int, Census]]) -> bool:
-        """False if a sample shows that a census would spare less than a quarter of the `old` states, which are given by
-        their numbers and censuses. Where many steps undo others, it would only take time."""
-        if len(states) <= SAMPLE:
+    def is_worthwhile(self, states: StateArray, visited: Sequence[tuple[int, ProfileSet]]) -> bool:
+        """Return False if a sample shows that the filter would skip under a quarter of the `visited` states, as when
+        many steps undo others. `visited` has each file's state count and profile set."""
+        if len(states) <= SAMPLE_SIZE:
             return True
-        sample = self.of(np.ascontiguousarray(states[:: len(states) // SAMPLE]))
-        return sum(count * (3 if are_apart(sample, census) else -1) for count, census in old) >= 0
+        sample = self.profile(np.ascontiguousarray(states[:: len(states) // SAMPLE_SIZE]))
+        return sum(count * (3 if are_disjoint(sample, profiles) else -1) for count, profiles in visited) >= 0
 
 
-def are_apart(one: Census, other: Census) -> bool:
-    """True if two sets of states surely have none in common."""
-    if not len(one) or not len(other) or one[0] != other[0]:
+def are_disjoint(a: ProfileSet, b: ProfileSet) -> bool:
+    """Return True if the profile sets prove that their state sets are disjoint. False is inconclusive."""
+    if not len(a) or not len(b) or a[0] != b[0]:
         return False
-    return not len(np.intersect1d(one[1:], other[1:], assume_unique=True))
+    return not len(np.intersect1d(a[1:], b[1:], assume_unique=True))
 
 
-def _counted_together(kind: Type) -> list[int]:
-    """The groups of bits of a value whose ones are counted."""
-    bits = own_bits(kind)
+def _popcount_masks(kind: Type) -> list[int]:
+    """Return the bit masks whose population counts form the profile of a value."""
+    bits = occupied_bits(kind)
     if isinstance(kind, MapType):
-        places = cells(kind)
-        each = sum(1 << places.bit(cell) for cell in range(places.count))
-        return [group * each for group in _counted_together(kind.value_type)]
-    if bits <= SMALL and not kind.has_bits:
+        layout = cell_layout(kind)
+        cell_starts = sum(1 << layout.offset(cell) for cell in range(layout.count))
+        return [mask * cell_starts for mask in _popcount_masks(kind.value_type)]
+    if bits <= MAX_EXACT_BITS and not kind.has_bits:
         return [1 << bit for bit in range(bits)]
     return [(1 << bits) - 1]

@@ -1,4 +1,4 @@
-"""A model explored with its levels in a folder, as far as a disk reaches."""
+"""The entry point of a disk search: it opens the directory, sets up symmetry reduction and builds the result."""
 
 from __future__ import annotations
 
@@ -10,45 +10,44 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
-from quorate.analyses.disk_search.checkpoint import CountedPlaces
-from quorate.analyses.disk_search.external_bfs import LevelSearch
-from quorate.analyses.disk_search.resume_key import identity
-from quorate.analyses.disk_search.search_directory import Folder
-from quorate.analyses.disk_search.task_kernel import Work, version, write_model
+from quorate.analyses.disk_search.checkpoint import CheckpointCodec
+from quorate.analyses.disk_search.external_bfs import ExternalBFS
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.analyses.disk_search.task_kernel import TaskConfig, code_digest, write_model_file
 from quorate.analyses.disk_search.task_runner import WorkersLost
-from quorate.compiler.fingerprint import spelled
+from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import UsageError
-from quorate.data.reasons.inconclusive import DiskFails, Interrupted, NoWorkersLeft
+from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive
-from quorate.host.deadline import Patience
+from quorate.host.deadline import Deadline
 from quorate.host.processes import default_workers
 from quorate.language.types import NodeType
-from quorate.search.batches import ROOM
-from quorate.search.bfs import Search
-from quorate.search.exploration import Exploration, why_stopped
+from quorate.search.batches import MIN_BATCH_CAPACITY
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import Exploration, run_until_stopped
 from quorate.search.limits import Limits
-from quorate.search.symmetry.permutations import nodes_in
-from quorate.search.symmetry.reduction import ASKING_SHARE, HUGE, SymmetryFinder
-from quorate.search.visited_set import memory_for
+from quorate.search.symmetry.permutations import symmetric_node_types
+from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT, SMT_TIME_FRACTION, SymmetryFinder
+from quorate.search.visited_set import estimate_memory
 
-PROGRAM_BYTES = 200_000_000
-"""What Python, the compiler and a small model take."""
-DEFAULT_BYTES = 2_000_000_000
-"""The most memory that a search in a folder takes, if nothing else is said."""
-BLOCK = 1 << 15
-"""States that a task reads at once."""
-ASKING_SECONDS = 20.0
-"""How long z3 may be asked whether nodes are interchangeable, before the search begins."""
-MOST_ROOM = 1 << 23
-"""More states at once make the work of a task no faster."""
+BASELINE_BYTES = 200_000_000
+"""The memory that Python, the compiler and a small model use."""
+DEFAULT_MAX_MEMORY = 2_000_000_000
+"""The default memory limit of a disk search, in bytes."""
+BLOCK_STATES = 1 << 15
+"""The number of states that a task reads at a time."""
+SYMMETRY_CHECK_SECONDS = 20.0
+"""The time that z3 gets to prove node symmetry before the search starts."""
+MAX_TASK_STATES = 1 << 23
+"""The cap on a task's state buffer. A larger buffer is no faster."""
 
 
-class StoredExploration:
-    """One search in a folder; `search` is what its result comes from. Use it as a context manager.
+class DiskExploration:
+    """A context manager for one disk search. `search` is the search that produces the result.
 
-    Its tasks run on `threads` of this process, or on an `executor` whose workers reach the same folder. As many tasks
-    as there are threads together keep to the memory limit of the exploration.
+    Tasks run on local `threads` or on an `executor` that shares the directory, each with a thread's share of memory.
     """
 
     def __init__(
@@ -61,138 +60,145 @@ class StoredExploration:
         threads: int | None,
         max_memory: int | None,
     ) -> None:
-        """`run` is the same exploration in memory, which has not begun.
-
-        Raises UsageError for what cannot be searched in a folder, or not in this one.
-        """
-        self.run, self.path = run, path
+        """Open the directory for `run`, the equivalent in-memory exploration, which must not have started. Raises
+        UsageError if the search cannot run on disk, or not in this directory."""
+        self.in_memory, self.path = run, path
         threads = default_workers() if threads is None else threads
-        self.max_memory = max_memory or DEFAULT_BYTES
-        room = _room(run, threads, self.max_memory)
-        with ExitStack() as closing:
-            self.folder = closing.enter_context(self._folder(resume))
-            nodes = self._symmetric()
-            model = write_model(self.folder.path, run.kernel.system)
-            self.folder.in_use.add(model)
-            closing.callback(self.folder.remove, [model])
+        self.max_memory = max_memory or DEFAULT_MAX_MEMORY
+        capacity = _task_capacity(run, threads, self.max_memory)
+        with ExitStack() as cleanup:
+            self.folder = cleanup.enter_context(self._open_directory(resume))
+            nodes = self._symmetric_node_types()
+            model = write_model_file(self.folder.path, run.kernel.system)
+            self.folder.pinned.add(model)
+            cleanup.callback(self.folder.remove_data_files, [model])
             if executor is None:
-                executor = closing.enter_context(ThreadPoolExecutor(threads, "quorate-level"))
-            work = Work(self.folder.path, model, version(), room, BLOCK, run.deadlock, nodes, True, run.cache_dir)
-            self.levels = self._levels(work, executor)
-            self.closing = closing.pop_all()
-        self.search: LevelSearch | Search = self.levels
+                executor = cleanup.enter_context(ThreadPoolExecutor(threads, "quorate-level"))
+            config = TaskConfig(
+                self.folder.path, model, code_digest(), capacity, BLOCK_STATES, run.deadlock, nodes, True, run.cache_dir
+            )
+            self.bfs = self._create_bfs(config, executor)
+            self.cleanup = cleanup.pop_all()
+        self.search: ExternalBFS | BreadthFirstSearch = self.bfs
 
-    def _folder(self, resume: bool) -> Folder:
-        """The folder, opened for this search."""
-        run, search, system = self.run, self.run.search, self.run.kernel.system
-        # the search in memory has its own, and may come to use them later
+    def _open_directory(self, resume: bool) -> SearchDirectory:
+        run, search, system = self.in_memory, self.in_memory.search, self.in_memory.kernel.system
+        # The in-memory search may run later, so it keeps its own symmetry finder.
         other = search.symmetry_finder
-        why_not = None if other is None or other.is_open else other.why_not
-        self.finder = SymmetryFinder(system, run.cache_dir, why_not, None if other is None else other.look)
-        options = {"deadlock": run.deadlock, "keep_going": search.keep_going, "symmetry": self.finder.is_open}
-        identify = partial(identity, run.model, system, run.chosen, options)
-        return Folder(self.path, identify, CountedPlaces(system, run.kernel.plans), resume=resume)
+        reason = None if other is None or other.is_pending else other.why_not
+        self.finder = SymmetryFinder(system, run.cache_dir, reason, None if other is None else other.recheck)
+        options = {"deadlock": run.deadlock, "keep_going": search.keep_going, "symmetry": self.finder.is_pending}
+        make_key = partial(compute_resume_key, run.model, system, run.selected, options)
+        return SearchDirectory(self.path, make_key, CheckpointCodec(system, run.kernel.coverage_plans), resume=resume)
 
-    def _levels(self, work: Work, executor: Executor) -> LevelSearch:
-        """The search, from where it ended. Raises UsageError if it began with other states."""
-        run, search = self.run, self.run.search
-        levels = LevelSearch(
-            run.kernel, run.first, search.limits, self.folder, executor, work, self.finder, keep_going=search.keep_going
+    def _create_bfs(self, config: TaskConfig, pool: Executor) -> ExternalBFS:
+        """Create the search from the last checkpoint. Raises UsageError if the initial states have changed."""
+        run, search = self.in_memory, self.in_memory.search
+        bfs = ExternalBFS(
+            run.kernel, run.initial, search.limits, self.folder, pool, config, self.finder, keep_going=search.keep_going
         )
-        if run.first.stopped is None and not levels.begins_the_same():
+        if run.initial.stopped is None and not bfs.has_same_initial_states():
             name = type(run.model).__name__
             raise UsageError(
                 f"--store {self.path}: {name} has other initial states than when this search began",
                 hint="name a new folder",
             )
-        levels.interrupted = search.interrupted
-        return levels
+        bfs.interrupted = search.interrupted
+        return bfs
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.closing.close()
+        self.cleanup.close()
 
-    def _symmetric(self) -> tuple[NodeType, ...]:
-        """The types of interchangeable nodes. A search goes on with those that it began with: whether z3 finds out in
-        time that nodes are alike may change from day to day."""
-        finder, initial, about = self.finder, self.run.first.states, self.folder.about
-        limit = self.run.search.limits.max_time
-        seconds = ASKING_SECONDS if limit is None else min(ASKING_SECONDS, limit * ASKING_SHARE)
-        patience = Patience(seconds, self.run.search.interrupted, time.process_time)
-        if about is None:
+    def _symmetric_node_types(self) -> tuple[NodeType, ...]:
+        """Return the node types for symmetry reduction. A resumed search reuses the stored types, because z3 may not
+        always prove symmetry within the time limit."""
+        finder, initial, metadata = self.finder, self.in_memory.initial.states, self.folder.metadata
+        limit = self.in_memory.search.limits.max_time
+        seconds = SYMMETRY_CHECK_SECONDS if limit is None else min(SYMMETRY_CHECK_SECONDS, limit * SMT_TIME_FRACTION)
+        deadline = Deadline(seconds, self.in_memory.search.interrupted, time.process_time)
+        if metadata is None:
             try:
-                canonical = finder.canonical_form(initial, HUGE, patience) if finder.is_open and initial else None
+                canonical = (
+                    finder.build_canonicalizer(initial, MIN_STATES_FOR_SMT, deadline)
+                    if finder.is_pending and initial
+                    else None
+                )
             except KeyboardInterrupt:
-                # nothing has begun yet
-                self.run.first.stopped = Inconclusive(Interrupted(at_start=True))
+                # The search has not started yet.
+                self.in_memory.initial.stopped = Inconclusive(Interrupted(at_start=True))
                 return ()
             nodes = () if canonical is None else canonical.nodes
-            self.folder.begin(symmetric=[spelled(node) for node in nodes])
+            self.folder.write_metadata(symmetric=[canonical_type(node) for node in nodes])
             return nodes
-        known = {spelled(node): node for _, kind in self.run.kernel.system.variables for node in nodes_in(kind)}
-        if about["symmetric"]:
+        by_name = {
+            canonical_type(node): node
+            for _, kind in self.in_memory.kernel.system.variables
+            for node in symmetric_node_types(kind)
+        }
+        if metadata["symmetric"]:
             finder.why_not = None
-        elif finder.is_open and initial:
-            # only for the reason
-            finder.canonical_form(initial, 0, patience)
-        return tuple(known[name] for name in about["symmetric"])
+        elif finder.is_pending and initial:
+            # Called only to record why symmetry is not used.
+            finder.build_canonicalizer(initial, 0, deadline)
+        return tuple(by_name[name] for name in metadata["symmetric"])
 
     def result(self) -> CheckResult:
-        """Search, and say what was found. Raises InternalError when native Python disagrees."""
-        levels, limits = self.levels, self.levels.limits
-        stopped = self.run.first.stopped or self._searched()
+        """Run the search and return its result. Raises InternalError if replay in Python disagrees."""
+        bfs, limits = self.bfs, self.bfs.limits
+        stopped = self.in_memory.initial.stopped or self._run_bfs()
         is_cut_short = stopped is not None and stopped.cause not in ("depth", "states")
-        asked_for = [level for level, _ in levels.known.witnesses.values()]
-        levels.shows_witnesses = not is_cut_short
-        if levels.known.violations and not is_cut_short and self._fits(len(levels.levels)):
-            # there it is the order in which states are found that decides which trace is shown
-            levels.nearby = self._in_memory(limits.max_depth)
-            stopped_there = self.run.run()
-            # it begins with every state, and may come to its limit before symmetry helps
-            if levels.nearby.tally.violations:
-                self.search = levels.nearby
-                return self.run.found(stopped_there)
-        elif asked_for and levels.shows_witnesses and not levels.known.paths and self._fits(max(asked_for) + 1):
-            levels.nearby = self._in_memory(max(asked_for) + 1)
-            why_stopped(levels.nearby.run)
-        return self.run.summary(levels, stopped, self.run.compiled - self.run.began)
+        depths = [level for level, _ in bfs.checkpoint.witnesses.values()]
+        bfs.report_witnesses = not is_cut_short
+        if bfs.checkpoint.violations and not is_cut_short and self._fits_in_memory(len(bfs.levels)):
+            # Repeat the search in memory to show the same trace, which depends on the order of discovery.
+            bfs.memory_search = self._in_memory_search(limits.max_depth)
+            memory_stopped = self.in_memory.run()
+            # That search starts without symmetry reduction, so it may hit its limit before the violation.
+            if bfs.memory_search.stats.violations:
+                self.search = bfs.memory_search
+                return self.in_memory.build_result(memory_stopped)
+        elif depths and bfs.report_witnesses and not bfs.checkpoint.paths and self._fits_in_memory(max(depths) + 1):
+            bfs.memory_search = self._in_memory_search(max(depths) + 1)
+            run_until_stopped(bfs.memory_search.run)
+        return self.in_memory.summarize(bfs, stopped, self.in_memory.compile_end - self.in_memory.start_time)
 
-    def _searched(self) -> Inconclusive | None:
-        """Search; why that stopped before its end, or None."""
+    def _run_bfs(self) -> Inconclusive | None:
+        """Run the search, and return the reason if it stopped early."""
         try:
-            return why_stopped(self.levels.run)
+            return run_until_stopped(self.bfs.run)
         except WorkersLost:
             return Inconclusive(NoWorkersLeft())
         except OSError as error:
             full = error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
-            return Inconclusive(DiskFails(str(self.path), None if full else str(error.strerror)))
+            return Inconclusive(DiskFailure(str(self.path), None if full else str(error.strerror)))
 
-    def _fits(self, levels: int) -> bool:
-        """True if so many levels fit into memory, where a search begins with every state."""
-        count = sum(part.count for parts in self.levels.known.levels[:levels] for part in parts)
-        count = max(count, min(HUGE, sum(self.levels.levels[:levels])))
-        return memory_for(self.run.kernel.layout.words, count) + PROGRAM_BYTES < self.max_memory
+    def _fits_in_memory(self, depth: int) -> bool:
+        """Return True if an in-memory search, which starts without symmetry reduction, can hold `depth` levels."""
+        count = sum(part.count for parts in self.bfs.checkpoint.levels[:depth] for part in parts)
+        count = max(count, min(MIN_STATES_FOR_SMT, sum(self.bfs.levels[:depth])))
+        return estimate_memory(self.in_memory.kernel.layout.words, count) + BASELINE_BYTES < self.max_memory
 
-    def _in_memory(self, depth: int | None) -> Search:
-        """The same search in memory, down to a depth, which has not begun."""
-        search = self.run.search
+    def _in_memory_search(self, depth: int | None) -> BreadthFirstSearch:
+        """Return the equivalent in-memory search, limited to `depth` and not yet started."""
+        search = self.in_memory.search
         search.limits = Limits(search.limits.max_states, depth, None, self.max_memory)
-        search.on_progress = self.levels.on_progress
+        search.on_progress = self.bfs.on_progress
         return search
 
 
-def _room(run: Exploration, threads: int, most: int) -> int:
-    """The number of states that a task may have in memory, if all together take so many bytes at most."""
-    # a task has its states twice while it sorts or merges them
-    each = threads * 2 * 8 * run.kernel.layout.words
-    least = 4 * (ROOM + run.kernel.fan_out) + 4 * BLOCK
-    room = (most - PROGRAM_BYTES) // each
-    if room < least:
-        needed = -(-(PROGRAM_BYTES + least * each) // 10**6)
+def _task_capacity(exploration: Exploration, threads: int, max_bytes: int) -> int:
+    """Return the number of states that each task may buffer so that the process stays within `max_bytes`."""
+    # Sorting and merging need two copies of a task's states.
+    bytes_per_state = threads * 2 * 8 * exploration.kernel.layout.words
+    minimum = 4 * (MIN_BATCH_CAPACITY + exploration.kernel.fan_out) + 4 * BLOCK_STATES
+    capacity = (max_bytes - BASELINE_BYTES) // bytes_per_state
+    if capacity < minimum:
+        needed = -(-(BASELINE_BYTES + minimum * bytes_per_state) // 10**6)
         raise UsageError(
-            f"{most // 10**6} MB of memory are too few for a search in a folder with {threads} threads",
+            f"{max_bytes // 10**6} MB of memory are too few for a search in a folder with {threads} threads",
             hint=f"--max-memory {needed}MB",
         )
-    return min(room, MOST_ROOM)
+    return min(capacity, MAX_TASK_STATES)

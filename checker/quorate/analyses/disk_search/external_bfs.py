@@ -1,6 +1,6 @@
-"""Breadth-first search with its levels in files: it needs memory for the work at hand only, and can always go on.
+"""External-memory breadth-first search with delayed duplicate detection, which can resume after any level.
 
-An executor runs the two functions of `quorate.analyses.disk_search.tasks`, which make a level out of the one before.
+An executor builds each level from the previous one with the two tasks of `quorate.analyses.disk_search.tasks`.
 """
 
 from __future__ import annotations
@@ -14,240 +14,245 @@ from itertools import pairwise
 from operator import add, or_, xor
 
 from quorate.analyses.disk_search.checkpoint import Checkpoint
-from quorate.analyses.disk_search.results import FoundLevels, divided, grain
-from quorate.analyses.disk_search.search_directory import Folder
-from quorate.analyses.disk_search.sorted_arrays import State
-from quorate.analyses.disk_search.state_files import StatesFile
-from quorate.analyses.disk_search.task_kernel import Work, engine_of
-from quorate.analyses.disk_search.task_runner import Crew
-from quorate.analyses.disk_search.tasks import Expanded, Merged, Sighting, StatesPart, expand, merge, written
+from quorate.analyses.disk_search.results import StoredLevels, chunk_size, split_level
+from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.analyses.disk_search.sorted_arrays import PackedState
+from quorate.analyses.disk_search.state_files import StateFileReader
+from quorate.analyses.disk_search.task_kernel import TaskConfig, get_engine
+from quorate.analyses.disk_search.task_runner import TaskRunner
+from quorate.analyses.disk_search.tasks import (
+    ExpandTaskResult,
+    MergeTaskResult,
+    StateFinding,
+    StateSegment,
+    expand_blocks,
+    merge_range,
+    write_segment,
+)
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import TooManyOrders
+from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress
-from quorate.search.bfs import LONG_SECONDS, PROGRESS_SECONDS, Violation
-from quorate.search.initial_states import Initial
+from quorate.search.bfs import LONG_SEARCH_SECONDS, PROGRESS_SECONDS, Violation
+from quorate.search.initial_states import InitialStates
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.symmetry.reduction import SymmetryFinder
 
-MOST_OLD = 24
-"""How many sets of old states a new level is compared with; beyond that the smallest are united."""
-SECURE_SECONDS = 1.0
-"""How often it is noted how far the search is: levels that are made in less are not worth waiting for the disk."""
+MAX_VISITED_SETS = 24
+"""The number of visited sets that a new level is compared with. Beyond it, the smallest neighbors are merged."""
+CHECKPOINT_SECONDS = 1.0
+"""The minimum interval between checkpoints. Levels that take less time are not worth an fsync."""
 
 
-class LevelSearch(FoundLevels):
-    """A search of one model in a folder. `run` begins it, or goes on where it ended."""
+class ExternalBFS(StoredLevels):
+    """The level-by-level search of one model on disk. `run` starts or resumes it."""
 
     def __init__(
         self,
         kernel: Kernel,
-        first: Initial,
+        first: InitialStates,
         limits: Limits,
-        folder: Folder,
+        folder: SearchDirectory,
         executor: Executor,
-        work: Work,
+        config: TaskConfig,
         symmetry_finder: SymmetryFinder,
         *,
         keep_going: bool = False,
     ) -> None:
-        super().__init__(kernel, first, limits, folder, Crew(executor, self._check_limits), work, symmetry_finder)
+        super().__init__(
+            kernel, first, limits, folder, TaskRunner(executor, self._check_limits), config, symmetry_finder
+        )
         self.keep_going = keep_going
         self.on_progress: Callable[[Progress], None] | None = None
         self.interrupted: Callable[[], bool] = lambda: False
-        self.on_long: Callable[[], None] = lambda: None
-        self.began = self.reported = self.secured = time.perf_counter()
-        self.began_computing = time.process_time()
-        self.seconds_before, self.count_before = self.known.seconds, self.count
-        # of the level in progress: states that were expanded, their steps, new states, those of them that are kept
-        self.now = [0, 0, 0, 0]
+        self.on_long_search: Callable[[], None] = lambda: None
+        self.began = self.reported = self.checkpointed_at = time.perf_counter()
+        self.cpu_start = time.process_time()
+        self.seconds_before, self.count_before = self.checkpoint.seconds, self.count
+        # For the current level: expanded states, transitions, new states, and new stored representatives.
+        self.level_counts = [0, 0, 0, 0]
 
     def run(self) -> None:
-        """Search until the space is exhausted or something is found. Raises what `Search.run` does, and OSError."""
+        """Search until the state space is exhausted or a violation ends it. Raises like `BreadthFirstSearch.run`, and OSError."""
         try:
-            while not self.known.is_over:
+            while not self.checkpoint.is_over:
                 self._check_limits()
                 try:
-                    self.known = self._next_level() if self.known.levels else self._first_level()
-                except TooManyOrders:
-                    self.known = replace(self.nothing_known(), has_symmetry=False)
-                    self.give_up_symmetry()
-                self.now = [0, 0, 0, 0]
-                if time.perf_counter() - self.secured >= SECURE_SECONDS:
-                    self._secure()
+                    self.checkpoint = self._add_next_level() if self.checkpoint.levels else self._add_first_level()
+                except TooManyPermutations:
+                    self.checkpoint = replace(self.empty_checkpoint(), has_symmetry=False)
+                    self.disable_symmetry()
+                self.level_counts = [0, 0, 0, 0]
+                if time.perf_counter() - self.checkpointed_at >= CHECKPOINT_SECONDS:
+                    self._save_checkpoint()
         finally:
-            # what there is of a level that is not complete only takes room
-            self.now = [0, 0, 0, 0]
-            self.folder.tidy(self.known)
-            self._secure()
+            # The files of an incomplete level cannot be reused.
+            self.level_counts = [0, 0, 0, 0]
+            self.folder.remove_orphans(self.checkpoint)
+            self._save_checkpoint()
 
-    def _secure(self) -> None:
-        """Note how far the search is."""
-        self.known.seconds = self.seconds_before + time.perf_counter() - self.began
-        self.folder.keep(self.known)
-        self.folder.tidy(self.known)
-        self.secured = time.perf_counter()
+    def _save_checkpoint(self) -> None:
+        self.checkpoint.seconds = self.seconds_before + time.perf_counter() - self.began
+        self.folder.save_checkpoint(self.checkpoint)
+        self.folder.remove_orphans(self.checkpoint)
+        self.checkpointed_at = time.perf_counter()
 
     # -- levels
 
-    def _first_level(self) -> Checkpoint:
-        """The initial states."""
+    def _add_first_level(self) -> Checkpoint:
         if not self.first.states:
-            return replace(self.known, is_over=True)
-        machine = engine_of(self.work)
-        states = machine.first_states(self.first.states)
-        return self._with_level(self.known, [written(self.work, "run", states, machine)])
+            return replace(self.checkpoint, is_over=True)
+        engine = get_engine(self.config)
+        states = engine.initial_level(self.first.states)
+        return self._add_level(self.checkpoint, [write_segment(self.config, "run", states, engine)])
 
-    def _next_level(self) -> Checkpoint:
-        """The successors of the last level that are new."""
-        known, depth = self.known, self.limits.max_depth
-        if depth is not None and len(known.levels) >= depth:
+    def _add_next_level(self) -> Checkpoint:
+        """Expand the last level, and return the checkpoint with its unvisited successors as a new level."""
+        last, depth = self.checkpoint, self.limits.max_depth
+        if depth is not None and len(last.levels) >= depth:
             raise StopAtLimit(LimitReached("depth", depth))
-        if self.work.quick and time.process_time() - self.began_computing >= LONG_SECONDS:
-            self.on_long()
-            self.work = replace(self.work, quick=False)
-            engine_of(self.work)
-        deadlock = self.work.deadlock and not any(seen.what.kind == "deadlock" for _, seen in known.violations)
-        work = replace(self.work, deadlock=deadlock)
-        calls = [(expand, work, *each) for each in divided(known.levels[-1])]
-        done: list[Expanded] = self.crew.all(calls, self._expanded)
-        seen = sorted((one for part in done for one in part.seen), key=lambda one: one.state)[:1]
-        found = [*known.violations, *((len(known.levels) - 1, one) for one in seen)]
-        if seen and (seen[0].what.kind != "deadlock" or not self.keep_going):
-            return replace(known, violations=found, is_over=True)
-        together = (add, add, add, or_)
+        if self.config.quick and time.process_time() - self.cpu_start >= LONG_SEARCH_SECONDS:
+            self.on_long_search()
+            self.config = replace(self.config, quick=False)
+            get_engine(self.config)
+        deadlock = self.config.deadlock and not any(finding.what.kind == "deadlock" for _, finding in last.violations)
+        config = replace(self.config, deadlock=deadlock)
+        calls = [(expand_blocks, config, *blocks) for blocks in split_level(last.levels[-1])]
+        results: list[ExpandTaskResult] = self.runner.run_all(calls, self._on_expanded)
+        findings = sorted((f for result in results for f in result.findings), key=lambda f: f.state)[:1]
+        violations = [*last.violations, *((len(last.levels) - 1, f) for f in findings)]
+        if findings and (findings[0].what.kind != "deadlock" or not self.keep_going):
+            return replace(last, violations=violations, is_over=True)
+        combiners = (add, add, add, or_)
         counters = [
-            [reduce(operator, same) for same in zip(*arrays, strict=True)]
+            [reduce(operator, column) for column in zip(*arrays, strict=True)]
             for operator, arrays in zip(
-                together, zip(known.counters, *(part.counters for part in done), strict=True), strict=True
+                combiners, zip(last.counters, *(result.counters for result in results), strict=True), strict=True
             )
         ]
-        known = replace(
-            known,
-            violations=found,
+        last = replace(
+            last,
+            violations=violations,
             counters=counters,
-            terminal=known.terminal + sum(part.terminal for part in done),
-            expanded=known.expanded + sum(part.size for part in known.levels[-1]),
+            terminal=last.terminal + sum(result.terminal for result in results),
+            expanded=last.expanded + sum(segment.size for segment in last.levels[-1]),
         )
-        return self._with_level(known, [run for part in done for run in part.runs])
+        return self._add_level(last, [run for result in results for run in result.runs])
 
-    def _with_level(self, known: Checkpoint, runs: list[StatesPart]) -> Checkpoint:
-        """Add the level that runs of successors make, and look at its states."""
-        made = self._merged(f"level-{len(known.levels)}", runs, known.old, known.watched)
-        self.folder.remove(run.name for run in runs)
-        parts = [one.part for one in made if one.part is not None]
-        if not parts:
-            return replace(known, is_over=True)
-        reference = known.levels[0][0].first if known.levels else parts[0].first
-        full = [one for one in made if one.part is not None]
-        variation = [reduce(or_, bits) for bits in zip(known.variation, *(one.variation for one in full), strict=True)]
-        for part in parts:
-            variation = list(map(or_, variation, map(xor, part.first, reference)))
-        level, firsts = len(known.levels), _firsts(made)
-        asked_for = {number: one for number, one in firsts.items() if self._is_reachability(one.what)}
-        violated = sorted((one for number, one in firsts.items() if number not in asked_for), key=lambda one: one.state)
+    def _add_level(self, last: Checkpoint, runs: list[StateSegment]) -> Checkpoint:
+        """Merge `runs` of successors into a new level, check the properties on it, and return the new checkpoint."""
+        results = self._merge_runs(f"level-{len(last.levels)}", runs, last.old, last.watched)
+        self.folder.remove_data_files(run.name for run in runs)
+        segments = [r.segment for r in results if r.segment is not None]
+        if not segments:
+            return replace(last, is_over=True)
+        reference = last.levels[0][0].first if last.levels else segments[0].first
+        filled = [r for r in results if r.segment is not None]
+        variation = [reduce(or_, bits) for bits in zip(last.variation, *(r.varying_bits for r in filled), strict=True)]
+        for segment in segments:
+            variation = list(map(or_, variation, map(xor, segment.first, reference)))
+        level, findings = len(last.levels), _first_findings(results)
+        reached = {number: f for number, f in findings.items() if self._is_witness(f.what)}
+        violated = sorted((f for number, f in findings.items() if number not in reached), key=lambda f: f.state)
         if not self.keep_going:
             del violated[1:]
         return replace(
-            known,
-            levels=[*known.levels, parts],
-            old=self._united([*known.old, parts]),
-            coverage=[
-                reduce(or_, words) for words in zip(known.coverage, *(one.coverage for one in full), strict=True)
-            ],
+            last,
+            levels=[*last.levels, segments],
+            old=self._compact_visited([*last.old, segments]),
+            coverage=[reduce(or_, words) for words in zip(last.coverage, *(r.coverage for r in filled), strict=True)],
             variation=variation,
-            watched=[number for number in known.watched if number not in firsts],
-            violations=[*known.violations, *((level, one) for one in violated)],
-            witnesses=known.witnesses | {number: (level, one.state) for number, one in asked_for.items()},
+            watched=[number for number in last.watched if number not in findings],
+            violations=[*last.violations, *((level, f) for f in violated)],
+            witnesses=last.witnesses | {number: (level, f.state) for number, f in reached.items()},
             is_over=bool(violated) and not self.keep_going,
         )
 
-    def _is_reachability(self, found: Violation) -> bool:
-        assert found.property is not None
-        return found.kind == "invariant" and self.kernel.system.properties[found.property].kind == "reachable"
+    def _is_witness(self, violation: Violation) -> bool:
+        assert violation.property is not None
+        return violation.kind == "invariant" and self.kernel.system.properties[violation.property].kind == "reachable"
 
-    def _merged(
-        self, name: str, runs: list[StatesPart], old: list[list[StatesPart]], watched: Sequence[int]
-    ) -> list[Merged]:
-        """Merge runs, range by range, without what is old."""
+    def _merge_runs(
+        self, name: str, runs: list[StateSegment], visited: list[list[StateSegment]], watched: Sequence[int]
+    ) -> list[MergeTaskResult]:
+        """Merge `runs` without the `visited` states, with one task per range of states."""
         calls = []
-        for number, (low, high) in enumerate(self._ranges(runs)):
+        for number, (low, high) in enumerate(self._partition_runs(runs)):
 
-            def inside(part: StatesPart, low: State | None = low, high: State | None = high) -> bool:
+            def overlaps(part: StateSegment, low: PackedState | None = low, high: PackedState | None = high) -> bool:
                 return (low is None or part.last >= low) and (high is None or part.first < high)
 
-            names = [part.name for part in runs if inside(part)]
-            known = [part.name for parts in reversed(old) for part in parts if inside(part)]
-            calls.append((merge, self.work, f"{name}-{number}", names, known, low, high, watched))
-        made: list[Merged] = self.crew.all(calls, self._found)
-        return made
+            names = [part.name for part in runs if overlaps(part)]
+            visited_names = [part.name for parts in reversed(visited) for part in parts if overlaps(part)]
+            calls.append((merge_range, self.config, f"{name}-{number}", names, visited_names, low, high, watched))
+        results: list[MergeTaskResult] = self.runner.run_all(calls, self._on_merged)
+        return results
 
-    def _ranges(self, runs: list[StatesPart]) -> list[tuple[State | None, State | None]]:
-        """Ranges in which runs have as many states as a task may hold, or fewer if there are processors for more."""
-        firsts: list[State] = []
+    def _partition_runs(self, runs: list[StateSegment]) -> list[tuple[PackedState | None, PackedState | None]]:
+        """Split `runs` into state ranges that fit in a task's buffer, or smaller ones for parallelism."""
+        samples: list[PackedState] = []
         for run in runs:
-            with StatesFile(self.folder.path / run.name, engine_of(self.work).arrays) as file:
-                firsts += map(tuple, file.firsts[:: max(1, self.work.block // file.page)].tolist())
-        firsts.sort()
-        step = grain(len(firsts), max(1, self.work.room // 2 // self.work.block))
-        return list(pairwise([None, *sorted(set(firsts[step::step])), None])) if runs else []
+            with StateFileReader(self.folder.path / run.name, get_engine(self.config).arrays) as file:
+                samples += map(tuple, file.first_states[:: max(1, self.config.block_size // file.page_size)].tolist())
+        samples.sort()
+        step = chunk_size(len(samples), max(1, self.config.capacity // 2 // self.config.block_size))
+        return list(pairwise([None, *sorted(set(samples[step::step])), None])) if runs else []
 
-    def _united(self, old: list[list[StatesPart]]) -> list[list[StatesPart]]:
-        """The sets of old states, the smallest neighbours united if there are too many."""
-        while len(old) > MOST_OLD:
-            sizes = [sum(part.count for part in parts) for parts in old]
-            at = min(range(len(old) - 1), key=lambda position: sizes[position] + sizes[position + 1])
-            both = [*old[at], *old[at + 1]]
-            made = self._merged(f"old-{len(self.known.levels)}-{at}", both, [], ())
-            old = [*old[:at], [one.part for one in made if one.part is not None], *old[at + 2 :]]
-        return old
+    def _compact_visited(self, visited: list[list[StateSegment]]) -> list[list[StateSegment]]:
+        """Merge the smallest adjacent visited sets until at most `MAX_VISITED_SETS` remain."""
+        while len(visited) > MAX_VISITED_SETS:
+            sizes = [sum(part.count for part in parts) for parts in visited]
+            i = min(range(len(visited) - 1), key=lambda j: sizes[j] + sizes[j + 1])
+            both = [*visited[i], *visited[i + 1]]
+            results = self._merge_runs(f"old-{len(self.checkpoint.levels)}-{i}", both, [], ())
+            visited = [*visited[:i], [r.segment for r in results if r.segment is not None], *visited[i + 2 :]]
+        return visited
 
-    # -- what goes on
+    # -- progress and limits
 
-    def _expanded(self, made: Expanded) -> None:
-        if made.counters:
-            self.now[1] += sum(made.counters[0][1::2])
+    def _on_expanded(self, result: ExpandTaskResult) -> None:
+        if result.counters:
+            self.level_counts[1] += sum(result.counters[0][1::2])
 
-    def _found(self, made: Merged) -> None:
-        if made.part is not None and made.part.name.startswith("level"):
-            self.now[2] += made.part.size
-            self.now[3] += made.part.count
+    def _on_merged(self, result: MergeTaskResult) -> None:
+        if result.segment is not None and result.segment.name.startswith("level"):
+            self.level_counts[2] += result.segment.size
+            self.level_counts[3] += result.segment.count
 
     def _check_limits(self) -> None:
-        """Raises KeyboardInterrupt, StopAtLimit or OSError if the search should stop; says how far it is."""
+        """Report progress, and raise KeyboardInterrupt, StopAtLimit or OSError if the search must stop."""
         now = time.perf_counter()
         if self.interrupted():
             raise KeyboardInterrupt
-        self.folder.refuse_full()
-        counted = 0 if self.canonical is None else self.count
-        self.limits.check(self.symmetry.kept + self.now[3], counted, now - self.began)
+        self.folder.require_free_space()
+        counted = 0 if self.canonicalizer is None else self.count
+        self.limits.enforce(self.symmetry.kept + self.level_counts[3], counted, now - self.began)
         if self.on_progress is not None and now - self.reported >= PROGRESS_SECONDS:
             self.reported = now
             self.on_progress(self.progress(now - self.began))
 
     def progress(self, seconds: float) -> Progress:
-        """Where the search stands."""
-        expanded, generated, found, _ = self.now
-        count = self.count + found
-        taken, free = self.folder.disk
+        expanded, generated, new, _ = self.level_counts
+        count = self.count + new
+        used, free = self.folder.disk_usage
         return Progress(
-            depth=len(self.known.levels),
+            depth=len(self.checkpoint.levels),
             generated=self.generated + generated,
             distinct=count,
-            left_on_queue=count - self.known.expanded - expanded,
+            left_on_queue=count - self.checkpoint.expanded - expanded,
             seconds=seconds,
             rate=(count - self.count_before) / seconds if seconds else 0.0,
             memory_bytes=self.memory_bytes,
-            disk_bytes=taken,
+            disk_bytes=used,
             disk_free=free,
         )
 
 
-def _firsts(made: list[Merged]) -> dict[int, Sighting]:
-    """The first state at which each property has something to say."""
-    found: dict[int, Sighting] = {}
-    for one in made:
-        for seen in one.seen:
-            assert seen.what.property is not None
-            found.setdefault(seen.what.property, seen)
-    return found
+def _first_findings(results: list[MergeTaskResult]) -> dict[int, StateFinding]:
+    """Return the first violation, fault or witness of each property, by property number."""
+    first: dict[int, StateFinding] = {}
+    for result in results:
+        for finding in result.findings:
+            assert finding.what.property is not None
+            first.setdefault(finding.what.property, finding)
+    return first

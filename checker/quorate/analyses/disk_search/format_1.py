@@ -1,7 +1,7 @@
-"""Reads folders of the first format, in which Quorate pickled what it knew, classes and all.
+"""Migration of search directories of format 1, which stored pickles.
 
-Nothing in them is run: of a pickle only the classes below are made, and everything else is left out. That first format
-does not say what a model said, but has what it was compiled to. So this is what is compared.
+The unpickler runs no stored code: it builds only allowlisted classes and discards the rest. Format 1 has no source
+fingerprints, so the stored IR is compared with the current IR instead.
 """
 
 from __future__ import annotations
@@ -15,131 +15,132 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from quorate.analyses.disk_search.checkpoint import Checkpoint, CountedPlaces
-from quorate.analyses.disk_search.resume_key import difference
-from quorate.analyses.disk_search.tasks import Sighting, StatesPart
-from quorate.codegen.coverage import plans
+from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
+from quorate.analyses.disk_search.resume_key import describe_mismatch
+from quorate.analyses.disk_search.tasks import StateFinding, StateSegment
+from quorate.codegen.coverage import plan_coverage
 from quorate.compiler import ir
-from quorate.compiler.fingerprint import spelled
+from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import QuorateError, Span
 from quorate.language import types
 from quorate.search.bfs import Violation
 
-MODEL, TWINS, KNOWN = "model", "twins", "levels"
+MODEL_FILE, SYMMETRY_FILE, LEVELS_FILE = "model", "twins", "levels"
 
 
-class FirstFormat:
-    """A search that was begun in the first format, for one that is `wanted`, with the compiled model of today."""
+class Format1Reader:
+    """A reader for a format 1 directory, which compares it with the `wanted` resume key and the current IR."""
 
-    def __init__(self, folder: Path, about: dict[str, Any], wanted: dict[str, Any], system: ir.System) -> None:
-        """Raises QuorateError if the files are damaged."""
-        self.folder, self.about, self.wanted, self.system = folder, about, wanted, system
-        self.old: ir.System = self._read(MODEL)
+    def __init__(self, folder: Path, metadata: dict[str, Any], wanted: dict[str, Any], system: ir.System) -> None:
+        """Load the stored IR. Raises QuorateError if its file is damaged."""
+        self.folder, self.metadata, self.wanted, self.system = folder, metadata, wanted, system
+        self.stored_system: ir.System = self._unpickle(MODEL_FILE)
 
-    def _read(self, name: str) -> Any:
+    def _unpickle(self, name: str) -> Any:
         content = (self.folder / name).read_bytes()
         try:
-            return _InertUnpickler(io.BytesIO(content)).load()
+            return _RestrictedUnpickler(io.BytesIO(content)).load()
         except (pickle.UnpicklingError, EOFError, ValueError, TypeError, AttributeError, IndexError) as error:
             raise QuorateError(f"{self.folder / name} is damaged", hint="begin anew with an empty folder") from error
 
-    def difference(self) -> str | None:
-        """The difference between both searches, in words; None if there is none."""
-        there, wanted = dict(self.about), self.wanted
-        found = {**wanted, "model": there["model"], "options": there["options"]}
-        if there["parameters"] != {name: str(value) for name, value in wanted["parameters"].items()}:
-            found["parameters"] = there["parameters"]
-        if there["properties"] != [name for name, _ in wanted["properties"]]:
-            found["properties"] = [[name, ""] for name in there["properties"]]
-            return difference(found, wanted)
-        for part in ("variables", "actions", "constraints", "properties"):
-            before = [_sense(one) for one in getattr(self.old, part)]
-            today = [_sense(one) for one in getattr(self.system, part)]
-            found[part] = [
-                one if sense in before else [one[0], ""] for one, sense in zip(wanted[part], today, strict=True)
+    def describe_mismatch(self) -> str | None:
+        """Describe how the stored search differs from the wanted one, or return None if they match."""
+        stored, wanted = dict(self.metadata), self.wanted
+        key = {**wanted, "model": stored["model"], "options": stored["options"]}
+        if stored["parameters"] != {name: str(value) for name, value in wanted["parameters"].items()}:
+            key["parameters"] = stored["parameters"]
+        if stored["properties"] != [name for name, _ in wanted["properties"]]:
+            key["properties"] = [[name, ""] for name in stored["properties"]]
+            return describe_mismatch(key, wanted)
+        for section in ("variables", "actions", "constraints", "properties"):
+            before = [_normalized_text(item) for item in getattr(self.stored_system, section)]
+            current = [_normalized_text(item) for item in getattr(self.system, section)]
+            key[section] = [
+                item if text in before else [item[0], ""] for item, text in zip(wanted[section], current, strict=True)
             ]
-            if before != today and found[part] == wanted[part]:
-                # something was taken out, or moved
-                found[part].append(["", ""])
-        return difference(found, wanted)
+            if before != current and key[section] == wanted[section]:
+                # An entry was removed or reordered.
+                key[section].append(["", ""])
+        return describe_mismatch(key, wanted)
 
-    def known(self) -> dict[str, Any] | None:
-        """What was known of the search, as `CountedPlaces.to_data` has it; None if nothing was."""
-        if not (self.folder / KNOWN).exists():
+    def read_checkpoint(self) -> dict[str, Any] | None:
+        """Return the stored checkpoint in the form of `CheckpointCodec.to_data`, or None if there is none."""
+        if not (self.folder / LEVELS_FILE).exists():
             return None
-        known = vars(self._read(KNOWN))
-        known["has_symmetry"] = known.pop("has_twins")
-        return CountedPlaces(self.old, plans(self.old)).to_data(Checkpoint(**known))
+        attributes = vars(self._unpickle(LEVELS_FILE))
+        attributes["has_symmetry"] = attributes.pop("has_twins")
+        return CheckpointCodec(self.stored_system, plan_coverage(self.stored_system)).to_data(Checkpoint(**attributes))
 
-    def symmetric(self) -> list[str]:
-        """The types of nodes of which one state stands for several."""
-        return [spelled(node) for node in self._read(TWINS)[0]] if (self.folder / TWINS).exists() else []
+    def read_symmetric_types(self) -> list[str]:
+        return (
+            [canonical_type(node) for node in self._unpickle(SYMMETRY_FILE)[0]]
+            if (self.folder / SYMMETRY_FILE).exists()
+            else []
+        )
 
-    def remove(self) -> None:
-        """Remove what only the first format has."""
-        for name in (MODEL, TWINS, KNOWN):
+    def remove_legacy_files(self) -> None:
+        for name in (MODEL_FILE, SYMMETRY_FILE, LEVELS_FILE):
             (self.folder / name).unlink(missing_ok=True)
 
 
-# -- the same sense, however it was compiled
+# -- IR comparison across compiler versions
 
 
-def _sense(part: Any) -> str:
-    """A part of a compiled model as text, in which what means the same is the same: locals that only stand for a
-    variable are gone, others have numbers in their order, and places in the text play no part."""
-    bare = _bare(part if isinstance(part, tuple) else replace(part, locals=()), {})
-    seen: dict[str, int] = {}
-    return re.sub(r"\bslot=\d+", lambda found: f"slot={seen.setdefault(found[0], len(seen))}", repr(bare))
+def _normalized_text(part: Any) -> str:
+    """Return an IR fragment as text, with aliases of variables inlined, locals renumbered and sites removed."""
+    stripped = _strip_sites(part if isinstance(part, tuple) else replace(part, locals=()), {})
+    slots: dict[str, int] = {}
+    return re.sub(r"\bslot=\d+", lambda match: f"slot={slots.setdefault(match[0], len(slots))}", repr(stripped))
 
 
-def _bare(node: Any, known: dict[int, Any]) -> Any:
-    """A piece of IR without places in the text. `known` are locals that stand for a variable."""
+def _strip_sites(node: Any, aliases: dict[int, Any]) -> Any:
+    """Return an IR node without its sites. `aliases` maps local slots to the state variables that they copy."""
     if isinstance(node, tuple):
-        # a number beside a key is where that stands
-        return tuple(_bare(part, known) for part in node if not isinstance(part, int))
-    if isinstance(node, ir.Local) and node.slot in known:
-        return known[node.slot]
-    if isinstance(node, ir.Do) and all(isinstance(one, ir.Assign) for one in node.body):
-        read = {one.slot: _bare(one.value, known) for one in node.body if isinstance(one, ir.Assign)}
+        # An integer next to a key is that key's site.
+        return tuple(_strip_sites(part, aliases) for part in node if not isinstance(part, int))
+    if isinstance(node, ir.Local) and node.slot in aliases:
+        return aliases[node.slot]
+    if isinstance(node, ir.Do) and all(isinstance(stmt, ir.Assign) for stmt in node.body):
+        read = {stmt.slot: _strip_sites(stmt.value, aliases) for stmt in node.body if isinstance(stmt, ir.Assign)}
         if all(isinstance(value, ir.Variable) for value in read.values()):
-            return _bare(node.result, known | read)
+            return _strip_sites(node.result, aliases | read)
     if not is_dataclass(node) or isinstance(node, type):
         return node
-    values = {one.name: _bare(getattr(node, one.name), known) for one in fields(node) if one.compare}
+    values = {field.name: _strip_sites(getattr(node, field.name), aliases) for field in fields(node) if field.compare}
     return replace(node, **values | dict.fromkeys({"site", "overflow"} & values.keys()))
 
 
-# -- pickles
+# -- restricted unpickling
 
 
-class _LeftOut:
-    """What is of no use any more, whatever it was made of."""
+class _DiscardedObject:
+    """An inert placeholder for an instance of any class that is not allowlisted."""
 
-    def __new__(cls, *_: Any, **__: Any) -> _LeftOut:
+    def __new__(cls, *_: Any, **__: Any) -> _DiscardedObject:
         return super().__new__(cls)
 
     def __setstate__(self, state: Any) -> None:
         pass
 
 
-def _enumeration(name: str, members: list[str]) -> type[enum.Enum]:
+def _make_enum(name: str, members: list[str]) -> type[enum.Enum]:
     return enum.Enum(name, members)  # type: ignore[return-value]
 
 
-def _member(owner: Any, name: str) -> Any:
-    """What `getattr` was pickled for: the member of an enumeration."""
+def _enum_member(owner: Any, name: str) -> Any:
+    """Look up an enum member. This replaces the `getattr` that the pickle refers to."""
     return owner[name] if isinstance(owner, enum.EnumMeta) else None
 
 
-_CLASSES: dict[tuple[str, str], Any] = {
+_ALLOWED_GLOBALS: dict[tuple[str, str], Any] = {
     ("quorate.errors", "Span"): Span,
     ("quorate.compiler.coerce", "Nothing"): types.NothingType,
     ("quorate.explore.search", "Violation"): Violation,
     ("quorate.explore.levels.folder", "Known"): SimpleNamespace,
-    ("quorate.explore.levels.tasks", "Part"): StatesPart,
-    ("quorate.explore.levels.tasks", "Seen"): Sighting,
-    ("quorate.explore.levels.portable", "_enumeration"): _enumeration,
-    ("builtins", "getattr"): _member,
+    ("quorate.explore.levels.tasks", "Part"): StateSegment,
+    ("quorate.explore.levels.tasks", "Seen"): StateFinding,
+    ("quorate.explore.levels.portable", "_enumeration"): _make_enum,
+    ("builtins", "getattr"): _enum_member,
     ("quorate.language.types", "Enumeration"): types.EnumType,
     **{("quorate.language.types", name): getattr(types, f"{name}Type") for name in ("Bool", "Int", "Node", "Option")},
     **{
@@ -150,8 +151,8 @@ _CLASSES: dict[tuple[str, str], Any] = {
 }
 
 
-class _InertUnpickler(pickle.Unpickler):
+class _RestrictedUnpickler(pickle.Unpickler):
     def find_class(self, module: str, name: str) -> Any:
-        if module == "quorate.compiler.ir" and is_dataclass(found := vars(ir).get(name)):
-            return found
-        return _CLASSES.get((module, name), _LeftOut)
+        if module == "quorate.compiler.ir" and is_dataclass(node_class := vars(ir).get(name)):
+            return node_class
+        return _ALLOWED_GLOBALS.get((module, name), _DiscardedObject)

@@ -1,7 +1,5 @@
-"""The fingerprints in search folders of format 2, which covered fewer kinds of values.
-
-Such a folder is compared by the method that wrote it, and then gets today's fingerprints.
-"""
+"""The source fingerprints of search directories of format 2, which covered fewer kinds of values. Such a directory is
+compared using the method that wrote it, and is then upgraded to the current fingerprints."""
 
 from __future__ import annotations
 
@@ -9,26 +7,26 @@ from collections.abc import Iterable, Iterator
 from types import FunctionType
 from typing import Any
 
-from quorate.compiler.fingerprint import Fingerprints, Reach
+from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
 from quorate.language.actions import Action
-from quorate.language.model import own_classes
+from quorate.language.model import user_classes
 from quorate.language.types import Type
 
 
-class Format2Fingerprints(Fingerprints):
+class Format2Fingerprints(Fingerprinter):
     """Fingerprints that ignore default arguments, and all values but integers, enums, types, tables and functions."""
 
     def argument_types(self, action: Action) -> list[Type]:
         return list(action.arguments.values())
 
     def _classes(self) -> Iterable[type]:
-        return own_classes(type(self.model))
+        return user_classes(type(self.model))
 
-    def _defaults(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
+    def _default_values(self, function: FunctionType) -> Iterator[tuple[str, Any]]:
         return iter(())
 
-    def _detail(self, value: Any, reach: Reach) -> str:
+    def _describe_extras(self, value: Any, closure: DependencyClosure) -> str:
         return ""
 
-    def _enum_values(self) -> list[str]:
+    def _describe_enums(self) -> list[str]:
         return []

@@ -1,4 +1,4 @@
-"""Compiled models as bytes, for processes that cannot import what a model was made of."""
+"""Pickling of compiled models for worker processes that cannot import the user's model."""
 
 from __future__ import annotations
 
@@ -7,28 +7,28 @@ import io
 import pickle
 from typing import Any
 
-from quorate.language.processes.declarations import Places, places_named
+from quorate.language.processes.declarations import ProcessLabel, make_label_enum
 
 
-class _Pickler(pickle.Pickler):
-    """Writes the classes of enumerations out, instead of where to import them from."""
+class _EnumByValuePickler(pickle.Pickler):
+    """A pickler that serializes enum classes by value instead of by import path."""
 
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, enum.EnumMeta):
             members: list[Any] = list(value)
-            make = places_named if issubclass(value, Places) else _enumeration
-            return make, (value.__name__, tuple(member.name for member in members))
+            factory = make_label_enum if issubclass(value, ProcessLabel) else _make_enum
+            return factory, (value.__name__, tuple(member.name for member in members))
         if isinstance(value, enum.Enum):
             return getattr, (type(value), value.name)
         return NotImplemented
 
 
-def _enumeration(name: str, members: tuple[str, ...]) -> type[enum.Enum]:
+def _make_enum(name: str, members: tuple[str, ...]) -> type[enum.Enum]:
     return enum.Enum(name, members)  # type: ignore[return-value]
 
 
-def to_bytes(value: Any) -> bytes:
-    """The value, from which `pickle.loads` makes an equal one anywhere."""
+def pickle_portably(value: Any) -> bytes:
+    """Pickle `value` so that `pickle.loads` can restore it without the modules that define its enums."""
     file = io.BytesIO()
-    _Pickler(file).dump(value)
+    _EnumByValuePickler(file).dump(value)
     return file.getvalue()

@@ -1,4 +1,4 @@
-"""A folder is used by one search at a time."""
+"""The lock that restricts a search directory to one search at a time."""
 
 from __future__ import annotations
 
@@ -9,69 +9,67 @@ from pathlib import Path
 
 from quorate.data.errors import UsageError
 
-LOCK, OWNER = "lock", "owner"
+LOCK_FILE, OWNER_FILE = "lock", "owner"
 
 
-class FolderLock:
-    """Holds a folder until it is closed, or this process ends.
+class DirectoryLock:
+    """An exclusive lock on a directory, held until it is closed or the process ends.
 
-    That takes a lock on a file. Some network file systems have none. There a file names the owner, and stays behind if
-    that is killed.
+    On network file systems without locks, an owner file is used instead, which stays behind if the process is killed.
     """
 
     def __init__(self, folder: Path) -> None:
-        """Raises UsageError if another search is using the folder, OSError if nobody can write there."""
-        # imported late, since a browser has neither filelock nor psutil
+        """Acquire the lock. Raises UsageError if another search holds it, and OSError if the directory is read-only."""
+        # Imported lazily, because the browser build has neither filelock nor psutil.
         from filelock import lock_descriptor
 
-        self.folder, self.owns = folder, False
+        self.folder, self.has_owner_file = folder, False
         # The file also marks the folder as a store, so it has to stay: `FileLock` would delete it on Windows.
-        self.file = (folder / LOCK).open("ab")
+        self.file = (folder / LOCK_FILE).open("ab")
         try:
             self.is_locked = lock_descriptor(self.file.fileno(), blocking=False)
         except OSError:
-            # this file system has no locks
+            # This file system does not support locks.
             self.is_locked = False
-            self._own()
-        if not self.is_locked and not self.owns:
+            self._create_owner_file()
+        if not self.is_locked and not self.has_owner_file:
             self.file.close()
             raise UsageError(f"--store {folder}: another search is using this folder")
 
-    def _own(self) -> None:
-        """Put a file there that nobody else has put there."""
-        owner, me = self.folder / OWNER, {"host": socket.gethostname(), "process": os.getpid()}
-        if _is_gone(owner, str(me["host"])):
+    def _create_owner_file(self) -> None:
+        """Create the owner file exclusively, replacing a stale one. Raises UsageError if it already exists."""
+        owner, identity = self.folder / OWNER_FILE, {"host": socket.gethostname(), "process": os.getpid()}
+        if _is_stale_owner(owner, str(identity["host"])):
             owner.unlink(missing_ok=True)
         try:
             with owner.open("x", encoding="utf-8") as file:
-                json.dump(me, file)
+                json.dump(identity, file)
         except FileExistsError:
             self.file.close()
             raise UsageError(
                 f"--store {self.folder}: another search is using this folder: {owner.read_text('utf-8').strip()}",
                 hint=f"if that one was killed, delete {owner}",
             ) from None
-        self.owns = True
+        self.has_owner_file = True
 
     def close(self) -> None:
-        """Let others use the folder."""
         from filelock import unlock_descriptor
 
-        if self.owns:
-            (self.folder / OWNER).unlink(missing_ok=True)
+        if self.has_owner_file:
+            (self.folder / OWNER_FILE).unlink(missing_ok=True)
         if self.is_locked:
-            # Windows may release the lock of a closed file only later
+            # Unlock explicitly, because Windows may delay releasing the lock of a closed file.
             self.is_locked = False
             unlock_descriptor(self.file.fileno())
         self.file.close()
 
 
-def _is_gone(owner: Path, host: str) -> bool:
-    """True if a file names a process of this machine that has ended."""
+def _is_stale_owner(owner: Path, host: str) -> bool:
+    """Return True if the owner file names a process on this host that has exited."""
     import psutil
 
     try:
-        named = json.loads(owner.read_bytes())
-        return named["host"] == host and not psutil.pid_exists(named["process"])
+        identity = json.loads(owner.read_bytes())
+        return identity["host"] == host and not psutil.pid_exists(identity["process"])
     except (OSError, ValueError, KeyError, TypeError):
         return False

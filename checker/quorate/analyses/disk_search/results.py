@@ -1,4 +1,4 @@
-"""The results of a search in a folder, in the form of any other search."""
+"""Queries over the stored levels of a disk search: counts, samples, membership and trace reconstruction."""
 
 from __future__ import annotations
 
@@ -8,82 +8,79 @@ from operator import add
 import numpy as np
 
 from quorate.analyses.disk_search.checkpoint import Checkpoint
-from quorate.analyses.disk_search.search_directory import Folder
-from quorate.analyses.disk_search.sorted_arrays import State, row
-from quorate.analyses.disk_search.state_files import StatesFile
-from quorate.analyses.disk_search.task_kernel import ArrayOfStates, Work, engine_of
-from quorate.analyses.disk_search.task_runner import Crew
-from quorate.analyses.disk_search.tasks import StatesPart, find_before
+from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.analyses.disk_search.sorted_arrays import PackedState, state_at
+from quorate.analyses.disk_search.state_files import StateFileReader
+from quorate.analyses.disk_search.task_kernel import ArrayStateSource, TaskConfig, get_engine
+from quorate.analyses.disk_search.task_runner import TaskRunner
+from quorate.analyses.disk_search.tasks import StateSegment, find_parent
 from quorate.codegen.kernel import Kernel
 from quorate.data.results import Symmetry
 from quorate.host.memory import peak_memory
-from quorate.search.batches import Counters
-from quorate.search.bfs import Search, Tally
+from quorate.search.batches import ThreadCounters
+from quorate.search.bfs import BreadthFirstSearch, SearchStats
 from quorate.search.expander import Expander
-from quorate.search.initial_states import Initial
+from quorate.search.initial_states import InitialStates
 from quorate.search.limits import Limits
-from quorate.search.symmetry.canonical import CanonicalForm
-from quorate.search.symmetry.reduction import SymmetryFinder, real_run
+from quorate.search.symmetry.canonical import Canonicalizer
+from quorate.search.symmetry.reduction import SymmetryFinder, concretize_path
 
-TASKS = 16
-"""How many tasks a level is divided into, if they then have from `LEAST_BLOCKS` to `MOST_BLOCKS` each."""
-LEAST_BLOCKS, MOST_BLOCKS = 4, 32
-SAMPLED = 500
-"""From how many blocks of a level a sample of its states is taken, at most."""
+TASKS_PER_LEVEL = 16
+"""The target number of tasks per level, subject to `MIN_TASK_BLOCKS` and `MAX_TASK_BLOCKS`."""
+MIN_TASK_BLOCKS, MAX_TASK_BLOCKS = 4, 32
+MAX_SAMPLED_BLOCKS = 500
+"""The maximum number of blocks that are read to sample the states of a level."""
 
 
-class FoundLevels:
-    """The levels in a folder. Its members are those of `quorate.search.results.Explored`."""
+class StoredLevels:
+    """The completed BFS levels on disk. This class implements the `ExploredSpace` protocol."""
 
     def __init__(
         self,
         kernel: Kernel,
-        first: Initial,
+        first: InitialStates,
         limits: Limits,
-        folder: Folder,
-        crew: Crew,
-        work: Work,
+        folder: SearchDirectory,
+        runner: TaskRunner,
+        config: TaskConfig,
         symmetry_finder: SymmetryFinder,
     ) -> None:
         self.kernel, self.first, self.initial, self.limits = kernel, first, first.states, limits
-        self.folder, self.crew, self.work, self.symmetry_finder = folder, crew, work, symmetry_finder
-        self.expander = Expander(kernel, ArrayOfStates(engine_of(work)), [], 1)
-        self.known = folder.known() or self.nothing_known()
-        if not self.known.has_symmetry:
-            self.give_up_symmetry()
-        # the way to a state that was asked for takes long to find
-        self.shows_witnesses = True
-        # the first levels once more, in memory, where they have been searched again
-        self.nearby: Search | None = None
+        self.folder, self.runner, self.config, self.symmetry_finder = folder, runner, config, symmetry_finder
+        self.expander = Expander(kernel, ArrayStateSource(get_engine(config)), [], 1)
+        self.checkpoint = folder.load_checkpoint() or self.empty_checkpoint()
+        if not self.checkpoint.has_symmetry:
+            self.disable_symmetry()
+        # Witnesses can be omitted, because their traces are slow to reconstruct.
+        self.report_witnesses = True
+        # The in-memory search, if it has repeated the first levels.
+        self.memory_search: BreadthFirstSearch | None = None
 
-    def begins_the_same(self) -> bool:
-        """True if the first level, if it is known, has the initial states."""
-        if not self.known.levels or not self.first.states:
-            return not self.known.levels and not (self.known.is_over and self.first.states)
-        machine, stored = engine_of(self.work), []
-        for part in self.known.levels[0]:
-            with self._open(part) as file:
-                stored.append(file.between(None, None))
-        return np.array_equal(np.concatenate(stored), machine.first_states(self.first.states))
+    def has_same_initial_states(self) -> bool:
+        """Return True if the stored first level, if there is one, equals the model's current initial states."""
+        if not self.checkpoint.levels or not self.first.states:
+            return not self.checkpoint.levels and not (self.checkpoint.is_over and self.first.states)
+        engine, stored = get_engine(self.config), []
+        for part in self.checkpoint.levels[0]:
+            with self._open_segment(part) as file:
+                stored.append(file.read_range(None, None))
+        return np.array_equal(np.concatenate(stored), engine.initial_level(self.first.states))
 
-    def nothing_known(self) -> Checkpoint:
-        """The results before the first level."""
+    def empty_checkpoint(self) -> Checkpoint:
         return Checkpoint(
-            counters=[[0] * len(array) for array in Counters(self.kernel).arrays],
-            coverage=[0] * sum(plan.words for plan in self.kernel.plans),
+            counters=[[0] * len(array) for array in ThreadCounters(self.kernel).arrays],
+            coverage=[0] * sum(plan.words for plan in self.kernel.coverage_plans),
             variation=[0] * self.kernel.layout.words,
             watched=[number for number, check in enumerate(self.kernel.check) if check is not None],
         )
 
-    def give_up_symmetry(self) -> None:
-        """Keep every state from now on."""
+    def disable_symmetry(self) -> None:
         self.symmetry_finder.give_up()
-        self.work = self.work.without_symmetry()
+        self.config = self.config.without_symmetry()
 
     @property
-    def canonical(self) -> CanonicalForm | None:
-        """Finds the state that is kept for others, if there is symmetry."""
-        return engine_of(self.work).canonical
+    def canonicalizer(self) -> Canonicalizer | None:
+        return get_engine(self.config).canonical
 
     @property
     def count(self) -> int:
@@ -93,152 +90,155 @@ class FoundLevels:
     @property
     def levels(self) -> tuple[int, ...]:
         """The number of states found at each depth."""
-        return tuple(sum(part.size for part in parts) for parts in self.known.levels)
+        return tuple(sum(part.size for part in parts) for parts in self.checkpoint.levels)
 
     @property
     def generated(self) -> int:
-        """Successors and initial states generated so far."""
-        return self.tally.initial + sum(self.steps)
+        """The number of initial states and successors generated so far."""
+        return self.stats.initial + sum(self.step_counts)
 
     @property
-    def tally(self) -> Tally:
-        """The counts of the levels that are complete. A state that was found has a number, as in `path`."""
-        known, first = self.known, self.first
-        counts, cuts, dropped, _ = known.counters
-        return Tally(
+    def stats(self) -> SearchStats:
+        """The statistics of the complete levels. Violations and witnesses are numbered as `path` expects."""
+        checkpoint, first = self.checkpoint, self.first
+        counts, cuts, dropped, _ = checkpoint.counters
+        return SearchStats(
             counts[::2],
             counts[1::2],
             cuts,
             list(map(add, dropped, first.dropped)),
             initial=len(first.states) + sum(first.dropped),
-            depth=len(known.levels),
-            expanded=known.expanded,
-            terminal=known.terminal,
-            violations=[seen.what.at(number) for number, (_, seen) in enumerate(known.violations)],
+            depth=len(checkpoint.levels),
+            expanded=checkpoint.expanded,
+            terminal=checkpoint.terminal,
+            violations=[finding.what.with_state(number) for number, (_, finding) in enumerate(checkpoint.violations)],
             witnesses={
-                number: len(known.violations) + at for at, number in enumerate(known.witnesses) if self.shows_witnesses
+                number: len(checkpoint.violations) + i
+                for i, number in enumerate(checkpoint.witnesses)
+                if self.report_witnesses
             },
         )
 
     @property
-    def steps(self) -> list[int]:
-        """The number of steps that each action has taken so far."""
-        return self.known.counters[0][1::2]
+    def step_counts(self) -> list[int]:
+        """The number of transitions that each action has taken so far."""
+        return self.checkpoint.counters[0][1::2]
 
     @property
-    def left_on_queue(self) -> int:
-        """The number of states found and not expanded."""
-        return self.count - self.known.expanded
+    def frontier_size(self) -> int:
+        return self.count - self.checkpoint.expanded
 
     @property
     def finished(self) -> bool:
-        """True if every state found has been expanded."""
-        return self.known.expanded == self.count
+        return self.checkpoint.expanded == self.count
 
     @property
-    def full(self) -> bool:
-        """True if it holds as many levels as it may."""
-        return self.limits.max_depth is not None and len(self.known.levels) >= self.limits.max_depth
+    def is_at_limit(self) -> bool:
+        """True if the search has reached its depth limit."""
+        return self.limits.max_depth is not None and len(self.checkpoint.levels) >= self.limits.max_depth
 
     @property
     def coverage(self) -> list[int]:
-        """The words of `quorate.codegen.coverage`."""
-        of_actions = self.known.counters[3]
-        return [*of_actions, *self.known.coverage[len(of_actions) :]]
+        """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
+        action_words = self.checkpoint.counters[3]
+        return [*action_words, *self.checkpoint.coverage[len(action_words) :]]
 
     @property
     def memory_bytes(self) -> int:
-        """The most memory that this process had."""
         return peak_memory()
 
     @property
     def symmetry(self) -> Symmetry:
-        """The symmetry that was used: one state kept for several."""
-        kept = sum(part.count for parts in self.known.levels for part in parts)
-        return Symmetry(tuple(node.describe() for node in self.work.symmetric), kept, self.symmetry_finder.why_not)
+        """The symmetric node types, the number of stored representatives, and the reason if symmetry is not used."""
+        stored = sum(part.count for parts in self.checkpoint.levels for part in parts)
+        return Symmetry(tuple(node.describe() for node in self.config.symmetric), stored, self.symmetry_finder.why_not)
 
-    def variation(self, _: int | None = None) -> tuple[int, ...]:
-        """The words of a state with each bit set that is not the same in all states."""
-        if self.canonical is None:
-            return tuple(self.known.variation)
-        return self.canonical.variation(self.known.variation, self.known.levels[0][0].first)
+    def varying_bits(self, _: int | None = None) -> tuple[int, ...]:
+        """Return a mask of the state bits that are not constant across all states."""
+        if self.canonicalizer is None:
+            return tuple(self.checkpoint.variation)
+        return self.canonicalizer.varying_bits(self.checkpoint.variation, self.checkpoint.levels[0][0].first)
 
-    def sample(self, level: int, most: int) -> list[State]:
-        """At most so many states of a level, evenly chosen from blocks of its files."""
-        blocks = [(part, number) for part in self.known.levels[level] for number in range(part.blocks)]
-        chosen = blocks[:: max(1, -(-len(blocks) // SAMPLED))]
-        step = max(1, -(-len(chosen) * self.work.block // most)) if len(chosen) > 1 else 1
-        found = []
+    def sample_level(self, level: int, limit: int) -> list[PackedState]:
+        """Return a bounded sample of a level's states, spread evenly over the blocks of its files."""
+        blocks = [(part, number) for part in self.checkpoint.levels[level] for number in range(part.blocks)]
+        chosen = blocks[:: max(1, -(-len(blocks) // MAX_SAMPLED_BLOCKS))]
+        step = max(1, -(-len(chosen) * self.config.block_size // limit)) if len(chosen) > 1 else 1
+        samples = []
         for part, number in chosen:
-            with self._open(part) as file:
-                states = file.block(number, part.blocks)
-            found += [row(states, position) for position in range(0, len(states), step)]
-        return found[:: max(1, -(-len(found) // most))]
+            with self._open_segment(part) as file:
+                states = file.read_block(number, part.blocks)
+            samples += [state_at(states, position) for position in range(0, len(states), step)]
+        return samples[:: max(1, -(-len(samples) // limit))]
 
-    def has(self, state: State) -> bool:
-        """True if the state was found."""
-        if self.canonical is not None:
-            state = self.canonical.of(state)
-        for parts in self.known.old:
+    def has_state(self, state: PackedState) -> bool:
+        """Return True if the state, or a symmetric one, has been visited."""
+        if self.canonicalizer is not None:
+            state = self.canonicalizer.representative(state)
+        for parts in self.checkpoint.old:
             for part in parts:
                 if part.first <= state <= part.last:
-                    with self._open(part) as file:
-                        if file.has(state):
+                    with self._open_segment(part) as file:
+                        if file.contains(state):
                             return True
         return False
 
-    def arrays(self) -> Iterator[tuple[int, int]]:
-        """All packed states: where arrays of them lie, each until the next is asked for, and how many are in each."""
-        for parts in self.known.levels:
+    def state_arrays(self) -> Iterator[tuple[int, int]]:
+        """Yield the address and state count of each stored block. An address is valid until the next iteration."""
+        for parts in self.checkpoint.levels:
             for part in parts:
-                with self._open(part) as file:
-                    for states in (file.block(number, part.blocks) for number in range(part.blocks)):
+                with self._open_segment(part) as file:
+                    for states in (file.read_block(number, part.blocks) for number in range(part.blocks)):
                         yield states.ctypes.data, len(states)
 
-    def _open(self, part: StatesPart) -> StatesFile:
-        return StatesFile(self.folder.path / part.name, engine_of(self.work).arrays)
+    def _open_segment(self, segment: StateSegment) -> StateFileReader:
+        return StateFileReader(self.folder.path / segment.name, get_engine(self.config).arrays)
 
-    def path(self, state: int) -> list[State]:
-        """The packed states of a shortest run to the state with this number of the tally, or to a renaming of it.
+    def path_to(self, state_id: int) -> list[PackedState]:
+        """Return the packed states of a shortest trace to the tally's state number `state`, up to symmetry. The trace
+        is saved in the checkpoint for a resumed search."""
+        violations, witnesses = self.checkpoint.violations, self.checkpoint.witnesses
+        if state_id < len(violations):
+            level, finding = violations[state_id]
+            return self._cached_trace(f"violation {state_id}", lambda: self._reconstruct_trace(level, finding.state))
+        number = list(witnesses)[state_id - len(violations)]
+        return self._cached_trace(f"witness {number}", lambda: self._witness_trace(number))
 
-        It is kept for when the search is resumed.
-        """
-        violations, witnesses = self.known.violations, self.known.witnesses
-        if state < len(violations):
-            level, seen = violations[state]
-            return self._kept(f"violation {state}", lambda: self._back(level, seen.state))
-        number = list(witnesses)[state - len(violations)]
-        return self._kept(f"witness {number}", lambda: self._witness(number))
+    def _cached_trace(self, name: str, find: Callable[[], list[PackedState]]) -> list[PackedState]:
+        if name not in self.checkpoint.paths:
+            self.checkpoint.paths[name] = find()
+            self.folder.save_checkpoint(self.checkpoint)
+        return self.checkpoint.paths[name]
 
-    def _kept(self, name: str, find: Callable[[], list[State]]) -> list[State]:
-        if name not in self.known.paths:
-            self.known.paths[name] = find()
-            self.folder.keep(self.known)
-        return self.known.paths[name]
+    def _witness_trace(self, number: int) -> list[PackedState]:
+        """Return a witness trace for a reachability property, preferring the one from the in-memory search."""
+        if self.memory_search is not None and number in self.memory_search.stats.witnesses:
+            return self.memory_search.path_to(self.memory_search.stats.witnesses[number])
+        return self._reconstruct_trace(*self.checkpoint.witnesses[number])
 
-    def _witness(self, number: int) -> list[State]:
-        """A run to a state that a property asks for: the one that a search in memory shows, if there is one."""
-        if self.nearby is not None and number in self.nearby.tally.witnesses:
-            return self.nearby.path(self.nearby.tally.witnesses[number])
-        return self._back(*self.known.witnesses[number])
-
-    def _back(self, level: int, last: State) -> list[State]:
-        """A run to a state of a level. No parents are stored: each level before is expanded again until it comes."""
+    def _reconstruct_trace(self, level: int, last: PackedState) -> list[PackedState]:
+        """Return a trace to `last`. Parents are not stored, so each earlier level is expanded again to find one."""
         path = [last]
-        for parts in reversed(self.known.levels[:level]):
-            before = self.crew.first([(find_before, self.work, *each, path[-1]) for each in divided(parts)])
-            assert before is not None, "a state of a level has no state before it"
-            path.append(before)
+        for parts in reversed(self.checkpoint.levels[:level]):
+            parent = self.runner.find_first(
+                [(find_parent, self.config, *span, path[-1]) for span in split_level(parts)]
+            )
+            assert parent is not None, "a state of a level has no state before it"
+            path.append(parent)
         path.reverse()
-        return path if self.canonical is None else real_run(path, self.initial, self.canonical, self.expander.steps)
+        return (
+            path
+            if self.canonicalizer is None
+            else concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
+        )
 
 
-def grain(count: int, most: int) -> int:
-    """Into how large parts to divide something for the processors."""
-    return min(most, max(LEAST_BLOCKS, -(-count // TASKS)))
+def chunk_size(count: int, max_size: int) -> int:
+    """Return the number of items per task that splits `count` items into about `TASKS_PER_LEVEL` tasks."""
+    return min(max_size, max(MIN_TASK_BLOCKS, -(-count // TASKS_PER_LEVEL)))
 
 
-def divided(parts: list[StatesPart]) -> list[tuple[StatesPart, int, int]]:
-    """A level in parts for tasks: each a file, the first block, and the one after the last."""
-    step = grain(sum(part.blocks for part in parts), MOST_BLOCKS)
-    return [(part, at, min(part.blocks, at + step)) for part in parts for at in range(0, part.blocks, step)]
+def split_level(parts: list[StateSegment]) -> list[tuple[StateSegment, int, int]]:
+    """Split a level into (segment, first block, end block) ranges, one per task."""
+    step = chunk_size(sum(part.blocks for part in parts), MAX_TASK_BLOCKS)
+    return [(part, begin, min(part.blocks, begin + step)) for part in parts for begin in range(0, part.blocks, step)]

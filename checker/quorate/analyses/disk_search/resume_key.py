@@ -1,8 +1,8 @@
-"""What a search is a search of: a stored one goes on only where all of this is the same.
+"""The resume key, which must be unchanged for a stored search to continue.
 
-The states of the files mean the same if the variables have the same types and bits. They are right if each action,
-constraint and property says the same, with the same parameters; the initial states are compared by themselves. How
-Quorate compiles or searches plays no part.
+Stored states keep their meaning if the variables have the same types and bit layout. They remain correct if the
+parameters and the fingerprints of all actions, constraints and properties are the same. Initial states are compared
+separately. The key does not depend on how Quorate compiles or searches.
 """
 
 from __future__ import annotations
@@ -12,67 +12,67 @@ from typing import Any
 
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler import ir
-from quorate.compiler.fingerprint import Fingerprints, spelled
-from quorate.data.errors import listed
+from quorate.compiler.fingerprint import Fingerprinter, canonical_type
+from quorate.data.errors import join_names
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
 
-def identity(
+def compute_resume_key(
     model: Model,
     system: ir.System,
     chosen: Sequence[Property],
     options: dict[str, bool],
-    method: type[Fingerprints] = Fingerprints,
+    method: type[Fingerprinter] = Fingerprinter,
 ) -> dict[str, Any]:
-    """What a search of the `chosen` properties of a compiled model is of, as plain data. The numbers of actions and
-    properties in a `Checkpoint` are their positions here."""
-    prints, layout = method(model), state_layout(system.variables)
+    """Return the JSON resume key for a search of the `chosen` properties. A `Checkpoint` numbers actions and properties
+    by their positions in this key."""
+    fingerprints, layout = method(model), state_layout(system.variables)
     declared = {action.name: action for action in model.actions}
 
-    def said(name: str) -> str:
+    def action_fingerprint(name: str) -> str:
         action = declared.get(name)
         if action is None:
-            # a step in which a network loses a message has no text
+            # A message loss action has no source code.
             return ""
         received = () if action.message is None else (action.message,)
-        what = prints.of(action.body, types=(*received, *prints.argument_types(action)))
-        return " ".join([what, *(f"{argument} in {place}" for argument, place in action.contents.items())])
+        body = fingerprints.fingerprint(action.body, types=(*received, *fingerprints.argument_types(action)))
+        return " ".join([body, *(f"{argument} in {source}" for argument, source in action.contents.items())])
 
-    def properties(some: Sequence[Property]) -> list[list[str]]:
-        return [[prop.name, f"{prop.kind} {prints.of(*prop.conditions)}"] for prop in some]
+    def property_fingerprints(props: Sequence[Property]) -> list[list[str]]:
+        return [[prop.name, f"{prop.kind} {fingerprints.fingerprint(*prop.conditions)}"] for prop in props]
 
     return {
         "model": type(model).__name__,
         "parameters": dict(model.parameter_values),
         "options": options,
         "words": layout.words,
-        "variables": [[name, spelled(kind), layout.firsts[name]] for name, kind in system.variables],
-        "actions": [[action.name, said(action.name)] for action in system.actions],
-        "constraints": properties(model.constraints()),
-        "properties": properties(chosen),
+        "variables": [[name, canonical_type(kind), layout.offsets[name]] for name, kind in system.variables],
+        "actions": [[action.name, action_fingerprint(action.name)] for action in system.actions],
+        "constraints": property_fingerprints(model.constraints()),
+        "properties": property_fingerprints(chosen),
     }
 
 
-def difference(there: dict[str, Any], wanted: dict[str, Any]) -> str | None:
-    """The difference between a stored search and the one that is wanted, in words; None if there is none."""
-    if there["model"] != wanted["model"]:
-        return f"this is a search of {there['model']}, not of {wanted['model']}"
-    if there["parameters"] != wanted["parameters"]:
-        return f"this search has {', '.join(f'{name}={value}' for name, value in there['parameters'].items())}"
-    if [name for name, _ in there["properties"]] != [name for name, _ in wanted["properties"]]:
-        return f"this search is about {listed([name for name, _ in there['properties']]) or 'no property'}"
-    if there["options"] != wanted["options"]:
-        there, wanted = there["options"], wanted["options"]
-        return f"this search has {', '.join(f'{name}={there[name]}' for name in wanted if there[name] != wanted[name])}"
+def describe_mismatch(old: dict[str, Any], wanted: dict[str, Any]) -> str | None:
+    """Describe how the stored resume key `old` differs from the `wanted` one, or return None if they match."""
+    if old["model"] != wanted["model"]:
+        return f"this is a search of {old['model']}, not of {wanted['model']}"
+    if old["parameters"] != wanted["parameters"]:
+        return f"this search has {', '.join(f'{name}={value}' for name, value in old['parameters'].items())}"
+    if [name for name, _ in old["properties"]] != [name for name, _ in wanted["properties"]]:
+        return f"this search is about {join_names([name for name, _ in old['properties']]) or 'no property'}"
+    if old["options"] != wanted["options"]:
+        old, wanted = old["options"], wanted["options"]
+        return f"this search has {', '.join(f'{name}={old[name]}' for name in wanted if old[name] != wanted[name])}"
     edited = [
-        str(one[0])
-        for part in ("variables", "actions", "constraints", "properties")
-        for one in wanted[part]
-        if one not in there[part]
+        str(entry[0])
+        for section in ("variables", "actions", "constraints", "properties")
+        for entry in wanted[section]
+        if entry not in old[section]
     ]
     if edited:
-        return f"{wanted['model']} was edited since this search began: {listed(edited)}"
-    if there != wanted:
+        return f"{wanted['model']} was edited since this search began: {join_names(edited)}"
+    if old != wanted:
         return f"{wanted['model']} was edited since this search began"
     return None

@@ -1,7 +1,7 @@
-"""The folder of a search: what it is a search of, and what is known after each level that is complete.
+"""The directory of a disk search: its metadata, checkpoint and state files.
 
-`search.json` has the number of the format, the `identity` of the search, and the types of interchangeable nodes;
-`levels.json` has the last `Checkpoint`. The other files have states.
+`search.json` holds the format version, the resume key and the symmetric node types. `levels.json` holds the latest
+`Checkpoint`. The other files hold states.
 """
 
 from __future__ import annotations
@@ -14,119 +14,115 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, Self, TypeAlias
 
-from quorate.analyses.disk_search.checkpoint import Checkpoint, CountedPlaces
+from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
 from quorate.analyses.disk_search.format_2 import Format2Fingerprints
-from quorate.analyses.disk_search.lock import LOCK, FolderLock
-from quorate.analyses.disk_search.resume_key import difference
-from quorate.compiler.fingerprint import Fingerprints
+from quorate.analyses.disk_search.lock import LOCK_FILE, DirectoryLock
+from quorate.analyses.disk_search.resume_key import describe_mismatch
+from quorate.compiler.fingerprint import Fingerprinter
 from quorate.data.errors import QuorateError, UsageError
-from quorate.host.files import discard_file, replace_file, sync
+from quorate.host.files import discard_file, replace_file, sync_to_disk
 
-FORMAT = 3
-"""The format of the files. Earlier ones are read by `format_1` (which had no number) and `format_2`."""
-Identify: TypeAlias = Callable[[type[Fingerprints]], dict[str, Any]]
-ABOUT, KNOWN = "search.json", "levels.json"
-_OURS = ("level-", "run-", "old-", "model-")
-"""How the names of files begin that a search makes and removes."""
-LEAST_FREE = 1 << 30
-"""The disk space that a search leaves to others, in bytes; or a tenth of what is free at first, if that is less."""
+FORMAT_VERSION = 3
+"""The current format. `format_1` (which stored no version number) and `format_2` read the older ones."""
+ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
+METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
+_DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
+"""The name prefixes of the files that a search creates and may delete."""
+MIN_FREE_BYTES = 1 << 30
+"""The disk space that a search leaves free, or a tenth of the initially free space if that is less."""
 
 
-class Folder:
-    """A folder that belongs to one search, as long as it is open to one process."""
+class SearchDirectory:
+    """The directory of one disk search, locked by this process while it is open."""
 
-    def __init__(self, path: Path, identify: Identify, places: CountedPlaces, *, resume: bool) -> None:
-        """Open the folder, or make it. `identify` computes the identity of the search with a fingerprint method.
-
-        Raises UsageError if the folder is in use, or has anything but the same search to `resume`.
-        """
-        self.path, self.identify, self.places = path.resolve(), identify, places
-        self.wanted = identify(Fingerprints)
+    def __init__(self, path: Path, make_key: ResumeKeyFactory, codec: CheckpointCodec, *, resume: bool) -> None:
+        """Open or create the directory. `make_key` computes the resume key with a given fingerprint method. Raises
+        UsageError if the directory is in use, or holds anything other than the same search to `resume`."""
+        self.path, self.make_key, self.codec = path.resolve(), make_key, codec
+        self.resume_key = make_key(Fingerprinter)
         try:
             if self.path.exists() and not self.path.is_dir():
                 raise UsageError(f"--store {path}: this is no folder", hint="name a new folder")
             self.path.mkdir(parents=True, exist_ok=True)
-            self._refuse_others()
-            self.lock = FolderLock(self.path)
+            self._reject_foreign_files()
+            self.lock = DirectoryLock(self.path)
         except OSError as error:
             raise UsageError(f"--store {path}: {error.strerror}") from None
-        self.least_free = min(LEAST_FREE, self.disk[1] // 10)
-        self.secure: set[str] = set()
-        # files that are there for the workers, and end with the search
-        self.in_use: set[str] = set()
+        self.min_free_bytes = min(MIN_FREE_BYTES, self.disk_usage[1] // 10)
+        self.synced_files: set[str] = set()
+        # Files that the workers need until the search ends.
+        self.pinned: set[str] = set()
         try:
-            self.about = self._begun(resume)
+            self.metadata = self._load_metadata(resume)
         except BaseException:
             self.close()
             raise
 
-    def _refuse_others(self) -> None:
-        """Refuse a folder in which somebody else has files."""
+    def _reject_foreign_files(self) -> None:
+        """Raise UsageError if the directory is neither empty nor marked as a search directory by its lock file."""
         names = {entry.name for entry in self.path.iterdir()}
-        if names and LOCK not in names:
+        if names and LOCK_FILE not in names:
             raise UsageError(f"--store {self.path}: there are other files in this folder", hint="name a new folder")
 
-    def _begun(self, resume: bool) -> dict[str, Any] | None:
-        """What the folder says of its search; None if nothing was complete when that ended."""
-        about = self.read(ABOUT)
-        if about is None:
+    def _load_metadata(self, resume: bool) -> dict[str, Any] | None:
+        """Validate and return the stored metadata, migrating older formats. Return None if no search was started."""
+        meta = self.read_json(METADATA_FILE)
+        if meta is None:
             return None
-        number = about.get("format", 1)
-        if number > FORMAT:
+        version = meta.get("format", 1)
+        if version > FORMAT_VERSION:
             raise UsageError(
-                f"--store {self.path}: a newer version of Quorate began this search (format {number})",
+                f"--store {self.path}: a newer version of Quorate began this search (format {version})",
                 hint="go on with that version, or name a new folder",
             )
-        if number == 1:
-            from quorate.analyses.disk_search.format_1 import FirstFormat
+        if version == 1:
+            from quorate.analyses.disk_search.format_1 import Format1Reader
 
-            first = FirstFormat(self.path, about, self.wanted, self.places.system)
-            self._refuse(first.difference(), resume)
-            if (known := first.known()) is not None:
-                self.write(KNOWN, known)
-            about = {"format": FORMAT, **self.wanted, "symmetric": first.symmetric()}
-            self.write(ABOUT, about)
-            first.remove()
-        if number == 2:
-            self._refuse(difference(about, {**about, **self.identify(Format2Fingerprints)}), resume)
-            about = {**about, **self.wanted, "format": FORMAT}
-            self.write(ABOUT, about)
-        self._refuse(difference(about, {**about, **self.wanted}), resume)
-        return about
+            legacy = Format1Reader(self.path, meta, self.resume_key, self.codec.system)
+            self._require_resumable(legacy.describe_mismatch(), resume)
+            if (checkpoint := legacy.read_checkpoint()) is not None:
+                self.write_json(CHECKPOINT_FILE, checkpoint)
+            meta = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": legacy.read_symmetric_types()}
+            self.write_json(METADATA_FILE, meta)
+            legacy.remove_legacy_files()
+        if version == 2:
+            self._require_resumable(describe_mismatch(meta, {**meta, **self.make_key(Format2Fingerprints)}), resume)
+            meta = {**meta, **self.resume_key, "format": FORMAT_VERSION}
+            self.write_json(METADATA_FILE, meta)
+        self._require_resumable(describe_mismatch(meta, {**meta, **self.resume_key}), resume)
+        return meta
 
-    def _refuse(self, why: str | None, resume: bool) -> None:
-        if why is not None:
-            raise UsageError(f"--store {self.path}: {why}", hint="name a new folder")
+    def _require_resumable(self, mismatch: str | None, resume: bool) -> None:
+        if mismatch is not None:
+            raise UsageError(f"--store {self.path}: {mismatch}", hint="name a new folder")
         if not resume:
             raise UsageError(
                 f"--store {self.path}: there is a search in this folder",
                 hint="--resume continues it; or name a new folder",
             )
 
-    def begin(self, symmetric: list[str]) -> None:
-        """Note what a new search is of, and the types of interchangeable nodes."""
-        self.about = {"format": FORMAT, **self.wanted, "symmetric": symmetric}
-        self.write(ABOUT, self.about)
+    def write_metadata(self, symmetric: list[str]) -> None:
+        """Record the resume key and the symmetric node types of a new search."""
+        self.metadata = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": symmetric}
+        self.write_json(METADATA_FILE, self.metadata)
 
-    def known(self) -> Checkpoint | None:
-        """All that is known already, if anything is."""
-        data = self.read(KNOWN)
-        return None if data is None else self.places.from_data(data)
+    def load_checkpoint(self) -> Checkpoint | None:
+        data = self.read_json(CHECKPOINT_FILE)
+        return None if data is None else self.codec.from_data(data)
 
-    def tidy(self, known: Checkpoint) -> None:
-        """Remove the files that do not belong to what is known: of a level that was not completed, or of tasks that
-        went on after their search had ended."""
-        self.remove({entry.name for entry in self.path.iterdir()} - known.files - self.in_use)
+    def remove_orphans(self, checkpoint: Checkpoint) -> None:
+        """Delete the data files that the checkpoint does not use: those of incomplete levels and abandoned tasks."""
+        self.remove_data_files({entry.name for entry in self.path.iterdir()} - checkpoint.file_names - self.pinned)
 
-    def keep(self, known: Checkpoint) -> None:
-        """Note what is known, so that a search can go on from there even after a power cut. Raises OSError."""
-        for name in known.files - self.secure:
-            sync(self.path / name)
-        self.secure = known.files
-        self.write(KNOWN, self.places.to_data(known))
+    def save_checkpoint(self, checkpoint: Checkpoint) -> None:
+        """Save the checkpoint and fsync its state files, so that it survives a power failure. Raises OSError."""
+        for name in checkpoint.file_names - self.synced_files:
+            sync_to_disk(self.path / name)
+        self.synced_files = checkpoint.file_names
+        self.write_json(CHECKPOINT_FILE, self.codec.to_data(checkpoint))
 
-    def read(self, name: str) -> dict[str, Any] | None:
-        """The content of a file; None if there is none. Raises QuorateError if it is not what was written."""
+    def read_json(self, name: str) -> dict[str, Any] | None:
+        """Return the parsed file, or None if it does not exist. Raises QuorateError if it is damaged."""
         try:
             data: dict[str, Any] = json.loads((self.path / name).read_bytes())
         except FileNotFoundError:
@@ -135,35 +131,35 @@ class Folder:
             raise QuorateError(f"{self.path / name} is damaged", hint="begin anew with an empty folder") from error
         return data
 
-    def write(self, name: str, data: dict[str, Any]) -> None:
-        """Write a file, whole or not at all, and have it on the disk."""
+    def write_json(self, name: str, data: dict[str, Any]) -> None:
+        """Write a file atomically and durably."""
         temporary = self.path / f"{name}.part"
-        temporary.write_bytes(json.dumps(data, indent=2 if name == ABOUT else None).encode())
-        sync(temporary)
+        temporary.write_bytes(json.dumps(data, indent=2 if name == METADATA_FILE else None).encode())
+        sync_to_disk(temporary)
         replace_file(temporary, self.path / name)
-        sync(self.path)
+        sync_to_disk(self.path)
 
-    def remove(self, names: Iterable[str]) -> None:
-        """Remove files, if they are such as a search makes."""
+    def remove_data_files(self, names: Iterable[str]) -> None:
+        """Delete the named files, but only those with a prefix that a search uses."""
         for name in names:
-            if name.startswith(_OURS):
+            if name.startswith(_DATA_FILE_PREFIXES):
                 discard_file(self.path / name)
 
     @property
-    def disk(self) -> tuple[int, int]:
-        """The bytes that the search takes on the disk, and those that are left there."""
-        taken = 0
+    def disk_usage(self) -> tuple[int, int]:
+        """The bytes that the directory uses, and the free bytes on its disk."""
+        used = 0
         with os.scandir(self.path) as entries:
             for entry in entries:
                 try:
-                    taken += entry.stat().st_size
+                    used += entry.stat().st_size
                 except FileNotFoundError:
                     continue
-        return taken, shutil.disk_usage(self.path).free
+        return used, shutil.disk_usage(self.path).free
 
-    def refuse_full(self) -> None:
-        """Raises OSError as a full disk does, while there is still room for others."""
-        if shutil.disk_usage(self.path).free < self.least_free:
+    def require_free_space(self) -> None:
+        """Raise OSError with ENOSPC if the free disk space has fallen below the reserve."""
+        if shutil.disk_usage(self.path).free < self.min_free_bytes:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
     def __enter__(self) -> Self:
@@ -173,5 +169,4 @@ class Folder:
         self.close()
 
     def close(self) -> None:
-        """Let others use the folder."""
         self.lock.close()

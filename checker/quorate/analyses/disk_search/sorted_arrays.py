@@ -1,7 +1,5 @@
-"""Sorted arrays of packed states in memory: the machine code of the files `*_code` here, with NumPy around it.
-
-An array has a row of `words` u64 for each state.
-"""
+"""NumPy wrappers around the compiled functions that sort, merge and compress arrays of packed states. An array has one
+row of `words` u64 values per state."""
 
 from __future__ import annotations
 
@@ -15,76 +13,75 @@ from typing import TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from quorate.analyses.disk_search.delta_compression_codegen import emit_pages, most_bytes
-from quorate.analyses.disk_search.disjointness_filter_codegen import CELLS, MOST_PROFILES, emit_profiles
-from quorate.analyses.disk_search.sorted_arrays_codegen import DIGIT, emit_sorted_states
-from quorate.codegen.kernel import emitter_digest
-from quorate.codegen.llvm.jit import Compiled, compile_module
+from quorate.analyses.disk_search.delta_compression_codegen import emit_page_codec, max_encoded_bytes
+from quorate.analyses.disk_search.disjointness_filter_codegen import MAX_PROFILES, PROFILE_SLOTS, emit_profile_hash
+from quorate.analyses.disk_search.sorted_arrays_codegen import RADIX_BITS, emit_sorted_array_ops
+from quorate.codegen.kernel import codegen_digest
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import Module
-from quorate.search.visited_set import build_search
+from quorate.search.visited_set import compile_visited_set
 
-States: TypeAlias = npt.NDArray[np.uint64]
-State: TypeAlias = tuple[int, ...]
-Numbers: TypeAlias = npt.NDArray[np.int64]
+StateArray: TypeAlias = npt.NDArray[np.uint64]
+PackedState: TypeAlias = tuple[int, ...]
+IndexArray: TypeAlias = npt.NDArray[np.int64]
 
-AHEAD = 8
-"""Bytes behind a page that writing or reading it may touch."""
+PAGE_PADDING = 8
+"""The number of bytes past the end of a page that encoding or decoding may access."""
 
 _I64, _ADDRESS = ctypes.c_int64, ctypes.c_void_p
 
 
-class Arrays:
-    """Works on arrays of states of `words` words. Any thread may use it."""
+class ArrayOps:
+    """Thread-safe operations on arrays of states of `words` 64-bit words."""
 
     def __init__(self, words: int, cache_dir: Path | None) -> None:
-        self.words, self.most_bytes = words, most_bytes(words)
-        code = build_sorted_states(words, cache_dir)
+        self.words, self.max_encoded_bytes = words, max_encoded_bytes(words)
+        code = compile_array_ops(words, cache_dir)
         self._merge = code.function("merge", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
-        self._order = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
-        self._order_by = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _I64])
-        self._variation = build_search(words, cache_dir).function("variation", None, [_ADDRESS, _I64, _ADDRESS])
-        self._distinct = code.function("distinct", _I64, [_ADDRESS, _I64])
+        self._merge_sort = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
+        self._radix_sort = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _I64])
+        self._variation = compile_visited_set(words, cache_dir).function("variation", None, [_ADDRESS, _I64, _ADDRESS])
+        self._deduplicate = code.function("distinct", _I64, [_ADDRESS, _I64])
         self._subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
-        self._places = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
+        self._lower_bounds = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._encode = code.function("encode", None, [_ADDRESS, _I64, _I64, _ADDRESS, _ADDRESS])
         self._decode = code.function("decode", None, [_ADDRESS, _ADDRESS, _I64, _I64, _ADDRESS])
         self._profiles = code.function("profiles", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
 
-    def empty(self, count: int) -> States:
-        """Room for some states."""
+    def empty(self, count: int) -> StateArray:
+        """Allocate an uninitialized array for `count` states."""
         return np.empty((count, self.words), np.uint64)
 
-    def variation(self, states: States) -> list[int]:
-        """The bits that are not the same in all of the states."""
+    def varying_bits(self, states: StateArray) -> list[int]:
         bits = (ctypes.c_uint64 * self.words)()
         if len(states):
             self._variation(states.ctypes.data, len(states), bits)
         return list(bits)
 
-    def profiles(self, states: States, terms: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64] | None:
-        """The hashes of the profiles of some states in order, as `census_code` has them; None if they are too many."""
-        table = np.zeros(CELLS, np.uint64)
-        found = self._profiles(states.ctypes.data, len(states), terms.ctypes.data, len(terms), table.ctypes.data)
-        return None if found > MOST_PROFILES else np.sort(table[table != 0])
+    def profile_hashes(self, states: StateArray, terms: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64] | None:
+        """Return the sorted, distinct profile hashes of `states`, or None if there are more than `MAX_PROFILES`."""
+        table = np.zeros(PROFILE_SLOTS, np.uint64)
+        count = self._profiles(states.ctypes.data, len(states), terms.ctypes.data, len(terms), table.ctypes.data)
+        return None if count > MAX_PROFILES else np.sort(table[table != 0])
 
-    def sorted(self, states: States) -> States:
-        """The states in order, each once. Their array is used for it."""
-        spare, digits = self.empty(len(states)), list(_digits(self.variation(states)))
-        # to merge takes a pass for each bit of their number
+    def sort_unique(self, states: StateArray) -> StateArray:
+        """Return the states sorted and without duplicates. The input array is overwritten."""
+        spare, digits = self.empty(len(states)), list(_radix_digits(self.varying_bits(states)))
+        # Use radix sort if it takes fewer passes than merge sort's log2(n).
         if 0 < len(digits) < len(states).bit_length():
-            # the last pass counts for one that does not come
-            listed = np.array([*digits, digits[0]], np.int64)
-            self._order_by(states.ctypes.data, spare.ctypes.data, len(states), listed.ctypes.data, len(digits))
+            # Each pass also counts the next digit, so the last one needs a dummy.
+            digit_table = np.array([*digits, digits[0]], np.int64)
+            self._radix_sort(states.ctypes.data, spare.ctypes.data, len(states), digit_table.ctypes.data, len(digits))
             states = spare if len(digits) % 2 else states
-        elif self._order(states.ctypes.data, spare.ctypes.data, len(states)):
+        elif self._merge_sort(states.ctypes.data, spare.ctypes.data, len(states)):
             states = spare
-        return states[: self._distinct(states.ctypes.data, len(states))]
+        return states[: self._deduplicate(states.ctypes.data, len(states))]
 
-    def merged(self, parts: list[States]) -> States:
-        """The union of sorted arrays. The two shortest are merged first."""
-        queue = [(len(part), number, part) for number, part in enumerate(parts)]
+    def union(self, runs: list[StateArray]) -> StateArray:
+        """Return the union of sorted arrays, always merging the two shortest first."""
+        queue = [(len(run), number, run) for number, run in enumerate(runs)]
         heapq.heapify(queue)
-        number = len(parts)
+        number = len(runs)
         while len(queue) > 1:
             (_, _, left), (_, _, right) = heapq.heappop(queue), heapq.heappop(queue)
             out = self.empty(len(left) + len(right))
@@ -93,65 +90,63 @@ class Arrays:
             number += 1
         return queue[0][2] if queue else self.empty(0)
 
-    def without(self, states: States, olds: Iterable[States]) -> States:
-        """Sorted states without those of other sorted arrays, which come in ascending order. Their array is used for
-        it."""
-        # the next state to compare, how many were kept, how many there are
+    def subtract(self, states: StateArray, chunks: Iterable[StateArray]) -> StateArray:
+        """Remove from the sorted `states`, in place, all states in `chunks`, which must be in ascending order."""
+        # The read index, the number of states kept, and the total count.
         cursor = (_I64 * 3)(0, 0, len(states))
-        for old in olds:
-            self._subtract(states.ctypes.data, cursor, old.ctypes.data, len(old))
-        at, kept, end = cursor
-        states[kept : kept + end - at] = states[at:end]
-        return states[: kept + end - at]
+        for chunk in chunks:
+            self._subtract(states.ctypes.data, cursor, chunk.ctypes.data, len(chunk))
+        read, kept, end = cursor
+        states[kept : kept + end - read] = states[read:end]
+        return states[: kept + end - read]
 
-    def places(self, states: States, wanted: States) -> Numbers:
-        """The position at which each `wanted` state belongs among `states`. Both are sorted."""
-        found = np.empty(len(wanted), np.int64)
-        self._places(states.ctypes.data, len(states), wanted.ctypes.data, len(wanted), found.ctypes.data)
-        return found
+    def lower_bounds(self, states: StateArray, targets: StateArray) -> IndexArray:
+        """Return the leftmost insertion index in `states` of each target. Both arrays must be sorted."""
+        indices = np.empty(len(targets), np.int64)
+        self._lower_bounds(states.ctypes.data, len(states), targets.ctypes.data, len(targets), indices.ctypes.data)
+        return indices
 
-    def place(self, states: States, wanted: State) -> int:
-        """The position at which a state belongs among sorted states."""
-        return int(self.places(states, np.array([wanted], np.uint64))[0])
+    def lower_bound(self, states: StateArray, target: PackedState) -> int:
+        """Return the leftmost insertion index of `target` in the sorted `states`."""
+        return int(self.lower_bounds(states, np.array([target], np.uint64))[0])
 
-    def encoded(self, states: States, page: int) -> tuple[memoryview, Numbers]:
-        """One or more sorted states, compressed in pages of `page` states; and where each page ends."""
-        content = np.empty(len(states) * self.most_bytes + AHEAD, np.uint8)
-        ends = np.empty(-(-len(states) // page), np.int64)
-        self._encode(states.ctypes.data, len(states), page, content.ctypes.data, ends.ctypes.data)
+    def compress(self, states: StateArray, page_size: int) -> tuple[memoryview, IndexArray]:
+        """Compress a nonempty sorted array into pages. Return the bytes and the end offset of each page."""
+        content = np.empty(len(states) * self.max_encoded_bytes + PAGE_PADDING, np.uint8)
+        ends = np.empty(-(-len(states) // page_size), np.int64)
+        self._encode(states.ctypes.data, len(states), page_size, content.ctypes.data, ends.ctypes.data)
         return content[: ends[-1]].data, ends
 
-    def decoded(self, content: bytes, starts: Numbers, page: int, count: int) -> States:
-        """So many states of the pages that begin at some places; `AHEAD` bytes of any value must follow them."""
+    def decompress(self, content: bytes, starts: IndexArray, page_size: int, count: int) -> StateArray:
+        """Decompress `count` states from the pages at `starts`. `PAGE_PADDING` readable bytes must follow the pages."""
         states = self.empty(count)
-        self._decode(content, starts.ctypes.data, page, count, states.ctypes.data)
+        self._decode(content, starts.ctypes.data, page_size, count, states.ctypes.data)
         return states
 
 
-def _digits(variation: list[int]) -> Iterator[tuple[int, int]]:
-    """The word and the shift of digits that have all of some bits of a state, the least significant first."""
-    for word in reversed(range(len(variation))):
-        left = variation[word]
-        while left:
-            shift = (left & -left).bit_length() - 1
+def _radix_digits(varying_bits: list[int]) -> Iterator[tuple[int, int]]:
+    """Yield the word and shift of radix digits that cover `varying_bits`, least significant first."""
+    for word in reversed(range(len(varying_bits))):
+        uncovered = varying_bits[word]
+        while uncovered:
+            shift = (uncovered & -uncovered).bit_length() - 1
             yield word, shift
-            left &= -1 << shift + DIGIT
+            uncovered &= -1 << shift + RADIX_BITS
 
 
-def row(states: States, position: int) -> State:
-    """A state of an array, as its words."""
+def state_at(states: StateArray, position: int) -> PackedState:
     return tuple(states[position].tolist())
 
 
 @functools.cache
-def build_sorted_states(words: int, cache_dir: Path | None) -> Compiled:
-    """Compile the functions on arrays for states of `words` words, or load them from the cache."""
+def compile_array_ops(words: int, cache_dir: Path | None) -> CompiledModule:
+    """Compile the array functions for states of `words` words, or load them from the cache."""
 
     def emit() -> Module:
         module = Module()
-        emit_sorted_states(module, words)
-        emit_pages(module, words)
-        emit_profiles(module, words)
+        emit_sorted_array_ops(module, words)
+        emit_page_codec(module, words)
+        emit_profile_hash(module, words)
         return module
 
-    return compile_module(emit, f"{emitter_digest('search', 'analyses/disk_search')}\nsorted states {words}", cache_dir)
+    return compile_module(emit, f"{codegen_digest('search', 'analyses/disk_search')}\nsorted states {words}", cache_dir)

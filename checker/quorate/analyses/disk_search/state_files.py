@@ -1,10 +1,9 @@
-"""A sorted set of states in a file that never changes.
+"""Immutable files of sorted, compressed states.
 
-The file has pages of states, each compressed by itself; then its census, if that is known; then where each page begins,
-and its first state; at its end how many states, states in a page, pages and words there are.
+A file holds independently compressed pages, its profile set if known, an index of each page's offset and first state,
+and a footer with the state count, page size, page count and words per state.
 
-Each file has a name that no other file ever had. A task may be done twice, or go on after its search has ended: what it
-then writes takes the place of nothing.
+File names are never reused, so a task that runs twice or outlives its search cannot overwrite anything.
 """
 
 from __future__ import annotations
@@ -18,41 +17,41 @@ from typing import Self
 
 import numpy as np
 
-from quorate.analyses.disk_search.disjointness_filter import UNKNOWN, Census
-from quorate.analyses.disk_search.sorted_arrays import AHEAD, Arrays, Numbers, State, States
+from quorate.analyses.disk_search.disjointness_filter import NO_PROFILES, ProfileSet
+from quorate.analyses.disk_search.sorted_arrays import PAGE_PADDING, ArrayOps, IndexArray, PackedState, StateArray
 from quorate.data.errors import QuorateError
 
 MAGIC = b"quorate1"
-_END = struct.Struct("<8sQQQQ")
-_AT_ONCE = 1 << 16
-"""So many states stay in the cache of a core while they are compressed or compared."""
+_FOOTER = struct.Struct("<8sQQQQ")
+_CACHED_STATES = 1 << 16
+"""The number of states that are compressed or compared at a time, so that they stay in a core's cache."""
 
 
-class StatesFile:
-    """The states of a file, open as long as it is entered. Raises QuorateError if it is not what was written."""
+class StateFileReader:
+    """A context manager that reads one state file. Raises QuorateError if the file is damaged."""
 
-    def __init__(self, path: Path, arrays: Arrays) -> None:
+    def __init__(self, path: Path, arrays: ArrayOps) -> None:
         self.arrays, self.file = arrays, path.open("rb", buffering=0)
         try:
-            self.count, self.page, self.offsets, self.firsts, self.census = self._read_end()
+            self.count, self.page_size, self.offsets, self.first_states, self.profiles = self._read_index()
         except (struct.error, ValueError) as error:
             self.file.close()
             raise QuorateError(f"{path} is damaged", hint="begin anew with an empty folder") from error
 
-    def _read_end(self) -> tuple[int, int, Numbers, States, Census]:
+    def _read_index(self) -> tuple[int, int, IndexArray, StateArray, ProfileSet]:
         size = self.file.seek(0, os.SEEK_END)
-        self.file.seek(max(0, size - _END.size))
-        magic, count, page, pages, words = _END.unpack(self.file.read())
-        if magic != MAGIC or words != self.arrays.words or not page or pages != -(-count // page):
+        self.file.seek(max(0, size - _FOOTER.size))
+        magic, count, page_size, pages, words = _FOOTER.unpack(self.file.read())
+        if magic != MAGIC or words != self.arrays.words or not page_size or pages != -(-count // page_size):
             raise ValueError(magic)
-        width = 8 * (pages * words + pages + 1)
-        index = self.file.seek(size - _END.size - width)
-        numbers = np.frombuffer(self.file.read(width), np.uint64)
-        offsets, firsts = numbers[: pages + 1].view(np.int64), numbers[pages + 1 :].reshape(pages, words)
-        if not 0 <= offsets[-1] <= index:
+        index_bytes = 8 * (pages * words + pages + 1)
+        index_start = self.file.seek(size - _FOOTER.size - index_bytes)
+        numbers = np.frombuffer(self.file.read(index_bytes), np.uint64)
+        offsets, first_states = numbers[: pages + 1].view(np.int64), numbers[pages + 1 :].reshape(pages, words)
+        if not 0 <= offsets[-1] <= index_start:
             raise ValueError(offsets[-1])
-        census = np.frombuffer(self.file.read(index - self.file.seek(int(offsets[-1]))), np.uint64)
-        return count, page, offsets, firsts, census
+        profiles = np.frombuffer(self.file.read(index_start - self.file.seek(int(offsets[-1]))), np.uint64)
+        return count, page_size, offsets, first_states, profiles
 
     def __enter__(self) -> Self:
         return self
@@ -60,57 +59,57 @@ class StatesFile:
     def __exit__(self, *_: object) -> None:
         self.file.close()
 
-    def _pages(self, numbers: Numbers) -> States:
-        """The states of one or more pages, whose numbers ascend."""
+    def _read_pages(self, numbers: IndexArray) -> StateArray:
+        """Read and decompress the pages with the given `numbers`, which must be ascending and nonempty."""
         starts, last = self.offsets[numbers], int(numbers[-1])
         begin = int(starts[0])
         self.file.seek(begin)
-        content = self.file.read(int(self.offsets[last + 1]) - begin + AHEAD)
-        count = (len(numbers) - 1) * self.page + min(self.page, self.count - last * self.page)
-        return self.arrays.decoded(content, starts - begin, self.page, count)
+        content = self.file.read(int(self.offsets[last + 1]) - begin + PAGE_PADDING)
+        count = (len(numbers) - 1) * self.page_size + min(self.page_size, self.count - last * self.page_size)
+        return self.arrays.decompress(content, starts - begin, self.page_size, count)
 
-    def block(self, number: int, blocks: int) -> States:
-        """The states of one block, if the file is divided evenly into `blocks`: at most one for each state."""
+    def read_block(self, number: int, blocks: int) -> StateArray:
+        """Read block `number` of an even split into `blocks`, which must not exceed the number of states."""
         begin, end = (self.count * edge // blocks for edge in (number, number + 1))
-        states = self._pages(np.arange(begin // self.page, -(-end // self.page)))
-        return states[begin % self.page :][: end - begin]
+        states = self._read_pages(np.arange(begin // self.page_size, -(-end // self.page_size)))
+        return states[begin % self.page_size :][: end - begin]
 
-    def between(self, low: State | None, high: State | None) -> States:
-        """The states from `low` on and below `high`; None is no limit."""
-        place = self.arrays.place
-        begin = 0 if low is None else max(0, place(self.firsts, low) - 1)
-        end = len(self.firsts) if high is None else place(self.firsts, high)
+    def read_range(self, low: PackedState | None, high: PackedState | None) -> StateArray:
+        """Read the states with `low <= state < high`. A bound of None is unlimited."""
+        bisect = self.arrays.lower_bound
+        begin = 0 if low is None else max(0, bisect(self.first_states, low) - 1)
+        end = len(self.first_states) if high is None else bisect(self.first_states, high)
         if begin >= end:
             return self.arrays.empty(0)
-        states = self._pages(np.arange(begin, end))
-        return states[None if low is None else place(states, low) : None if high is None else place(states, high)]
+        states = self._read_pages(np.arange(begin, end))
+        return states[None if low is None else bisect(states, low) : None if high is None else bisect(states, high)]
 
-    def has(self, state: State) -> bool:
-        """True if it has the state."""
-        return not len(self.taken_out_of(np.array([state], np.uint64)))
+    def contains(self, state: PackedState) -> bool:
+        return not len(self.subtract_from(np.array([state], np.uint64)))
 
-    def taken_out_of(self, states: States) -> States:
-        """Sorted states without those of this file; their array is used for it. Most pages have none of them between
-        their own first state and that of the next, and are not looked at."""
-        needed = np.flatnonzero(np.diff(self.arrays.places(states, self.firsts), append=len(states)))
-        step = max(1, _AT_ONCE // self.page)
-        return self.arrays.without(states, (self._pages(needed[at : at + step]) for at in range(0, len(needed), step)))
+    def subtract_from(self, states: StateArray) -> StateArray:
+        """Remove this file's states from the sorted `states`, in place, and return the rest. Only pages whose range
+        includes one of `states` are read, which skips most pages."""
+        pages = np.flatnonzero(np.diff(self.arrays.lower_bounds(states, self.first_states), append=len(states)))
+        step = max(1, _CACHED_STATES // self.page_size)
+        return self.arrays.subtract(states, (self._read_pages(pages[i : i + step]) for i in range(0, len(pages), step)))
 
 
-def write_states(folder: Path, name: str, states: States, page: int, arrays: Arrays, census: Census = UNKNOWN) -> str:
-    """Write a sorted array as a new file, with so many states in a `page`; the name of the file, which begins with the
-    one given. Raises OSError."""
-    handle, path = tempfile.mkstemp(dir=folder, prefix=f"{name}-")
+def write_states(
+    folder: Path, prefix: str, states: StateArray, page_size: int, arrays: ArrayOps, profiles: ProfileSet = NO_PROFILES
+) -> str:
+    """Write a sorted array to a new file, and return its unique name, which starts with `prefix`. Raises OSError."""
+    handle, path = tempfile.mkstemp(dir=folder, prefix=f"{prefix}-")
     try:
         with os.fdopen(handle, "wb") as file:
-            offsets, step = [np.zeros(1, np.int64)], page * max(1, _AT_ONCE // page)
+            offsets, step = [np.zeros(1, np.int64)], page_size * max(1, _CACHED_STATES // page_size)
             for begin in range(0, len(states), step):
-                content, ends = arrays.encoded(states[begin : begin + step], page)
+                content, ends = arrays.compress(states[begin : begin + step], page_size)
                 file.write(content)
                 offsets.append(offsets[-1][-1] + ends)
-            firsts = states[::page]
-            end = _END.pack(MAGIC, len(states), page, len(firsts), arrays.words)
-            file.write(census.tobytes() + np.concatenate(offsets).tobytes() + firsts.tobytes() + end)
+            first_states = states[::page_size]
+            footer = _FOOTER.pack(MAGIC, len(states), page_size, len(first_states), arrays.words)
+            file.write(profiles.tobytes() + np.concatenate(offsets).tobytes() + first_states.tobytes() + footer)
     except BaseException:
         with suppress(OSError):
             Path(path).unlink()

@@ -1,4 +1,4 @@
-"""Runs tasks on an executor, and looks up from time to time."""
+"""Running tasks on a `concurrent.futures` executor while polling for limits and interrupts."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, CancelledError, Executor, Future, wait
 from typing import Any, TypeAlias
 
-Calls: TypeAlias = Sequence[tuple[Any, ...]]
-"""Functions, each with its arguments."""
-INTERVAL = 0.25
+TaskCalls: TypeAlias = Sequence[tuple[Any, ...]]
+"""A sequence of (function, *arguments) tuples."""
+POLL_SECONDS = 0.25
 
 
 class WorkersLost(Exception):  # noqa: N818 - an outcome of the search, not an error of ours
-    """The executor cannot do its tasks any more."""
+    """The executor can no longer run tasks."""
 
 
-class _Call:
-    """A call that is made where it is unpickled, by `pickle.loads`."""
+class _CallOnUnpickle:
+    """A function call that runs when `pickle.loads` unpickles it."""
 
     def __init__(self, function: Callable[..., Any], *arguments: Any) -> None:
         self.function, self.arguments = function, arguments
@@ -26,66 +26,63 @@ class _Call:
         return self.function, self.arguments
 
 
-class Crew:
-    """What an executor's workers do. `between` is called several times a second, and may raise to end it.
+class TaskRunner:
+    """A runner of tasks on an executor. `run_all` calls `poll` several times a second, which may raise to cancel. Both
+    methods propagate a task's exception, or raise WorkersLost."""
 
-    Both methods raise what a task raises, or WorkersLost.
-    """
+    def __init__(self, executor: Executor, poll: Callable[[], None]) -> None:
+        self.executor, self.poll = executor, poll
 
-    def __init__(self, executor: Executor, between: Callable[[], None]) -> None:
-        self.executor, self.between = executor, between
-
-    def all(self, calls: Calls, note: Callable[[Any], None] = lambda made: None) -> list[Any]:
-        """Run tasks; what they return, in their order. Each is noted when it is done."""
+    def run_all(self, calls: TaskCalls, on_done: Callable[[Any], None] = lambda result: None) -> list[Any]:
+        """Run the tasks and return their results in order. `on_done` receives each result as it arrives."""
         if len(calls) < 2:
-            # one is not worth the way to an executor
-            made = [function(*arguments) for function, *arguments in calls]
-            for one in made:
-                note(one)
-            return made
-        futures = self._submitted(calls)
+            # A single task is not worth the executor's overhead.
+            results = [function(*arguments) for function, *arguments in calls]
+            for result in results:
+                on_done(result)
+            return results
+        futures = self._submit(calls)
         pending = set(futures)
         try:
             while pending:
-                done, pending = wait(pending, timeout=INTERVAL, return_when=FIRST_COMPLETED)
+                done, pending = wait(pending, timeout=POLL_SECONDS, return_when=FIRST_COMPLETED)
                 for future in done:
-                    note(_result(future))
-                self.between()
+                    on_done(_task_result(future))
+                self.poll()
         except BaseException:
-            _abandon(pending)
+            _cancel_and_wait(pending)
             raise
-        return [_result(future) for future in futures]
+        return [_task_result(future) for future in futures]
 
-    def first(self, calls: Calls) -> Any:
-        """Run tasks until one returns something; of several the first in their order. The others are given up."""
+    def find_first(self, calls: TaskCalls) -> Any:
+        """Return the first result in task order that is not None, and cancel the remaining tasks."""
         if len(calls) < 2:
             return next((function(*arguments) for function, *arguments in calls), None)
-        futures = self._submitted(calls)
+        futures = self._submit(calls)
         try:
-            return next((made for made in map(_result, futures) if made is not None), None)
+            return next((result for result in map(_task_result, futures) if result is not None), None)
         finally:
-            _abandon(futures)
+            _cancel_and_wait(futures)
 
-    def _submitted(self, calls: Calls) -> list[Future[Any]]:
-        """Tasks of the executor. On their way they are bytes: a scheduler between us and the workers looks at what it
-        passes on, and may not have Quorate."""
-        return [self.executor.submit(pickle.loads, pickle.dumps(_Call(*call))) for call in calls]
+    def _submit(self, calls: TaskCalls) -> list[Future[Any]]:
+        """Submit the calls as opaque bytes, because a cluster scheduler inspects tasks but may not have Quorate."""
+        return [self.executor.submit(pickle.loads, pickle.dumps(_CallOnUnpickle(*call))) for call in calls]
 
 
-def _result(future: Future[Any]) -> Any:
-    """What a task has returned."""
+def _task_result(future: Future[Any]) -> Any:
+    """Return a task's result, and translate executor failures to WorkersLost."""
     try:
         return future.result()
     except (BrokenExecutor, CancelledError) as error:
         raise WorkersLost from error
     except Exception as error:
-        # Dask gives a task up that several workers have died of
+        # Dask gives up on a task that has killed several workers.
         if type(error).__module__.partition(".")[0] == "distributed":
             raise WorkersLost from error
         raise
 
 
-def _abandon(futures: Iterable[Future[Any]]) -> None:
-    """Take tasks back, and wait for those that have begun. Dask takes back even these, and they go on: what they write
-    has names that nobody asks for."""
+def _cancel_and_wait(futures: Iterable[Future[Any]]) -> None:
+    """Cancel the tasks, and wait for those that have started. Dask reports even running tasks as canceled; they
+    continue, but nothing refers to the files that they write."""
     wait([future for future in futures if not future.cancel()])

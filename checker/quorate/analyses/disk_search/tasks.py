@@ -1,7 +1,7 @@
-"""The two functions that a level is made with: they read files and write files, and keep nothing.
+"""The stateless tasks of a disk search, which communicate through files.
 
-`expand` makes sorted runs of the successors of a part of a level; `merge` makes a range of the next level out of all
-runs, without what earlier levels have. So they can run anywhere, in any order, and again if one is lost.
+`expand_blocks` writes the successors of part of a level as sorted runs. `merge_range` merges one range of all runs and
+removes visited states. Tasks can run on any worker, in any order, and again if a result is lost.
 """
 
 from __future__ import annotations
@@ -14,204 +14,210 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.analyses.disk_search.disjointness_filter import UNKNOWN, Census, are_apart
-from quorate.analyses.disk_search.sorted_arrays import Arrays, State, States, row
-from quorate.analyses.disk_search.state_files import StatesFile, write_states
-from quorate.analyses.disk_search.task_kernel import Front, TaskEngine, Work, engine_of
-from quorate.codegen.kernel_abi import STRIP, Finding, Job
-from quorate.search.batches import Batch
+from quorate.analyses.disk_search.disjointness_filter import NO_PROFILES, ProfileSet, are_disjoint
+from quorate.analyses.disk_search.sorted_arrays import ArrayOps, PackedState, StateArray, state_at
+from quorate.analyses.disk_search.state_files import StateFileReader, write_states
+from quorate.analyses.disk_search.task_kernel import ArrayExpander, TaskConfig, TaskEngine, get_engine
+from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
+from quorate.search.batches import SuccessorBatch
 from quorate.search.bfs import Violation
 
-PAGES = 32
-"""About so many pages of a file make a block. The smaller they are, the more of them a new level need not look at."""
+BLOCK_PAGES = 32
+"""The approximate number of pages in a block. Smaller pages let duplicate detection skip more of a file."""
 
 
 @dataclass(frozen=True)
-class StatesPart:
-    """A file of sorted states: the `count` of them, in how many `blocks` tasks read them, how many states they stand
-    for (`size`), the first and the last."""
+class StateSegment:
+    """The metadata of a file of `count` sorted states from `first` to `last`, which tasks read in `blocks` blocks.
+    `size` also counts the symmetric states that they represent."""
 
     name: str
     count: int
     blocks: int
     size: int
-    first: State
-    last: State
+    first: PackedState
+    last: PackedState
 
 
 @dataclass(frozen=True)
-class Sighting:
-    """Something that ends the search, or a state that was asked for, and the state in which it was seen."""
+class StateFinding:
+    """A violation, fault, deadlock or reachability witness, and the state in which it was found."""
 
-    state: State
+    state: PackedState
     what: Violation
 
 
 @dataclass
-class Expanded:
-    """The expansion of a part of a level: its successors in `runs`, the counters of `quorate.search.batches`, the
-    number of terminal states, the first violation."""
+class ExpandTaskResult:
+    """The sorted successor runs, expander counters, terminal state count and findings of one `expand_blocks` task."""
 
-    runs: list[StatesPart] = field(default_factory=list)
+    runs: list[StateSegment] = field(default_factory=list)
     counters: list[list[int]] = field(default_factory=list)
     terminal: int = 0
-    seen: list[Sighting] = field(default_factory=list)
+    findings: list[StateFinding] = field(default_factory=list)
 
 
 @dataclass
-class Merged:
-    """A range of a new level: its file, if it has states, the conditions that its properties met, the first state at
-    which each has something to say, and the bits that are not the same in all states."""
+class MergeTaskResult:
+    """One range of a new level: its file (None if empty), property coverage, first findings and varying bits."""
 
-    part: StatesPart | None
+    segment: StateSegment | None
     coverage: list[int]
-    seen: list[Sighting]
-    variation: list[int]
+    findings: list[StateFinding]
+    varying_bits: list[int]
 
 
-# -- a level becomes successors
+# -- expansion
 
 
-def expand(work: Work, part: StatesPart, begin: int, end: int) -> Expanded:
-    """Expand some blocks of a part of a level. It ends at a step that violates a property or fails."""
-    machine, made = engine_of(work), Expanded()
-    front, runs = Front(machine), _Runs(work, machine)
-    with StatesFile(work.folder / part.name, machine.arrays) as level:
-        for states in (level.block(number, part.blocks) for number in range(begin, end)):
-            for batch in front.batches(states, again=False):
-                if batch.finding != Finding.NONE:
-                    made.seen.append(_first_finding(front, states, batch))
-                    return made
+def expand_blocks(config: TaskConfig, segment: StateSegment, begin: int, end: int) -> ExpandTaskResult:
+    """Expand the blocks from `begin` up to `end` of a segment. Stop at a step that fails or violates a property."""
+    engine, result = get_engine(config), ExpandTaskResult()
+    expander, runs = ArrayExpander(engine), _SortedRunWriter(config, engine)
+    with StateFileReader(config.folder / segment.name, engine.arrays) as level:
+        for states in (level.read_block(number, segment.blocks) for number in range(begin, end)):
+            for batch in expander.successor_batches(states, reset_filter=False):
+                if batch.finding != ExpansionStop.NONE:
+                    result.findings.append(_earliest_step_finding(expander, states, batch))
+                    return result
                 runs.add(batch)
                 if batch.ends_block:
-                    made.terminal += batch.terminal
-                    if work.deadlock and not made.seen:
-                        looked_at = states[batch.first :]
-                        stuck = machine.kernel.codec.stuck(batch.live, partial(row, looked_at))
+                    result.terminal += batch.terminal_count
+                    if config.deadlock and not result.findings:
+                        expanded = states[batch.first :]
+                        stuck = engine.kernel.codec.find_deadlock(batch.live, partial(state_at, expanded))
                         if stuck is not None:
-                            made.seen.append(Sighting(row(looked_at, stuck), Violation("deadlock", 0)))
-    runs.write()
-    made.runs, made.counters = runs.written, [list(array) for array in front.worker.counters.arrays]
-    return made
+                            result.findings.append(StateFinding(state_at(expanded, stuck), Violation("deadlock", 0)))
+    runs.flush()
+    result.runs, result.counters = runs.segments, [list(array) for array in expander.worker.counters.arrays]
+    return result
 
 
-def _first_finding(front: Front, states: States, batch: Batch) -> Sighting:
-    """The first state at which an expansion stops. That of the batch need not be it: actions take turns."""
-    for position in range(batch.state // STRIP * STRIP, batch.state + 1):
-        for alone in front.batches(states[position : position + 1]):
-            if alone.finding == Finding.FAULT:
-                return Sighting(row(states, position), Violation("fault", 0, action=alone.action, site=alone.detail))
-            if alone.finding == Finding.STEP:
-                found = Violation("step_invariant", 0, alone.detail, alone.action, alone.successor)
-                return Sighting(row(states, position), found)
+def _earliest_step_finding(expander: ArrayExpander, states: StateArray, batch: SuccessorBatch) -> StateFinding:
+    """Find the first state with a failing step. The batch may report a later one, because it runs action by action."""
+    for i in range(batch.state // STRIP * STRIP, batch.state + 1):
+        for solo in expander.successor_batches(states[i : i + 1]):
+            if solo.finding == ExpansionStop.FAULT:
+                return StateFinding(state_at(states, i), Violation("fault", 0, action=solo.action, site=solo.detail))
+            if solo.finding == ExpansionStop.STEP_VIOLATION:
+                violation = Violation("step_invariant", 0, solo.detail, solo.action, solo.successor)
+                return StateFinding(state_at(states, i), violation)
     raise AssertionError("the finding of a batch is gone")
 
 
-class _Runs:
-    """Collects successors, and writes them as sorted runs."""
+class _SortedRunWriter:
+    """A buffer of successors that is written as a sorted run whenever it fills up."""
 
-    def __init__(self, work: Work, machine: TaskEngine) -> None:
-        self.work, self.machine = work, machine
-        self.states, self.filled = machine.arrays.empty(work.room), 0
-        self.written: list[StatesPart] = []
+    def __init__(self, config: TaskConfig, engine: TaskEngine) -> None:
+        self.config, self.engine = config, engine
+        self.states, self.filled = engine.arrays.empty(config.capacity), 0
+        self.segments: list[StateSegment] = []
 
-    def add(self, batch: Batch) -> None:
-        """Copy the successors in a batch."""
-        if self.filled + batch.pending > len(self.states):
-            self.write()
-        target = self.states[self.filled : self.filled + batch.pending]
+    def add(self, batch: SuccessorBatch) -> None:
+        if self.filled + batch.count > len(self.states):
+            self.flush()
+        target = self.states[self.filled : self.filled + batch.count]
         ctypes.memmove(target.ctypes.data, batch.buffer, target.nbytes)
-        self.filled += batch.pending
+        self.filled += batch.count
 
-    def write(self) -> None:
-        """Write what was collected."""
+    def flush(self) -> None:
         if self.filled:
-            run = self.machine.arrays.sorted(self.states[: self.filled])
-            self.written.append(written(self.work, "run", run, self.machine))
+            run = self.engine.arrays.sort_unique(self.states[: self.filled])
+            self.segments.append(write_segment(self.config, "run", run, self.engine))
             self.filled = 0
 
 
-def written(
-    work: Work, name: str, states: States, machine: TaskEngine, size: int = 0, census: Census = UNKNOWN
-) -> StatesPart:
-    """Write a sorted array that is not empty into the folder."""
-    file = write_states(work.folder, name, states, work.block // PAGES + 1, machine.arrays, census)
-    return StatesPart(file, len(states), -(-len(states) // work.block), size, row(states, 0), row(states, -1))
+def write_segment(
+    config: TaskConfig,
+    prefix: str,
+    states: StateArray,
+    engine: TaskEngine,
+    size: int = 0,
+    profiles: ProfileSet = NO_PROFILES,
+) -> StateSegment:
+    """Write a nonempty sorted array to a new state file, and return its metadata."""
+    file = write_states(config.folder, prefix, states, config.block_size // BLOCK_PAGES + 1, engine.arrays, profiles)
+    return StateSegment(
+        file, len(states), -(-len(states) // config.block_size), size, state_at(states, 0), state_at(states, -1)
+    )
 
 
-# -- runs become a level
+# -- merging and duplicate detection
 
 
-def merge(
-    work: Work,
+def merge_range(
+    config: TaskConfig,
     name: str,
     runs: Sequence[str],
-    old: Sequence[str],
-    low: State | None,
-    high: State | None,
+    visited: Sequence[str],
+    low: PackedState | None,
+    high: PackedState | None,
     watched: Sequence[int],
-) -> Merged:
-    """Make the states from `low` on and below `high` of the next level: those of `runs` that no file of `old` has. Look
-    at them with the `watched` properties."""
-    machine = engine_of(work)
-    arrays = machine.arrays
+) -> MergeTaskResult:
+    """Build the range `low <= state < high` of the next level from the files `runs`, without the states in the files
+    `visited`, and check the `watched` properties on it."""
+    engine = get_engine(config)
+    arrays = engine.arrays
     pieces = []
     for run in runs:
-        with StatesFile(work.folder / run, arrays) as file:
-            pieces.append(file.between(low, high))
-    states = arrays.merged(pieces)
+        with StateFileReader(config.folder / run, arrays) as file:
+            pieces.append(file.read_range(low, high))
+    states = arrays.union(pieces)
     del pieces
-    count, censuses = len(states), [_census_of(work.folder / known, arrays) for known in old]
-    census = machine.census.of(states) if machine.census.is_of_use(states, censuses) else UNKNOWN
-    for known, (_, theirs) in zip(old, censuses, strict=True):
-        if not are_apart(census, theirs):
-            with StatesFile(work.folder / known, arrays) as file:
-                states = file.taken_out_of(states)
+    count, summaries = len(states), [_read_count_and_profiles(config.folder / path, arrays) for path in visited]
+    profiles = engine.profiler.profile(states) if engine.profiler.is_worthwhile(states, summaries) else NO_PROFILES
+    for path, (_, file_profiles) in zip(visited, summaries, strict=True):
+        if not are_disjoint(profiles, file_profiles):
+            with StateFileReader(config.folder / path, arrays) as file:
+                states = file.subtract_from(states)
     if not len(states):
-        return Merged(None, [], [], [])
-    coverage, seen = _looked_at(machine, states, watched)
-    census = machine.census.of(states) if len(census) and len(states) < count else census
-    part = written(work, name, states, machine, machine.size(states), census)
-    return Merged(part, coverage, seen, arrays.variation(states))
+        return MergeTaskResult(None, [], [], [])
+    coverage, findings = _check_states(engine, states, watched)
+    profiles = engine.profiler.profile(states) if len(profiles) and len(states) < count else profiles
+    segment = write_segment(config, name, states, engine, engine.represented_count(states), profiles)
+    return MergeTaskResult(segment, coverage, findings, arrays.varying_bits(states))
 
 
-def _census_of(path: Path, arrays: Arrays) -> tuple[int, Census]:
-    """The number of states in a file, and their census."""
-    with StatesFile(path, arrays) as file:
-        return file.count, file.census
+def _read_count_and_profiles(path: Path, arrays: ArrayOps) -> tuple[int, ProfileSet]:
+    with StateFileReader(path, arrays) as file:
+        return file.count, file.profiles
 
 
-def _looked_at(machine: TaskEngine, states: States, watched: Sequence[int]) -> tuple[list[int], list[Sighting]]:
-    """Evaluate properties; which conditions they met, and for each the first state at which it has something to say."""
-    kernel, found = machine.kernel, []
-    observed = (ctypes.c_uint64 * sum(plan.words for plan in kernel.plans))()
+def _check_states(
+    engine: TaskEngine, states: StateArray, watched: Sequence[int]
+) -> tuple[list[int], list[StateFinding]]:
+    """Return the coverage words and the first violation, fault or witness of each `watched` property."""
+    kernel, findings = engine.kernel, []
+    coverage = (ctypes.c_uint64 * sum(plan.words for plan in kernel.coverage_plans))()
     job = (ctypes.c_uint64 * Job.CELLS)()
-    job[Job.STORE], job[Job.COVERAGE] = states.ctypes.data, ctypes.addressof(observed)
+    job[Job.STORE], job[Job.COVERAGE] = states.ctypes.data, ctypes.addressof(coverage)
     for number in watched:
         check = kernel.check[number]
         assert check is not None
-        job[Job.FIRST], job[Job.END], job[Job.FINDING] = 0, len(states), Finding.NONE
-        at = check(ctypes.addressof(job))
-        if at < len(states):
-            fault = int(job[Job.DETAIL]) if job[Job.FINDING] == Finding.FAULT else None
+        job[Job.FIRST], job[Job.END], job[Job.STOP_REASON] = 0, len(states), ExpansionStop.NONE
+        index = check(ctypes.addressof(job))
+        if index < len(states):
+            fault = int(job[Job.DETAIL]) if job[Job.STOP_REASON] == ExpansionStop.FAULT else None
             kind = "invariant" if fault is None else "fault"
-            found.append(Sighting(row(states, at), Violation(kind, 0, number, site=fault)))
-    return list(observed), found
+            findings.append(StateFinding(state_at(states, index), Violation(kind, 0, number, site=fault)))
+    return list(coverage), findings
 
 
-# -- from a level back to the one before
+# -- trace reconstruction
 
 
-def find_before(work: Work, part: StatesPart, begin: int, end: int, wanted: State) -> State | None:
-    """The first state in some blocks of a part of a level that has a step to the wanted state."""
-    machine = engine_of(work)
-    front, target = Front(machine), np.array(wanted, np.uint64)
-    with StatesFile(work.folder / part.name, machine.arrays) as level:
-        for states in (level.block(number, part.blocks) for number in range(begin, end)):
-            found = []
-            for batch in front.batches(states):
-                successors = np.ctypeslib.as_array(batch.buffer)[: batch.pending * batch.words].reshape(-1, batch.words)
-                found += [int(batch.origins[int(at)]) for at in np.flatnonzero((successors == target).all(axis=1))]
-            if found:
-                return row(states, min(origin & 0xFFFF_FFFF for origin in found))
+def find_parent(
+    config: TaskConfig, segment: StateSegment, begin: int, end: int, child: PackedState
+) -> PackedState | None:
+    """Return the first state in the given blocks that has a transition to `child`, or None."""
+    engine = get_engine(config)
+    expander, target = ArrayExpander(engine), np.array(child, np.uint64)
+    with StateFileReader(config.folder / segment.name, engine.arrays) as level:
+        for states in (level.read_block(number, segment.blocks) for number in range(begin, end)):
+            origins = []
+            for batch in expander.successor_batches(states):
+                successors = np.ctypeslib.as_array(batch.buffer)[: batch.count * batch.words].reshape(-1, batch.words)
+                origins += [int(batch.origins[int(i)]) for i in np.flatnonzero((successors == target).all(axis=1))]
+            if origins:
+                return state_at(states, min(origin & 0xFFFF_FFFF for origin in origins))
     return None

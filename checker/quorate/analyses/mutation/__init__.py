@@ -1,1 +1,2 @@
-"""Would the properties notice a mistake in the model?"""
+"""Mutation testing (`quorate mutate`): measure how many small bugs in a model its properties detect. Start with
+`mutants.py`, which generates the mutants; `mutation_testing.py` checks them."""

@@ -1,7 +1,7 @@
-"""First-order mutants of a model: its text with one small change, of the kind that people make by mistake.
+"""Mutation operators, which generate first-order mutants: copies of a model's source with one small bug.
 
-The idea is that of DeMillo, Lipton and Sayward, Hints on test data selection, 1978, in terms of protocols: a guard that
-is weaker or turned round, a step that forgets to write, a count that is off by one, two nodes that are mixed up.
+The operators adapt DeMillo, Lipton and Sayward, "Hints on test data selection" (1978), to protocols: a weakened or
+negated guard, a skipped write, an off-by-one error, two swapped nodes.
 """
 
 from __future__ import annotations
@@ -17,24 +17,24 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.database.declarations import Transaction
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.referenced_names import names_of_steps
-from quorate.language.source.edits import FileText, TextEdit, changed_lines, short_diff
+from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.source.edits import FileText, TextEdit, diff_hunks, short_diff
 
-NEIGHBOURS: dict[type[ast.cmpop], type[ast.cmpop]] = {
+OFF_BY_ONE_OPERATORS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Lt: ast.LtE,
     ast.LtE: ast.Lt,
     ast.Gt: ast.GtE,
     ast.GtE: ast.Gt,
 }
-WRITES = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
-"""The methods of collections and networks that change them."""
-OPPOSITE = {"src": "dst", "dst": "src"}
+MUTATING_METHODS = ("add", "discard", "append", "extend", "pop", "clear", "send", "update", "save", "delete")
+"""The methods that modify a collection, a network or a database row."""
+OPPOSITE_ENDPOINT = {"src": "dst", "dst": "src"}
 
 
 @dataclass(frozen=True)
 class Mutant:
-    """One change: in the text of `module` (at `path`), in `method`, the text in UTF-8 from byte `start` to `end`
-    becomes `replacement`. `operator` says in a word or two what was done."""
+    """One mutation of `method` in `module`: the UTF-8 bytes from `start` to `end` of the source at `path` become
+    `replacement`. `operator` is a short label for the kind of mutation, such as "guard dropped"."""
 
     module: str
     path: Path
@@ -46,48 +46,45 @@ class Mutant:
     operator: str
 
     def source(self) -> str:
-        """The whole text of the module with the change."""
-        return FileText(self.path).changed([TextEdit(self.start, self.end, self.replacement)])
+        """Return the mutated source of the whole module."""
+        return FileText(self.path).apply_edits([TextEdit(self.start, self.end, self.replacement)])
 
     def content(self) -> bytes:
-        """The same as a file, in the encoding that the module names."""
-        return FileText(self.path).content(self.source())
+        """Return the mutated source as bytes, in the encoding that the module declares."""
+        return FileText(self.path).encode(self.source())
 
-    def changes(self) -> list[tuple[list[str], list[str]]]:
-        """The lines that the change takes away, each time with those that it puts there."""
-        return changed_lines(FileText(self.path).text, self.source())
+    def hunks(self) -> list[tuple[list[str], list[str]]]:
+        """Return the removed lines and the added lines of each changed region."""
+        return diff_hunks(FileText(self.path).text, self.source())
 
     def diff(self) -> str:
-        """The lines that change, as a unified diff without context."""
+        """Return the changed lines as a unified diff without context."""
         return short_diff(FileText(self.path).text, self.source())
 
 
-def mutants(model: type[Model]) -> list[Mutant]:
-    """All first-order mutants of the steps of a model and of what they call, in the order of the text.
-
-    The text is that of the class and of all that it inherits from, without properties and constraints. Where one class
-    overrides a method of another, the one that is overridden is not part of the model unless it is called by `super()`.
-    """
-    found: list[Mutant] = []
-    used = names_of_steps(model)
+def generate_mutants(model: type[Model]) -> list[Mutant]:
+    """Return all first-order mutants of a model's actions and their helpers, in source order. Inherited methods are
+    included, but properties, constraints and helpers that are overridden without calling `super()` are not."""
+    mutants: list[Mutant] = []
+    used = names_used_by_actions(model)
     for owner in reversed(model.__mro__):
         if not issubclass(owner, Model) or owner is Model:
             continue
         module = sys.modules[owner.__module__]
         path = Path(inspect.getsourcefile(owner) or "")
         if not path.is_file():
-            # the text of faults, which is not the model's own
+            # Classes generated by fault injection have no source file.
             continue
         text = FileText(path)
-        for function in _methods(model, owner, ast.parse(text.text)):
+        for function in _methods_to_mutate(model, owner, ast.parse(text.text)):
             if function.name not in used:
                 continue
-            found += _MethodMutants(text, module.__name__, path, function).mutants()
-    return sorted(dict.fromkeys(found), key=lambda one: (one.module, one.start, one.end, one.replacement))
+            mutants += _MethodMutator(text, module.__name__, path, function).generate()
+    return sorted(dict.fromkeys(mutants), key=lambda m: (m.module, m.start, m.end, m.replacement))
 
 
-def _methods(model: type[Model], owner: type[Model], tree: ast.Module) -> Iterator[ast.FunctionDef]:
-    """The methods of one class that are steps of the model, or helpers of steps."""
+def _methods_to_mutate(model: type[Model], owner: type[Model], tree: ast.Module) -> Iterator[ast.FunctionDef]:
+    """Yield the methods of the class `owner` that may be actions of the model or their helpers."""
     classes = [node for node in ast.walk(tree) if isinstance(node, ast.ClassDef) and node.name == owner.__name__]
     for node in classes[0].body if classes else ():
         if not isinstance(node, ast.FunctionDef) or node.name.startswith("__"):
@@ -98,101 +95,98 @@ def _methods(model: type[Model], owner: type[Model], tree: ast.Module) -> Iterat
         if (
             vars(owner).get(node.name) is not declared
             and not isinstance(declared, ActionDeclaration | Transaction)
-            and not _calls_up(declared)
+            and not _calls_super(declared)
         ):
             continue
         yield node
 
 
-def _calls_up(function: object) -> bool:
+def _calls_super(function: object) -> bool:
     code = getattr(function, "__code__", None)
     return code is not None and "super" in code.co_names
 
 
-class _MethodMutants:
-    """The mutants of one method."""
-
+class _MethodMutator:
     def __init__(self, text: FileText, module: str, path: Path, function: ast.FunctionDef) -> None:
         self.text, self.module, self.path, self.function = text, module, path, function
         names = [argument.arg for argument in function.args.args]
         self.arguments = set(names[1:])
-        self.found: list[Mutant] = []
+        self.mutants: list[Mutant] = []
 
-    def mutants(self) -> list[Mutant]:
-        """All of them."""
-        docstring = ast.get_docstring(self.function) is not None
-        for statement in self.function.body[1 if docstring else 0 :]:
+    def generate(self) -> list[Mutant]:
+        has_docstring = ast.get_docstring(self.function) is not None
+        for statement in self.function.body[1 if has_docstring else 0 :]:
             for node in ast.walk(statement):
-                self._node(node)
-        return self.found
+                self._mutate_node(node)
+        return self.mutants
 
-    def _node(self, node: ast.AST) -> None:
+    def _mutate_node(self, node: ast.AST) -> None:
         match node:
             case ast.Expr(value=ast.Call(func=ast.Name(id="require"), args=[condition, *_])):
-                self._replace(node, "pass", "guard dropped")
+                self._add_mutant(node, "pass", "guard dropped")
                 self._negate(condition, "guard negated")
             case ast.If(test=test) | ast.IfExp(test=test):
                 self._negate(test, "condition negated")
-            case ast.Assign() | ast.AugAssign() if self._writes(node):
-                self._replace(node, "pass", "assignment skipped")
-            case ast.Expr(value=ast.Call(func=ast.Attribute(attr=name))) if name in WRITES:
-                self._replace(node, "pass", f"{name} skipped")
+            case ast.Assign() | ast.AugAssign() if self._writes_state(node):
+                self._add_mutant(node, "pass", "assignment skipped")
+            case ast.Expr(value=ast.Call(func=ast.Attribute(attr=name))) if name in MUTATING_METHODS:
+                self._add_mutant(node, "pass", f"{name} skipped")
             case ast.BoolOp(op=op, values=values):
-                what = "conjunct" if isinstance(op, ast.And) else "alternative"
-                for number in range(len(values)):
-                    rest = values[:number] + values[number + 1 :]
-                    kept = _operand(rest[0]) if len(rest) == 1 else ast.unparse(ast.BoolOp(op, rest))
-                    self._replace(node, kept, f"{what} dropped")
-            case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in NEIGHBOURS:
-                moved = ast.Compare(left, [NEIGHBOURS[type(op)]()], [right])
-                self._replace(node, ast.unparse(moved), "off by one")
-            case ast.Constant(value=int(number)) if not isinstance(number, bool):
-                for other in (number - 1, number + 1):
+                label = "conjunct" if isinstance(op, ast.And) else "alternative"
+                for n in range(len(values)):
+                    rest = values[:n] + values[n + 1 :]
+                    remainder = _format_operand(rest[0]) if len(rest) == 1 else ast.unparse(ast.BoolOp(op, rest))
+                    self._add_mutant(node, remainder, f"{label} dropped")
+            case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in OFF_BY_ONE_OPERATORS:
+                shifted = ast.Compare(left, [OFF_BY_ONE_OPERATORS[type(op)]()], [right])
+                self._add_mutant(node, ast.unparse(shifted), "off by one")
+            case ast.Constant(value=int(n)) if not isinstance(n, bool):
+                for other in (n - 1, n + 1):
                     if other >= 0:
-                        self._replace(node, str(other), "off by one")
-            case ast.Attribute(value=ast.Name(id=name), attr=attribute) if attribute in OPPOSITE:
+                        self._add_mutant(node, str(other), "off by one")
+            case ast.Attribute(value=ast.Name(id=name), attr=attribute) if attribute in OPPOSITE_ENDPOINT:
                 if name in self.arguments:
-                    self._replace(node, f"{name}.{OPPOSITE[attribute]}", "nodes swapped")
+                    self._add_mutant(node, f"{name}.{OPPOSITE_ENDPOINT[attribute]}", "nodes swapped")
             case ast.Call(ast.Attribute(table, "select_for_update")):
-                self._replace(node, ast.unparse(table), "lock dropped")
+                self._add_mutant(node, ast.unparse(table), "lock dropped")
             case ast.Call():
-                self._swap(node)
+                self._swap_endpoints(node)
 
-    def _writes(self, node: ast.Assign | ast.AugAssign) -> bool:
-        """True if a statement writes to the state: to a local it would only make a name that is missing."""
+    def _writes_state(self, node: ast.Assign | ast.AugAssign) -> bool:
+        """Return True if the statement assigns to the state. Skipping an assignment to a local would only unbind it."""
         targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-        return all(any(isinstance(one, ast.Name) and one.id == "self" for one in ast.walk(t)) for t in targets)
+        return all(any(isinstance(n, ast.Name) and n.id == "self" for n in ast.walk(t)) for t in targets)
 
-    def _negate(self, condition: ast.expr, what: str) -> None:
+    def _negate(self, condition: ast.expr, operator: str) -> None:
         if isinstance(condition, ast.UnaryOp) and isinstance(condition.op, ast.Not):
-            self._replace(condition, _operand(condition.operand), what)
+            self._add_mutant(condition, _format_operand(condition.operand), operator)
         else:
-            self._replace(condition, f"not ({ast.unparse(condition)})", what)
+            self._add_mutant(condition, f"not ({ast.unparse(condition)})", operator)
 
-    def _swap(self, call: ast.Call) -> None:
-        """Exchange two nodes that are handed over: `src=` with `dst=`, or two arguments of the step."""
-        named = {keyword.arg: keyword for keyword in call.keywords}
-        if "src" in named and "dst" in named:
-            source, target = named["src"].value, named["dst"].value
-            other = {"src": target, "dst": source}
-            swapped = [ast.keyword(one.arg, other.get(one.arg or "", one.value)) for one in call.keywords]
-            self._replace(call, ast.unparse(ast.Call(call.func, call.args, swapped)), "nodes swapped")
-        names = [one.id for one in call.args if isinstance(one, ast.Name)]
+    def _swap_endpoints(self, call: ast.Call) -> None:
+        """Add the mutants that swap a call's `src=` and `dst=`, or its two arguments if both are method parameters."""
+        keywords = {keyword.arg: keyword for keyword in call.keywords}
+        if "src" in keywords and "dst" in keywords:
+            source, target = keywords["src"].value, keywords["dst"].value
+            opposite = {"src": target, "dst": source}
+            swapped = [ast.keyword(kw.arg, opposite.get(kw.arg or "", kw.value)) for kw in call.keywords]
+            self._add_mutant(call, ast.unparse(ast.Call(call.func, call.args, swapped)), "nodes swapped")
+        names = [arg.id for arg in call.args if isinstance(arg, ast.Name)]
         if len(call.args) == 2 and len(names) == 2 and set(names) <= self.arguments and names[0] != names[1]:
             swapped_call = ast.Call(call.func, call.args[::-1], call.keywords)
-            self._replace(call, ast.unparse(swapped_call), "nodes swapped")
+            self._add_mutant(call, ast.unparse(swapped_call), "nodes swapped")
 
-    def _replace(self, node: ast.stmt | ast.expr, replacement: str, operator: str) -> None:
+    def _add_mutant(self, node: ast.stmt | ast.expr, replacement: str, operator: str) -> None:
         assert node.end_lineno is not None
         assert node.end_col_offset is not None
-        start = self.text.at(node.lineno, node.col_offset)
-        end = self.text.at(node.end_lineno, node.end_col_offset)
-        self.found.append(
+        start = self.text.offset(node.lineno, node.col_offset)
+        end = self.text.offset(node.end_lineno, node.end_col_offset)
+        self.mutants.append(
             Mutant(self.module, self.path, self.function.name, node.lineno, start, end, replacement, operator)
         )
 
 
-def _operand(node: ast.expr) -> str:
-    """The text of an expression where one that binds more tightly may have stood."""
+def _format_operand(node: ast.expr) -> str:
+    """Return the source of an expression, parenthesized if it binds too loosely to be an operand."""
     text = ast.unparse(node)
     return f"({text})" if isinstance(node, ast.IfExp | ast.BoolOp) else text

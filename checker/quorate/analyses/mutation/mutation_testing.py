@@ -1,4 +1,4 @@
-"""The mutation score of a model: how many of its mutants its properties notice."""
+"""Mutation testing: check each mutant in a child process and compute the fraction that the properties kill."""
 
 from __future__ import annotations
 
@@ -15,164 +15,160 @@ from typing import Any, Literal, TypeAlias
 
 from quorate.analyses.check.check import check
 from quorate.analyses.diff.diff import compare
-from quorate.analyses.mutation.mutants import Mutant, mutants
-from quorate.compiler.build import Build
+from quorate.analyses.mutation.mutants import Mutant, generate_mutants
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, LoadError, NothingCheckedError, QuorateError, UsageError
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code
-from quorate.host.processes import Child, start, stop
+from quorate.host.processes import ChildProcess, start_child, stop_child
 from quorate.language.faults.injection import with_faults
 from quorate.language.loading.finder import find_model
-from quorate.language.loading.importer import ReplacedFile
+from quorate.language.loading.importer import FileOverride
 from quorate.language.model import Model
 
-Fate: TypeAlias = Literal["killed", "survived", "equivalent", "unknown", "invalid"]
-PATIENCE = 10.0
-"""How many times the time of the model itself a mutant may take, and some seconds more."""
-LEAST_SECONDS = 5.0
+MutantStatus: TypeAlias = Literal["killed", "survived", "equivalent", "unknown", "invalid"]
+TIMEOUT_FACTOR = 10.0
+"""A mutant's time limit, as a multiple of the time that the original model's check took."""
+MIN_MUTANT_SECONDS = 5.0
 GRACE_SECONDS = 20.0
-"""What a mutant may take beyond its time, for compiling, before its process is ended."""
+"""The time allowed for compilation, on top of a mutant's time limit, before its process is killed."""
 
 
 @dataclass(frozen=True)
-class Judged:
-    """What became of a mutant.
+class MutantResult:
+    """The result of checking one mutant. Its `status` is `killed` if the check fails (`reason` names the property, the
+    runtime error or the vacuous properties); `equivalent` if it has the same states and the same transitions between
+    distinct states, so that no state or step property can distinguish it; `unknown` if a limit was reached; `invalid`
+    if it does not load or compile; and `survived` otherwise.
 
-    `killed`: a check of it does not end as that of the model does; `by` names the property, the fault, or what is
-    vacuous. `equivalent`: it reaches the same states by the same steps, as pairs of different states, so that no
-    property of states can tell, nor one of steps. `unknown`: a limit was reached. `invalid`: it does not load or
-    compile. All others `survived`.
-
-    `broken` are the properties that a killed one violates: the first that was found, and those that were asked for.
+    `violated` lists the properties that a killed mutant violates: the first one found, and any that are tracked.
     """
 
     mutant: Mutant
-    fate: Fate
-    by: str
+    status: MutantStatus
+    reason: str
     seconds: float
-    broken: tuple[str, ...] = ()
+    violated: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
-class Score:
-    """All mutants of a model at some parameters. `left_out` were not run: there are more than were asked for."""
+class MutationScore:
+    """The results for a model's mutants at fixed parameters. `skipped` counts the mutants left out by sampling."""
 
     model: str
     parameters: Mapping[str, Any]
-    judged: tuple[Judged, ...]
-    left_out: int
+    results: tuple[MutantResult, ...]
+    skipped: int
 
-    def count(self, fate: Fate) -> int:
-        """How many met this fate."""
-        return sum(one.fate == fate for one in self.judged)
+    def count(self, status: MutantStatus) -> int:
+        return sum(result.status == status for result in self.results)
 
     @property
-    def share(self) -> float | None:
-        """Killed, of all that are valid and not equivalent; one that is unknown counts as not killed. None of none."""
-        total = len(self.judged) - self.count("equivalent") - self.count("invalid")
+    def kill_ratio(self) -> float | None:
+        """The fraction of valid, non-equivalent mutants that were killed (unknown ones were not), or None if 0/0."""
+        total = len(self.results) - self.count("equivalent") - self.count("invalid")
         return self.count("killed") / total if total else None
 
 
 @dataclass(frozen=True)
-class Setting:
-    """How the model and each of its mutants is checked: `spec` as on the command line, faults and parameters."""
+class CheckSetup:
+    """The configuration for checking a model and its mutants. `spec` identifies the model as on the command line."""
 
     spec: str
     parameters: Mapping[str, Any]
     faults: Mapping[str, int]
     cache_dir: Path | None = None
 
-    def model(self, spec: str) -> Model:
-        """The model that `spec` means now."""
+    def load_model(self, spec: str) -> Model:
+        """Load and instantiate the model that `spec` currently resolves to, with these faults and parameters."""
         model = find_model(spec)
         if self.faults:
             model = with_faults(model, **self.faults)
-        return model(**self.with_plain_parameters().parameters)
+        return model(**self.with_enum_values().parameters)
 
-    def with_plain_parameters(self) -> Setting:
-        """Replace enum members by their values: a mutated module defines its enums anew."""
-        plain = {name: value.value if isinstance(value, Enum) else value for name, value in self.parameters.items()}
-        return Setting(self.spec, plain, self.faults, self.cache_dir)
+    def with_enum_values(self) -> CheckSetup:
+        """Return a copy with enum parameters replaced by their values, because a mutated module redefines its enums."""
+        values = {name: value.value if isinstance(value, Enum) else value for name, value in self.parameters.items()}
+        return CheckSetup(self.spec, values, self.faults, self.cache_dir)
 
-    def check(self, build: Build, **limits: Any) -> CheckResult:
-        """Check a model."""
-        # several mutants are checked at a time
+    def check(self, build: ModelBuild, **limits: Any) -> CheckResult:
+        # Use one thread, because several mutants are checked in parallel.
         return check(build, with_digest=True, threads=1, **limits)
 
 
-def mutation_score(
-    setting: Setting,
+def run_mutation_tests(
+    setup: CheckSetup,
     *,
     workers: int = 1,
-    at_most: int | None = None,
-    each: Iterable[str] = (),
-    least_time: float = LEAST_SECONDS,
-    on_judged: Callable[[Judged], None] = lambda judged: None,
+    max_mutants: int | None = None,
+    tracked: Iterable[str] = (),
+    min_seconds: float = MIN_MUTANT_SECONDS,
+    on_result: Callable[[MutantResult], None] = lambda judged: None,
     interrupted: Callable[[], bool] = lambda: False,
-) -> Score:
-    """Check all mutants of a model, `workers` at a time, each in a process of its own.
+) -> MutationScore:
+    """Check all mutants of a model, `workers` at a time, each in its own process.
 
-    `at_most` runs about so many, spread evenly over the text. A search ends at the first property that is violated;
-    those that `each` names are looked for too, until some mutant violates them. A mutant has ten times the time of the
-    model, and `least_time` seconds at least. `on_judged` is told each as it is done.
+    `max_mutants` samples evenly across the source. A check stops at the first violation, but then continues for the
+    `tracked` properties that no mutant has violated yet. A mutant may take ten times as long as the original model, and
+    at least `min_seconds`. `on_result` is called as each mutant finishes.
 
-    Raises UsageError if the model itself does not hold, NothingCheckedError if it has no text to change,
-    KeyboardInterrupt once `interrupted`, and what finding and checking the model raise.
+    Raises UsageError if the original model does not hold, NothingCheckedError if it has no mutants, KeyboardInterrupt
+    once `interrupted`, and any error from loading or checking the model.
     """
-    with Build(setting.model(setting.spec), setting.cache_dir) as build:
-        result = setting.check(build, interrupted=interrupted)
-        original = _Original(build, result, least_time)
-        run = _MutantRuns(setting, original, interrupted, set(each))
-        return _scored(setting, result, run, workers, at_most, on_judged)
+    with ModelBuild(setup.load_model(setup.spec), setup.cache_dir) as build:
+        result = setup.check(build, interrupted=interrupted)
+        baseline = _MutationBaseline(build, result, min_seconds)
+        runner = _MutantRunner(setup, baseline, interrupted, set(tracked))
+        return _score_mutants(setup, result, runner, workers, max_mutants, on_result)
 
 
-def _scored(
-    setting: Setting,
+def _score_mutants(
+    setup: CheckSetup,
     result: CheckResult,
-    run: _MutantRuns,
+    runner: _MutantRunner,
     workers: int,
-    at_most: int | None,
-    on_judged: Callable[[Judged], None],
-) -> Score:
-    """The same for a model that was checked, and is open: its states are those that mutants are compared with."""
+    max_mutants: int | None,
+    on_result: Callable[[MutantResult], None],
+) -> MutationScore:
+    """Check the mutants of a model whose own check gave `result` and whose build is still open for comparisons."""
     if exit_code(result.verdict) != 0:
         hint = "mutation asks whether good properties notice bad changes: begin with a model that holds"
-        raise UsageError(f"the check of {setting.spec} ends {result.verdict.name}", hint=hint)
-    every = mutants(find_model(setting.spec))
-    chosen = every if at_most is None else every[:: max(1, -(-len(every) // at_most))]
-    if not chosen:
-        raise NothingCheckedError(f"{setting.spec} has no step whose text could be changed")
-    judged = []
-    for one in run.all(chosen, workers):
-        on_judged(one)
-        judged.append(one)
-    order = {mutant: number for number, mutant in enumerate(chosen)}
-    judged.sort(key=lambda one: order[one.mutant])
-    return Score(setting.spec, result.parameters, tuple(judged), len(every) - len(chosen))
+        raise UsageError(f"the check of {setup.spec} ends {result.verdict.name}", hint=hint)
+    mutants = generate_mutants(find_model(setup.spec))
+    sample = mutants if max_mutants is None else mutants[:: max(1, -(-len(mutants) // max_mutants))]
+    if not sample:
+        raise NothingCheckedError(f"{setup.spec} has no step whose text could be changed")
+    outcomes = []
+    for outcome in runner.run(sample, workers):
+        on_result(outcome)
+        outcomes.append(outcome)
+    order = {mutant: index for index, mutant in enumerate(sample)}
+    outcomes.sort(key=lambda outcome: order[outcome.mutant])
+    return MutationScore(setup.spec, result.parameters, tuple(outcomes), len(mutants) - len(sample))
 
 
-class _Original:
-    """What the model itself does: what mutants are compared with."""
+class _MutationBaseline:
+    """The original model's state space, with which mutants are compared, and the limits derived from its check."""
 
-    def __init__(self, build: Build, result: CheckResult, least_time: float) -> None:
-        self.build: Build | None = build
+    def __init__(self, build: ModelBuild, result: CheckResult, min_seconds: float) -> None:
+        self.build: ModelBuild | None = build
         if build.space is not None:
-            build.space.search.store.go_along()
+            build.space.search.store.inherit_on_fork()
         self.digest, self.cut = result.digest, result.states.cut
-        self.seconds = max(least_time, PATIENCE * result.seconds.total)
-        self.states = 20 * result.states.distinct + 1_000_000
+        self.max_time = max(min_seconds, TIMEOUT_FACTOR * result.seconds.total)
+        self.max_states = 20 * result.states.distinct + 1_000_000
 
     def __getstate__(self) -> dict[str, Any]:
-        # a spawned process loads the model itself, and explores it only if a comparison needs its states
+        # A spawned process reloads the model, and explores it only if a comparison needs its states.
         return vars(self) | {"build": None}
 
-    def judge(self, mutant: Build, result: CheckResult) -> tuple[Fate, str]:
-        """The fate of a mutant whose check ended so."""
+    def classify(self, mutant: ModelBuild, result: CheckResult) -> tuple[MutantStatus, str]:
+        """Return the status of a mutant, and the reason for it, from the result of its check."""
         verdict = result.verdict
         if isinstance(verdict, Violated):
             fault = verdict.trace.fault
-            by = verdict.trace.property or verdict.trace.kind
-            return "killed", by if fault is None else f"{fault.action}: {fault.kind}"
+            reason = verdict.trace.property or verdict.trace.kind
+            return "killed", reason if fault is None else f"{fault.action}: {fault.kind}"
         if isinstance(verdict, Inconclusive):
             return "unknown", verdict.reason
         if exit_code(verdict) != 0:
@@ -180,112 +176,112 @@ class _Original:
             return "killed", f"vacuous: {', '.join(vacuous)}"
         if (result.digest, result.states.cut) != (self.digest, self.cut):
             return "survived", ""
-        # the same states, which other steps may connect; or the same ones, each taken in more ways than before
+        # The states are the same, so compare the transitions. Duplicate transitions make no difference.
         assert self.build is not None
         try:
-            found = compare(self.build, mutant, max_time=self.seconds, max_states=self.states)
+            comparison = compare(self.build, mutant, max_time=self.max_time, max_states=self.max_states)
         except UsageError as error:
             return "unknown", error.message
-        return ("equivalent", "") if found.same else ("survived", "")
+        return ("equivalent", "") if comparison.same else ("survived", "")
 
 
-class _MutantRuns:
-    """Runs mutants, each in a child process that loads the mutated text in place of the module's."""
+class _MutantRunner:
+    """A runner that checks each mutant in a child process, which imports the mutated source instead of the module."""
 
     def __init__(
-        self, setting: Setting, original: _Original, interrupted: Callable[[], bool], unbroken: set[str]
+        self, setup: CheckSetup, baseline: _MutationBaseline, interrupted: Callable[[], bool], unviolated: set[str]
     ) -> None:
-        self.setting, self.original, self.interrupted, self.unbroken = setting, original, interrupted, unbroken
+        self.setup, self.baseline, self.interrupted, self.unviolated = setup, baseline, interrupted, unviolated
 
-    def all(self, chosen: Sequence[Mutant], workers: int) -> Iterator[Judged]:
-        """The mutants, judged, as they are done."""
-        waiting, running = list(reversed(chosen)), dict[Connection, tuple[Child, Mutant, float]]()
-        # it is ours, since a process that has told its fate is killed before it could tidy up
-        texts = tempfile.TemporaryDirectory(prefix="quorate-")
+    def run(self, mutants: Sequence[Mutant], workers: int) -> Iterator[MutantResult]:
+        """Yield the result of each mutant in order of completion."""
+        pending, running = list(reversed(mutants)), dict[Connection, tuple[ChildProcess, Mutant, float]]()
+        # The parent owns the directory, because a child is killed as soon as it reports and cannot clean up.
+        scratch = tempfile.TemporaryDirectory(prefix="quorate-")
         try:
-            while waiting or running:
+            while pending or running:
                 if self.interrupted():
                     raise KeyboardInterrupt
-                while waiting and len(running) < max(1, workers):
-                    mutant = waiting.pop()
-                    trial = _Trial(self.setting, self.original, frozenset(self.unbroken))
-                    process, ours = start(trial.run, mutant, Path(texts.name) / f"{len(waiting)}")
-                    running[ours] = (process, mutant, time.perf_counter())
+                while pending and len(running) < max(1, workers):
+                    mutant = pending.pop()
+                    task = _MutantTask(self.setup, self.baseline, frozenset(self.unviolated))
+                    process, connection = start_child(task.run, mutant, Path(scratch.name) / f"{len(pending)}")
+                    running[connection] = (process, mutant, time.perf_counter())
                 ready = wait(list(running), timeout=0.2)
-                for pipe, (process, mutant, began) in list(running.items()):
-                    seconds = time.perf_counter() - began
+                for pipe, (process, mutant, started) in list(running.items()):
+                    seconds = time.perf_counter() - started
                     if pipe in ready:
-                        yield self._judged(mutant, pipe, seconds)
-                    elif seconds > self.original.seconds + GRACE_SECONDS:
-                        yield Judged(mutant, "unknown", "its time ran out", seconds)
+                        yield self._receive_result(mutant, pipe, seconds)
+                    elif seconds > self.baseline.max_time + GRACE_SECONDS:
+                        yield MutantResult(mutant, "unknown", "its time ran out", seconds)
                     else:
                         continue
-                    stop(process, pipe)
+                    stop_child(process, pipe)
                     del running[pipe]
         finally:
             for pipe, (process, _, _) in running.items():
-                stop(process, pipe)
-            texts.cleanup()
+                stop_child(process, pipe)
+            scratch.cleanup()
 
-    def _judged(self, mutant: Mutant, pipe: Connection, seconds: float) -> Judged:
+    def _receive_result(self, mutant: Mutant, pipe: Connection, seconds: float) -> MutantResult:
         try:
-            told = pipe.recv()
+            reply = pipe.recv()
         except (EOFError, OSError):
-            told = "unknown", "its process was ended", ()
-        if isinstance(told, InternalError):
-            return Judged(mutant, "unknown", told.message, seconds)
-        if isinstance(told, QuorateError):
-            raise told
-        fate, by, broken = told
-        self.unbroken.difference_update(broken)
-        return Judged(mutant, fate, by, seconds, broken)
+            reply = "unknown", "its process was ended", ()
+        if isinstance(reply, InternalError):
+            return MutantResult(mutant, "unknown", reply.message, seconds)
+        if isinstance(reply, QuorateError):
+            raise reply
+        status, reason, violated = reply
+        self.unviolated.difference_update(violated)
+        return MutantResult(mutant, status, reason, seconds, violated)
 
 
-class _Trial:
-    """The check of one mutant, in its child process. `unbroken` are the properties that no mutant has violated yet."""
+class _MutantTask:
+    """The check of one mutant in a child process. No mutant has violated the properties in `unviolated` yet."""
 
-    def __init__(self, setting: Setting, original: _Original, unbroken: frozenset[str]) -> None:
-        self.setting, self.original, self.unbroken = setting.with_plain_parameters(), original, unbroken
+    def __init__(self, setup: CheckSetup, baseline: _MutationBaseline, unviolated: frozenset[str]) -> None:
+        self.setup, self.baseline, self.unviolated = setup.with_enum_values(), baseline, unviolated
 
     def run(self, mutant: Mutant, folder: Path, pipe: Connection) -> None:
-        """Check a mutant, and tell its fate. Its text is written to a new folder."""
+        """Write the mutant's source to the new directory `folder`, check it, and send the result through `pipe`."""
         folder.mkdir()
-        if self.original.build is None:
-            self.original.build = Build(self.setting.model(self.setting.spec), self.setting.cache_dir)
-        with ExitStack() as closing:
-            pipe.send(self._fate(mutant, folder, closing))
+        if self.baseline.build is None:
+            self.baseline.build = ModelBuild(self.setup.load_model(self.setup.spec), self.setup.cache_dir)
+        with ExitStack() as stack:
+            pipe.send(self._check(mutant, folder, stack))
 
-    def _fate(self, mutant: Mutant, folder: Path, closing: ExitStack) -> tuple[Fate, str, tuple[str, ...]]:
+    def _check(self, mutant: Mutant, folder: Path, stack: ExitStack) -> tuple[MutantStatus, str, tuple[str, ...]]:
         copy = folder / mutant.path.name
         copy.write_bytes(mutant.content())
-        _stand_in(mutant, copy)
+        _redirect_import(mutant, copy)
         try:
-            build = closing.enter_context(Build(self.setting.model(self.setting.spec), self.setting.cache_dir))
-            result = self.setting.check(build, max_time=self.original.seconds, max_states=self.original.states)
+            build = stack.enter_context(ModelBuild(self.setup.load_model(self.setup.spec), self.setup.cache_dir))
+            result = self.setup.check(build, max_time=self.baseline.max_time, max_states=self.baseline.max_states)
         except LoadError as error:
             return "invalid", error.message, ()
         except QuorateError as error:
             return "killed", error.message, ()
-        fate, by = self.original.judge(build, result)
-        return fate, by, tuple(self._broken(build, result)) if fate == "killed" else ()
+        status, reason = self.baseline.classify(build, result)
+        return status, reason, tuple(self._find_violated(build, result)) if status == "killed" else ()
 
-    def _broken(self, build: Build, result: CheckResult) -> Iterator[str]:
-        """The properties that a mutant violates."""
+    def _find_violated(self, build: ModelBuild, result: CheckResult) -> Iterator[str]:
+        """Yield the properties that a mutant violates, rechecking it for undecided tracked properties."""
         declared = {prop.name for prop in build.model.model_properties()}
         while True:
-            found = declared & {one.name for one in result.properties if isinstance(one.verdict, Violated)}
-            yield from sorted(found)
-            left = self.unbroken & {one.name for one in result.properties if isinstance(one.verdict, Inconclusive)}
-            if not found or not left:
-                # a step that fails ends each search, whatever it looks for
+            violated = declared & {p.name for p in result.properties if isinstance(p.verdict, Violated)}
+            yield from sorted(violated)
+            undecided = self.unviolated & {p.name for p in result.properties if isinstance(p.verdict, Inconclusive)}
+            if not violated or not undecided:
+                # A runtime error ends every search, whichever properties it checks.
                 return
-            seconds, states = self.original.seconds, self.original.states
-            result = check(build, properties=sorted(left), threads=1, max_time=seconds, max_states=states)
+            seconds, states = self.baseline.max_time, self.baseline.max_states
+            result = check(build, properties=sorted(undecided), threads=1, max_time=seconds, max_states=states)
 
 
-def _stand_in(mutant: Mutant, copy: Path) -> None:
-    """Have a copy read in place of a module's file, and forget what was imported of its package."""
-    sys.meta_path.insert(0, ReplacedFile(mutant.path.resolve(), copy.resolve()))
+def _redirect_import(mutant: Mutant, copy: Path) -> None:
+    """Make imports read `copy` instead of the mutated module's file, and remove its package from `sys.modules`."""
+    sys.meta_path.insert(0, FileOverride(mutant.path.resolve(), copy.resolve()))
     package = mutant.module.partition(".")[0]
     for name in list(sys.modules):
         if name == package or name.startswith(f"{package}."):

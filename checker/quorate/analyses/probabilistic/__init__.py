@@ -1,8 +1,8 @@
-"""How likely is something in a model, and how long does it take?
+"""Probabilistic model checking: reachability probabilities and expected rewards of Markov decision processes.
 
-`mdp_builder.py` makes a Markov decision process of the model; the files that solve it know nothing of models.
+Read `analysis.py` first. `mdp_builder.py` turns a model into an MDP; the solvers are independent of models.
 
-SciPy is imported where a matrix is made: it need not be installed.
+SciPy is an optional dependency, so it is imported inside the functions that need it.
 """
 
 from importlib.util import find_spec
@@ -11,10 +11,10 @@ from quorate.data.errors import UsageError
 from quorate.host import shell
 
 
-def ask_for_scipy() -> None:
-    """Raises UsageError if SciPy is not installed."""
+def require_scipy() -> None:
+    """Raise UsageError if SciPy is not installed."""
     if find_spec("scipy") is None:
         raise UsageError(
             "chances are computed with SciPy, which is not installed",
-            hint=shell.join(["pip", "install", "quorate-checker[chance]"]),
+            hint=shell.join_command(["pip", "install", "quorate-checker[chance]"]),
         )

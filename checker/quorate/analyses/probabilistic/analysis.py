@@ -1,4 +1,4 @@
-"""`how_likely`: how likely something is in a model, and how long it takes."""
+"""`how_likely`: reachability probabilities and expected step counts for a model's probabilistic properties."""
 
 from __future__ import annotations
 
@@ -12,36 +12,47 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.analyses.probabilistic import ask_for_scipy
-from quorate.analyses.probabilistic.end_components import without_unfair_traps
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Schedule, Subset
-from quorate.analyses.probabilistic.mdp_builder import ExploredProcess
-from quorate.analyses.probabilistic.most_probable_path import likeliest
-from quorate.analyses.probabilistic.reachability_and_rewards import Bounds, ever, expected, within
+from quorate.analyses.probabilistic import require_scipy
+from quorate.analyses.probabilistic.end_components import collapse_unfair_end_components
+from quorate.analyses.probabilistic.mdp import Mask, MdpScheduler, SparseMdp
+from quorate.analyses.probabilistic.mdp_builder import ExploredMdp
+from quorate.analyses.probabilistic.most_probable_path import most_probable_path
+from quorate.analyses.probabilistic.reachability_and_rewards import (
+    ValueBounds,
+    bounded_reach,
+    expected_reward,
+    reach_probability,
+)
 from quorate.analyses.probabilistic.results import Answer, ChanceResult, Estimate
-from quorate.codegen.batch_predicates import Bulk
-from quorate.compiler.build import Build, build_of
-from quorate.data.errors import REPORT, InternalError, NothingCheckedError, ParameterError, UsageError, nearest
+from quorate.codegen.batch_predicates import BatchPredicates
+from quorate.compiler.build import ModelBuild, as_build
+from quorate.data.errors import (
+    BUG_REPORT_HINT,
+    InternalError,
+    NothingCheckedError,
+    ParameterError,
+    UsageError,
+    did_you_mean,
+)
 from quorate.data.trace import Trace
-from quorate.host.interrupt import Interrupt
+from quorate.host.interrupt import DeferredInterrupt
 from quorate.language.model import Model
-from quorate.language.params import resolve
+from quorate.language.params import evaluate_constant
 from quorate.language.properties.base import Property
-from quorate.language.properties.probabilistic import Question
-from quorate.language.types import versions_in
+from quorate.language.properties.probabilistic import MdpQuery
+from quorate.language.types import version_types
 from quorate.search.exploration import Exploration
-from quorate.search.limits import Limits, memory_to_use
-from quorate.search.replay import Replay
-from quorate.search.verdicts import cuts_of
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.replay import TraceReplayer
+from quorate.search.verdicts import collect_cuts
 
-SCHEDULES = {"free": (Schedule.LEAST, Schedule.GREATEST), "uniform": (Schedule.UNIFORM,)}
-"""Who may decide about the next step, by the name of the schedule."""
-MOST_CURVED = 200_000
-"""The most choices of a model whose curve is drawn unasked."""
-LONGEST_CURVE = 100
-NEARLY_SURE = 0.999
-FINEST_RATE = 1000
-"""Of rates that were measured, the largest denominator beside the least of them."""
+SCHEDULERS = {"free": (MdpScheduler.MIN, MdpScheduler.MAX), "uniform": (MdpScheduler.UNIFORM,)}
+MAX_CURVE_CHOICES = 200_000
+"""The maximum number of MDP choices for which the distribution curve is computed without `within=`."""
+MAX_CURVE_POINTS = 100
+CURVE_END_PROBABILITY = 0.999
+MAX_RATE_DENOMINATOR = 1000
+"""The largest denominator used to approximate a measured rate, relative to the smallest rate."""
 
 
 def how_likely(
@@ -58,103 +69,104 @@ def how_likely(
     interrupted: Callable[[], bool] | None = None,
     threads: int | None = None,
 ) -> ChanceResult:
-    """Answer what a model asks under `@chance` and `@expected`: how likely, how long.
+    """Compute a model's `@chance` probabilities and `@expected` step counts.
 
-    Arguments that are `Random` are drawn. Who acts next is free, so that an answer has a least and a greatest value;
-    with `schedule="uniform"` that is chance too, and each step as likely as its action's `rate` says, or as
-    `rates` say in its place, such as measured ones.
-    `questions` names those to answer. With `runs` each answer has the likeliest run to what it is about. Limits are as
-    of `check`: what lies behind them makes the answers less precise.
+    `Random` arguments are probabilistic. By default the choice of the next action is nondeterministic, so each answer
+    has a minimum and a maximum over all schedulers. With `schedule="uniform"` that choice is random too, weighted by
+    each action's `rate`; `rates` overrides these weights by action name, for example with measured values.
 
-    Raises NothingCheckedError if there is no question, ParameterError for an unknown one, LoadError as `check` does,
-    UsageError for a model whose steps fail, or that has versions.
+    `questions` names the properties to compute (default: all). With `runs`, each answer includes the most probable
+    trace to its goal. The other arguments are as in `check`; states beyond a limit widen the bounds of the answers.
+
+    Raises NothingCheckedError if the model has no probabilistic property, ParameterError for an unknown name, LoadError
+    as `check` does, and UsageError if a step of the model fails or the model uses versions.
     """
-    ask_for_scipy()
-    build = build_of(model, cache_dir)
+    require_scipy()
+    build = as_build(model, cache_dir)
     model = build.model
-    if schedule not in SCHEDULES:
-        raise UsageError(f"there is no schedule {schedule}", hint=f"it is {' or '.join(SCHEDULES)}")
-    known = _known_rates(model, rates or {}, schedule)
-    asked = _chosen(model, questions)
-    for kind in (version for one in model.variables.values() for version in versions_in(one)):
-        # a step that only makes a version leads back to a state that is equal, and would count as none
+    if schedule not in SCHEDULERS:
+        raise UsageError(f"there is no schedule {schedule}", hint=f"it is {' or '.join(SCHEDULERS)}")
+    exact_rates = _normalize_rates(model, rates or {}, schedule)
+    selected = _select_properties(model, questions)
+    for kind in (version for declared in model.variables.values() for version in version_types(declared)):
+        # A step that only creates a version leads back to an equal state, so it would not be counted.
         hint = "declare it as an Int(0, most), with a Bound that limits the search"
-        raise UsageError(f"there are no chances with {kind.in_words()}, which grows for ever", hint=hint)
-    began = time.perf_counter()
-    conditions = _Conditions(build, asked)
-    limits = Limits(max_states, None, max_time, memory_to_use() if max_memory is None else max_memory)
+        raise UsageError(f"there are no chances with {kind.noun_phrase()}, which grows for ever", hint=hint)
+    started = time.perf_counter()
+    conditions = _ConditionEvaluator(build, selected)
+    limits = Limits(max_states, None, max_time, default_memory_limit() if max_memory is None else max_memory)
     with (
-        Interrupt() if interrupted is None else nullcontext(interrupted) as stop,
+        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop,
         Exploration(build, (), limits, stop, threads=threads) as run,
     ):
         stopped = run.run()
-        if run.search.tally.violations:
+        if run.search.stats.violations:
             hint = "`quorate check` shows how; a model that fails has no chances"
             raise UsageError(f"a step of {type(model).__name__} fails", hint=hint)
-        chain = ExploredProcess(run, build.cache_dir, idle=schedule == "uniform", rates=known)
-        solver = _QuestionSolver(chain, conditions.values(run), SCHEDULES[schedule], runs=runs)
+        explored = ExploredMdp(run, build.cache_dir, self_loops=schedule == "uniform", rates=exact_rates)
+        solver = _MdpPropertySolver(explored, conditions.evaluate(run), SCHEDULERS[schedule], runs=runs)
         return ChanceResult(
             model=type(model).__name__,
             parameters=model.parameter_values,
             schedule=schedule,
-            answers=tuple(solver.answer(question) for question in asked),
+            answers=tuple(solver.answer(prop) for prop in selected),
             states=run.search.store.count,
-            steps=chain.graph.edges,
-            cuts=cuts_of(model, run.kernel, run.search, run.first.cuts),
+            steps=explored.graph.edge_count,
+            cuts=collect_cuts(model, run.kernel, run.search, run.initial.cuts),
             stopped=stopped,
-            seconds=time.perf_counter() - began,
+            seconds=time.perf_counter() - started,
         )
 
 
-def _known_rates(model: Model, rates: Mapping[str, float | Fraction], schedule: str) -> dict[str, Fraction]:
-    """Rates as fractions that are easy to reckon with. Raises ParameterError for an action that there is not."""
+def _normalize_rates(model: Model, rates: Mapping[str, float | Fraction], schedule: str) -> dict[str, Fraction]:
+    """Return the rates as simple fractions of the smallest. Raises ParameterError for an invalid action or rate."""
     if rates and schedule != "uniform":
         raise UsageError("rates say who acts next, and that is free", hint='add schedule="uniform"')
     actions = [action.name for action in model.actions]
     for name, rate in rates.items():
         if name not in actions:
-            raise ParameterError(f"{type(model).__name__} has no action {name}", hint=nearest(name, actions))
+            raise ParameterError(f"{type(model).__name__} has no action {name}", hint=did_you_mean(name, actions))
         if not 0 < rate < float("inf"):
             raise ParameterError(f"the rate of {name} is {rate}", hint="it is more than 0")
-    least = min(rates.values(), default=1)
-    return {name: Fraction(rate / least).limit_denominator(FINEST_RATE) for name, rate in rates.items()}
+    smallest = min(rates.values(), default=1)
+    return {name: Fraction(rate / smallest).limit_denominator(MAX_RATE_DENOMINATOR) for name, rate in rates.items()}
 
 
-def _chosen(model: Model, names: Sequence[str] | None) -> tuple[Question, ...]:
-    """The questions with these names, or all. Refuses those that nothing could answer."""
-    asked = {question.name: question for question in model._chance_questions()}
-    if not asked:
+def _select_properties(model: Model, names: Sequence[str] | None) -> tuple[MdpQuery, ...]:
+    """Return the named probabilistic properties, or all. Raises an error if a name is unknown or none exist."""
+    declared = {prop.name: prop for prop in model._probabilistic_queries()}
+    if not declared:
         hint = "write @chance above a method that says whether something has happened"
         raise NothingCheckedError(f"{type(model).__name__} asks for no chance", hint=hint)
     for name in names or ():
-        if name not in asked:
-            hint = nearest(name, asked) or f"it asks {', '.join(asked)}"
+        if name not in declared:
+            hint = did_you_mean(name, declared) or f"it asks {', '.join(declared)}"
             raise ParameterError(f"{type(model).__name__} has no question {name}", hint=hint)
-    chosen = tuple(question for name, question in asked.items() if names is None or name in names)
+    chosen = tuple(prop for name, prop in declared.items() if names is None or name in names)
     actions = [action.name for action in model.actions if action.kind != "init"]
-    for question in chosen:
-        if isinstance(question.reward, str) and question.reward not in actions:
-            hint = nearest(question.reward, actions) or f"its actions are {', '.join(actions)}"
-            message = f"{question.name} counts steps of {question.reward}, and there is no such action"
+    for prop in chosen:
+        if isinstance(prop.reward, str) and prop.reward not in actions:
+            hint = did_you_mean(prop.reward, actions) or f"its actions are {', '.join(actions)}"
+            message = f"{prop.name} counts steps of {prop.reward}, and there is no such action"
             raise ParameterError(message, hint=hint)
     return chosen
 
 
-class _Conditions:
-    """The conditions that the questions are about, compiled. Raises LoadError with all their mistakes."""
+class _ConditionEvaluator:
+    """The compiled goal and reward conditions of probabilistic properties. Raises LoadError with all diagnostics."""
 
-    def __init__(self, build: Build, asked: Sequence[Question]) -> None:
-        found = [question.predicate for question in asked]
-        found += [question.reward for question in asked if callable(question.reward)]
-        self.functions = tuple(dict.fromkeys(found))
+    def __init__(self, build: ModelBuild, properties: Sequence[MdpQuery]) -> None:
+        functions = [prop.predicate for prop in properties]
+        functions += [prop.reward for prop in properties if callable(prop.reward)]
+        self.functions = tuple(dict.fromkeys(functions))
         system = build.system([Property("reachable", function) for function in self.functions])
-        self.bulk = Bulk(replace(system, actions=(), constraints=()), build.cache_dir)
+        self.evaluator = BatchPredicates(replace(system, actions=(), constraints=()), build.cache_dir)
 
-    def values(self, run: Exploration) -> dict[Callable[..., bool], Subset]:
-        """In which states each is true. The two states that a `ExploredProcess` adds have none of them."""
+    def evaluate(self, run: Exploration) -> dict[Callable[..., bool], Mask]:
+        """Return the states that satisfy each condition. The two synthetic states of `ExploredMdp` satisfy none."""
         store, result = run.search.store, {}
         for number, function in enumerate(self.functions):
-            values = np.frombuffer(self.bulk.values(number, store.states_address, store.count), bool)
+            values = np.frombuffer(self.evaluator.evaluate(number, store.states_address, store.count), bool)
             if len(values) < store.count:
                 hint = "write @invariant above it, and `quorate check` shows where"
                 raise UsageError(f"{function.__name__} fails in some state", hint=hint)
@@ -162,105 +174,100 @@ class _Conditions:
         return result
 
 
-class _QuestionSolver:
-    """Answers questions about one chain, for each of the schedules."""
+class _MdpPropertySolver:
+    """A solver for the probabilistic properties of one MDP, under each of the given schedulers."""
 
     def __init__(
         self,
-        chain: ExploredProcess,
-        conditions: dict[Callable[..., bool], Subset],
-        schedules: tuple[Schedule, ...],
+        explored: ExploredMdp,
+        conditions: dict[Callable[..., bool], Mask],
+        schedulers: tuple[MdpScheduler, ...],
         *,
         runs: bool,
     ) -> None:
-        self.chain, self.conditions, self.schedules, self.runs = chain, conditions, schedules, runs
+        self.explored, self.conditions, self.schedulers, self.runs = explored, conditions, schedulers, runs
 
-    def answer(self, question: Question) -> Answer:
-        """The answer to a question."""
-        goal = self.conditions[question.predicate]
-        most = None if question.within is None else resolve(question.within, self.chain.model.parameters_in_use)
-        curve = tuple(self._curve(question, goal, most))
-        ends = curve[-1] if most is not None else [self._estimated(question, goal, s) for s in self.schedules]
+    def answer(self, prop: MdpQuery) -> Answer:
+        goal = self.conditions[prop.predicate]
+        horizon = None if prop.within is None else evaluate_constant(prop.within, self.explored.model.parameters_in_use)
+        curve = tuple(self._cumulative_curve(prop, goal, horizon))
+        extremes = curve[-1] if horizon is not None else [self._solve_unbounded(prop, goal, s) for s in self.schedulers]
         return Answer(
-            name=question.name,
-            kind=question.kind,
-            doc=question.doc,
-            counted=question.counted,
-            within=most,
-            least=ends[0],
-            greatest=ends[-1],
+            name=prop.name,
+            kind=prop.kind,
+            doc=prop.doc,
+            counted=prop.reward_name,
+            within=horizon,
+            least=extremes[0],
+            greatest=extremes[-1],
             never=not goal.any(),
             curve=curve,
-            run=self._run(question, goal) if self.runs else None,
+            run=self._most_probable_trace(prop, goal) if self.runs else None,
         )
 
-    def _run(self, question: Question, goal: Subset) -> tuple[Trace, float] | None:
-        """The likeliest run to the goal, replayed natively, and its chance."""
-        chain = self.chain
-        found = likeliest(chain.process, chain.start, goal, self.schedules[-1])
-        if found is None:
+    def _most_probable_trace(self, prop: MdpQuery, goal: Mask) -> tuple[Trace, float] | None:
+        """Return the most probable trace to the goal, replayed in native Python, and its probability."""
+        explored = self.explored
+        best = most_probable_path(explored.mdp, explored.start, goal, self.schedulers[-1])
+        if best is None:
             return None
-        path, chance = found
-        search = chain.run.search
-        replay = Replay(chain.model, chain.run.kernel, search, ())
-        # the first state stands for the choice among the initial ones
+        path, probability = best
+        search = explored.run.search
+        replay = TraceReplayer(explored.model, explored.run.kernel, search, ())
+        # Skip the synthetic start state.
         states = [replay.decode(search.store.state(number)) for number in path[1:]]
-        return replay.trace("reachable", question.name, states), chance
+        return replay.build_trace("reachable", prop.name, states), probability
 
-    def _estimated(self, question: Question, goal: Subset, schedule: Schedule) -> Estimate:
-        if question.kind == "expected":
-            process, goal, unknown, counted, start = self._fairly(question, goal, schedule, Schedule.GREATEST)
-            return _estimate(expected(process, goal, unknown, counted, schedule), start)
-        process, goal, unknown, _, start = self._fairly(question, goal, schedule, Schedule.LEAST, endless=True)
-        return _estimate(ever(process, goal, unknown, schedule), start)
+    def _solve_unbounded(self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler) -> Estimate:
+        if prop.kind == "expected":
+            mdp, goal, unknown, counted, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MAX)
+            return _estimate_at(expected_reward(mdp, goal, unknown, counted, scheduler), start)
+        mdp, goal, unknown, _, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MIN, strict=True)
+        return _estimate_at(reach_probability(mdp, goal, unknown, scheduler), start)
 
-    def _fairly(
-        self, question: Question, goal: Subset, schedule: Schedule, late: Schedule, *, endless: bool = False
-    ) -> tuple[DecisionProcess, Subset, Subset, Subset, int]:
-        """The process, its goal, its unknown states, the choices that count, and where it starts.
+    def _fair_mdp(
+        self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler, adversary: MdpScheduler, *, strict: bool = False
+    ) -> tuple[SparseMdp, Mask, Mask, Mask, int]:
+        """Return the MDP to solve, its goal, unknown states, counted choices and start state. The `adversary` delays
+        the goal but must be fair, so its unfair end components are collapsed: all if `strict`, else the reward-free
+        ones."""
+        explored, counted = self.explored, self._counted_choices(prop)
+        unknown = explored.unknown & ~goal
+        if scheduler is not adversary or not explored.mdp.groups.any():
+            return explored.mdp, goal, unknown, counted, explored.start
+        mdp, state_map, order = collapse_unfair_end_components(explored.mdp, ~goal, ~counted | strict)
+        goal, unknown = (np.bincount(state_map, mask, mdp.state_count) > 0 for mask in (goal, unknown))
+        return mdp, goal, unknown, counted[order], int(state_map[explored.start])
 
-        Whoever wants the goal `late` must still be fair, so the traps that fairness forbids are taken out: those
-        without a choice that counts, or all if they are to be `endless`.
-        """
-        chain, counted = self.chain, self._counted(question)
-        unknown = chain.unknown & ~goal
-        if schedule is not late or not chain.process.groups.any():
-            return chain.process, goal, unknown, counted, chain.start
-        process, places, order = without_unfair_traps(chain.process, ~goal, ~counted | endless)
-        goal, unknown = (np.bincount(places, some, process.states) > 0 for some in (goal, unknown))
-        return process, goal, unknown, counted[order], int(places[chain.start])
-
-    def _curve(self, question: Question, goal: Subset, most: int | None) -> Iterator[tuple[Estimate, Estimate]]:
-        """How likely it has happened after 0, 1, 2, ... steps that count: as many as asked for, or until it is nearly
-        sure. A large model is asked for it only with `within=`."""
-        if most is None and (question.kind == "chance" or len(self.chain.actions) > MOST_CURVED):
+    def _cumulative_curve(self, prop: MdpQuery, goal: Mask, horizon: int | None) -> Iterator[tuple[Estimate, Estimate]]:
+        """Yield the minimum and maximum probability of reaching the goal within 0, 1, 2, ... counted steps. Stop at
+        `horizon`. Without one, stop at near certainty, and yield nothing for `@chance` or a large model."""
+        if horizon is None and (prop.kind == "chance" or len(self.explored.choice_actions) > MAX_CURVE_CHOICES):
             return
-        levels = [self._levels(question, goal, schedule) for schedule in self.schedules]
-        for _ in range(LONGEST_CURVE if most is None else most + 1):
-            ends = [next(level) for level in levels]
-            yield ends[0], ends[-1]
-            if most is None and ends[0].low >= NEARLY_SURE:
+        series = [self._bounded_estimates(prop, goal, scheduler) for scheduler in self.schedulers]
+        for _ in range(MAX_CURVE_POINTS if horizon is None else horizon + 1):
+            extremes = [next(estimates) for estimates in series]
+            yield extremes[0], extremes[-1]
+            if horizon is None and extremes[0].low >= CURVE_END_PROBABILITY:
                 return
 
-    def _levels(self, question: Question, goal: Subset, schedule: Schedule) -> Iterator[Estimate]:
-        process, goal, unknown, counted, start = self._fairly(question, goal, schedule, Schedule.LEAST)
-        return (_estimate(bounds, start) for bounds in within(process, goal, unknown, counted, schedule))
+    def _bounded_estimates(self, prop: MdpQuery, goal: Mask, scheduler: MdpScheduler) -> Iterator[Estimate]:
+        mdp, goal, unknown, counted, start = self._fair_mdp(prop, goal, scheduler, MdpScheduler.MIN)
+        return (_estimate_at(level, start) for level in bounded_reach(mdp, goal, unknown, counted, scheduler))
 
-    def _counted(self, question: Question) -> Subset:
-        """The choices that count."""
-        if isinstance(question.reward, str):
-            numbers = [n for n, action in enumerate(self.chain.system.actions) if action.name == question.reward]
-            return np.isin(self.chain.actions, numbers)
-        if question.reward is None:
-            return self.chain.actions >= 0
-        return self.conditions[question.reward][self.chain.process.owner]
+    def _counted_choices(self, prop: MdpQuery) -> Mask:
+        if isinstance(prop.reward, str):
+            numbers = [n for n, action in enumerate(self.explored.system.actions) if action.name == prop.reward]
+            return np.isin(self.explored.choice_actions, numbers)
+        if prop.reward is None:
+            return self.explored.choice_actions >= 0
+        return self.conditions[prop.reward][self.explored.mdp.owner]
 
 
-def _estimate(bounds: Bounds, at: int) -> Estimate:
-    """The value of a state."""
-    low, high, exact = float(bounds.low[at]), float(bounds.high[at]), bounds.exact.get(at)
+def _estimate_at(bounds: ValueBounds, state: int) -> Estimate:
+    low, high, exact = float(bounds.low[state]), float(bounds.high[state]), bounds.exact.get(state)
     if exact is None and low == high < math.inf:
         exact = Fraction(low)
     if exact is not None and not low <= exact <= high:
-        raise InternalError(f"the exact chance {exact} is not between {low} and {high}", hint=REPORT)
+        raise InternalError(f"the exact chance {exact} is not between {low} and {high}", hint=BUG_REPORT_HINT)
     return Estimate(low, high, exact)

@@ -1,49 +1,44 @@
-"""Fairness in a decision process: choices that nobody may put off for ever."""
+"""Fairness in a Markov decision process, enforced by collapsing the end components that have no fair execution."""
 
 from __future__ import annotations
 
 import numpy as np
 
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Ints, Subset
+from quorate.analyses.probabilistic.mdp import Ints, Mask, SparseMdp
 
 
-def without_unfair_traps(
-    process: DecisionProcess, inside: Subset, allowed: Subset
-) -> tuple[DecisionProcess, Ints, Ints]:
-    """The process in which nobody can stay for ever where fairness forbids it.
-
-    An unfair trap is a part of `inside` in which `allowed` choices can keep a run for ever, but no fair run. Its states
-    become one, which has the choices that lead out. Returns the new process, the new state of each old one, and the old
-    choice of each new one.
-    """
-    parts, kept = process.traps(inside, allowed)
-    is_trap, is_fair = np.zeros(process.states, bool), np.zeros(process.states, bool)
-    is_trap[parts[process.owner[kept]]] = True
-    is_fair[parts[_fair_states(process, inside, allowed)]] = True
-    is_open = is_trap & ~is_fair
-    places = np.where(is_open[parts], process.states + parts, np.arange(process.states))
-    merged = np.unique(places, return_inverse=True)[1].astype(np.int64)
-    order = np.flatnonzero(~(kept & is_open[parts[process.owner]]))
-    order = order[np.argsort(merged[process.owner[order]], kind="stable")]
-    return process.merged(merged, order), merged, order
+def collapse_unfair_end_components(mdp: SparseMdp, inside: Mask, allowed: Mask) -> tuple[SparseMdp, Ints, Ints]:
+    """Return an MDP in which no scheduler can stay forever where fairness forbids it. Each maximal end component of
+    `allowed` choices within `inside` that has no fair execution becomes one state with the choices that leave it. Also
+    return the new index of each old state and the old index of each new choice."""
+    components, internal = mdp.maximal_end_components(inside, allowed)
+    is_mec, is_fair = np.zeros(mdp.state_count, bool), np.zeros(mdp.state_count, bool)
+    is_mec[components[mdp.owner[internal]]] = True
+    is_fair[components[_fair_recurrent_states(mdp, inside, allowed)]] = True
+    is_unfair = is_mec & ~is_fair
+    keys = np.where(is_unfair[components], mdp.state_count + components, np.arange(mdp.state_count))
+    state_map = np.unique(keys, return_inverse=True)[1].astype(np.int64)
+    order = np.flatnonzero(~(internal & is_unfair[components[mdp.owner]]))
+    order = order[np.argsort(state_map[mdp.owner[order]], kind="stable")]
+    return mdp.quotient(state_map, order), state_map, order
 
 
-def _fair_states(process: DecisionProcess, inside: Subset, allowed: Subset) -> Ints:
-    """The states that a fair run can visit again and again, without leaving `inside` or making other choices."""
-    inside, count = inside.copy(), len(process.strong)
-    demanded = np.flatnonzero(process.groups)
-    # each state with each group of which it has a choice
-    states, groups = np.divmod(np.unique(process.owner[demanded] * count + process.groups[demanded]), count)
+def _fair_recurrent_states(mdp: SparseMdp, inside: Mask, allowed: Mask) -> Ints:
+    """Return the states that a fair execution can visit infinitely often using `allowed` choices within `inside`."""
+    inside, count = inside.copy(), len(mdp.strong)
+    fair_choices = np.flatnonzero(mdp.groups)
+    # List each (state, group) pair for which the state enables the group.
+    states, groups = np.divmod(np.unique(mdp.owner[fair_choices] * count + mdp.groups[fair_choices]), count)
     while True:
-        parts, kept = process.traps(inside, allowed)
-        trapped = np.unique(process.owner[kept])
-        sizes = np.bincount(parts[trapped], minlength=process.states)
-        here = np.isin(states, trapped)
-        of_parts = parts[states[here]] * count + groups[here]
-        pairs, place, often = np.unique(of_parts, return_inverse=True, return_counts=True)
-        is_taken = np.isin(pairs, parts[process.owner[kept]] * count + process.groups[kept])
-        put_off = ~is_taken & (process.strong[pairs % count] | (often == sizes[pairs // count]))
-        if not put_off.any():
-            return trapped
-        # a fair run does not come back to where it could make such a choice
-        inside[states[here][put_off[place]]] = False
+        components, internal = mdp.maximal_end_components(inside, allowed)
+        recurrent = np.unique(mdp.owner[internal])
+        sizes = np.bincount(components[recurrent], minlength=mdp.state_count)
+        in_mec = np.isin(states, recurrent)
+        keys = components[states[in_mec]] * count + groups[in_mec]
+        pairs, pair_index, enabled_count = np.unique(keys, return_inverse=True, return_counts=True)
+        is_taken = np.isin(pairs, components[mdp.owner[internal]] * count + mdp.groups[internal])
+        starved = ~is_taken & (mdp.strong[pairs % count] | (enabled_count == sizes[pairs // count]))
+        if not starved.any():
+            return recurrent
+        # A fair execution eventually avoids every state that enables a starved group.
+        inside[states[in_mec][starved[pair_index]]] = False

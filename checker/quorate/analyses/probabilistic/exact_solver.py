@@ -1,4 +1,4 @@
-"""The solution of small systems of equations as fractions: of the choices that seem best, then proved to be best."""
+"""Exact solution of small MDPs in rational arithmetic, by policy iteration and Gaussian elimination."""
 
 from __future__ import annotations
 
@@ -8,116 +8,113 @@ from typing import TypeAlias
 
 import numpy as np
 
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Ints, Schedule, Subset
+from quorate.analyses.probabilistic.mdp import Ints, Mask, MdpScheduler, SparseMdp
 
-MOST_WORK = 200_000
-"""The most additions of fractions for one solution."""
+MAX_ADDITIONS = 200_000
+"""The budget of rational additions for one solution."""
 
-Row: TypeAlias = dict[int, Fraction]
-"""How likely each other state comes next."""
-
-
-class TooMuchError(Exception):
-    """The fractions would take too long, or there is no single solution."""
+TransitionRow: TypeAlias = dict[int, Fraction]
+"""The probability of each successor state."""
 
 
-class _ExactSolver:
+class NoExactSolutionError(Exception):
+    """The work budget is exhausted, or the equations have no unique solution."""
+
+
+class _RationalSolver:
     def __init__(self) -> None:
         self.work = 0
 
-    def solve(self, rows: Sequence[Row], gains: Sequence[Fraction]) -> list[Fraction]:
-        """The x with x[s] = gains[s] + the mean of x by rows[s]. Raises TooMuchError."""
-        # each state is expressed by those that come later; those that it leads to come first, if there are no loops
+    def solve(self, rows: Sequence[TransitionRow], rewards: Sequence[Fraction]) -> list[Fraction]:
+        """Solve x[s] = rewards[s] + sum(rows[s][t] * x[t]) by Gaussian elimination. Raises NoExactSolutionError."""
+        # Express each state in terms of later ones. Postorder puts successors first, except on cycles.
         order = _postorder(rows)
-        place = {state: number for number, state in enumerate(order)}
-        made: dict[int, tuple[Row, Fraction]] = {}
+        position = {state: number for number, state in enumerate(order)}
+        reduced: dict[int, tuple[TransitionRow, Fraction]] = {}
         for state in order:
-            row, gain = dict(rows[state]), gains[state]
-            while earlier := [other for other in row if place[other] < place[state]]:
-                other = min(earlier, key=place.__getitem__)
+            row, reward = dict(rows[state]), rewards[state]
+            while earlier := [other for other in row if position[other] < position[state]]:
+                other = min(earlier, key=position.__getitem__)
                 factor = row.pop(other)
-                known, constant = made[other]
-                gain += factor * constant
-                self.count(1 + len(known))
-                for target, chance in known.items():
-                    row[target] = row.get(target, Fraction(0)) + factor * chance
-            stay = 1 - row.pop(state, Fraction(0))
-            if not stay:
-                raise TooMuchError
-            made[state] = {target: chance / stay for target, chance in row.items()}, gain / stay
-        found: dict[int, Fraction] = {}
+                other_row, constant = reduced[other]
+                reward += factor * constant
+                self.charge_work(1 + len(other_row))
+                for target, weight in other_row.items():
+                    row[target] = row.get(target, Fraction(0)) + factor * weight
+            leave = 1 - row.pop(state, Fraction(0))
+            if not leave:
+                raise NoExactSolutionError
+            reduced[state] = {target: weight / leave for target, weight in row.items()}, reward / leave
+        values: dict[int, Fraction] = {}
         for state in reversed(order):
-            row, gain = made[state]
-            self.count(len(row))
-            found[state] = gain + sum(chance * found[target] for target, chance in row.items())
-        return [found[state] for state in range(len(rows))]
+            row, reward = reduced[state]
+            self.charge_work(len(row))
+            values[state] = reward + sum(weight * values[target] for target, weight in row.items())
+        return [values[state] for state in range(len(rows))]
 
-    def count(self, steps: int) -> None:
+    def charge_work(self, steps: int) -> None:
         self.work += steps
-        if self.work > MOST_WORK:
-            raise TooMuchError
+        if self.work > MAX_ADDITIONS:
+            raise NoExactSolutionError
 
 
-def solution(
-    process: DecisionProcess, inside: Subset, parts: Ints, schedule: Schedule, chosen: Ints
+def solve_exactly(
+    mdp: SparseMdp, inside: Mask, numerators: Ints, scheduler: MdpScheduler, policy: Ints
 ) -> list[Fraction] | None:
-    """The solution of the equations for the states inside, one after the other; None if that takes too long.
-
-    `parts` are the gains of all choices, in parts of their totals. `chosen` are choices to begin with, one a state, by
-    their places among those inside. They are made better until none can be (Howard's policy iteration).
-    """
-    number = np.cumsum(inside) - 1
-    places = np.flatnonzero(inside[process.owner])
-    rows: list[Row] = []
-    for place in places.tolist():
-        begin, end, total = (int(x) for x in (*process.weights.indptr[place : place + 2], process.totals[place]))
-        targets, weights = process.weights.indices[begin:end], process.weights.data[begin:end]
-        pairs = zip(number[targets].tolist(), weights.tolist(), inside[targets].tolist(), strict=True)
-        rows.append({target: Fraction(weight, total) for target, weight, kept in pairs if kept})
-    gains = [Fraction(int(parts[place]), int(process.totals[place])) for place in places]
-    owner = number[process.owner[places]].tolist()
+    """Return the exact values of the states in `inside`, in order, or None if that takes too much work. The reward of
+    choice c is `numerators[c] / mdp.totals[c]`. `policy` gives each state's initial choice, as an index into the
+    choices inside; Howard's policy iteration improves it until it is optimal."""
+    index = np.cumsum(inside) - 1
+    choices = np.flatnonzero(inside[mdp.owner])
+    rows: list[TransitionRow] = []
+    for choice in choices.tolist():
+        begin, end, total = (int(x) for x in (*mdp.weights.indptr[choice : choice + 2], mdp.totals[choice]))
+        targets, weights = mdp.weights.indices[begin:end], mdp.weights.data[begin:end]
+        pairs = zip(index[targets].tolist(), weights.tolist(), inside[targets].tolist(), strict=True)
+        rows.append({target: Fraction(weight, total) for target, weight, is_inside in pairs if is_inside})
+    rewards = [Fraction(int(numerators[choice]), int(mdp.totals[choice])) for choice in choices]
+    owner = index[mdp.owner[choices]].tolist()
     try:
-        if schedule is Schedule.UNIFORM:
-            return _ExactSolver().solve(*_mixed(rows, gains, owner, process.rates[places].tolist()))
-        return _best(rows, gains, owner, chosen.tolist(), 1 if schedule is Schedule.GREATEST else -1)
-    except TooMuchError:
+        if scheduler is MdpScheduler.UNIFORM:
+            return _RationalSolver().solve(*_average_choices(rows, rewards, owner, mdp.rates[choices].tolist()))
+        return _policy_iteration(rows, rewards, owner, policy.tolist(), 1 if scheduler is MdpScheduler.MAX else -1)
+    except NoExactSolutionError:
         return None
 
 
-def _mixed(
-    rows: Sequence[Row], gains: Sequence[Fraction], owner: Sequence[int], rates: Sequence[int]
-) -> tuple[list[Row], list[Fraction]]:
-    """The rows and gains of states whose choices are as likely as their rates say."""
+def _average_choices(
+    rows: Sequence[TransitionRow], rewards: Sequence[Fraction], owner: Sequence[int], rates: Sequence[int]
+) -> tuple[list[TransitionRow], list[Fraction]]:
+    """Return the rows and rewards of the Markov chain that picks each choice in proportion to its rate."""
     count = owner[-1] + 1
-    sums, mixed, gained = [0] * count, [Row() for _ in range(count)], [Fraction(0)] * count
+    sums, mixed, mean_rewards = [0] * count, [TransitionRow() for _ in range(count)], [Fraction(0)] * count
     for state, rate in zip(owner, rates, strict=True):
         sums[state] += rate
-    for row, gain, state, rate in zip(rows, gains, owner, rates, strict=True):
+    for row, reward, state, rate in zip(rows, rewards, owner, rates, strict=True):
         share = Fraction(rate, sums[state])
-        gained[state] += share * gain
-        for target, chance in row.items():
-            mixed[state][target] = mixed[state].get(target, Fraction(0)) + share * chance
-    return mixed, gained
+        mean_rewards[state] += share * reward
+        for target, probability in row.items():
+            mixed[state][target] = mixed[state].get(target, Fraction(0)) + share * probability
+    return mixed, mean_rewards
 
 
-def _best(
-    rows: Sequence[Row], gains: Sequence[Fraction], owner: Sequence[int], chosen: list[int], sign: int
+def _policy_iteration(
+    rows: Sequence[TransitionRow], rewards: Sequence[Fraction], owner: Sequence[int], policy: list[int], sign: int
 ) -> list[Fraction]:
-    solver = _ExactSolver()
+    solver = _RationalSolver()
     while True:
-        found = solver.solve([rows[choice] for choice in chosen], [gains[choice] for choice in chosen])
-        before, values = list(chosen), [sign * value for value in found]
+        solution = solver.solve([rows[choice] for choice in policy], [rewards[choice] for choice in policy])
+        previous, best = list(policy), [sign * value for value in solution]
         for choice, state in enumerate(owner):
-            solver.count(len(rows[choice]))
-            value = sign * (gains[choice] + sum(chance * found[to] for to, chance in rows[choice].items()))
-            if value > values[state]:
-                values[state], chosen[state] = value, choice
-        if chosen == before:
-            return found
+            solver.charge_work(len(rows[choice]))
+            value = sign * (rewards[choice] + sum(p * solution[to] for to, p in rows[choice].items()))
+            if value > best[state]:
+                best[state], policy[state] = value, choice
+        if policy == previous:
+            return solution
 
 
-def _postorder(rows: Sequence[Row]) -> list[int]:
-    """All states, each behind those that it leads to, as far as there are no loops."""
+def _postorder(rows: Sequence[TransitionRow]) -> list[int]:
     order: list[int] = []
     seen: set[int] = set()
     for root in range(len(rows)):
@@ -127,11 +124,11 @@ def _postorder(rows: Sequence[Row]) -> list[int]:
         path = [(root, iter(rows[root]))]
         while path:
             state, targets = path[-1]
-            following = next((target for target in targets if target not in seen), None)
-            if following is None:
+            successor = next((target for target in targets if target not in seen), None)
+            if successor is None:
                 path.pop()
                 order.append(state)
             else:
-                seen.add(following)
-                path.append((following, iter(rows[following])))
+                seen.add(successor)
+                path.append((successor, iter(rows[successor])))
     return order

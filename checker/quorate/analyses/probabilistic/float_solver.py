@@ -1,9 +1,9 @@
-"""The equations whose solution is how likely, or how long: solved in floating point, with an error that is proved.
+"""Floating-point value iteration for the Bellman equations of an MDP, with sound error bounds.
 
-Let F(x) be what the equations make of a guess x, and w a vector with w >= 1 + Q w, where Q has the chances of whatever
-choices are made. If F(x) and x differ by d at most, the solution lies between x - d w and x + d w: F makes both of them
-better (Hartmanns and Kaminski, Optimistic value iteration, 2020, have the argument for the upper one). So it does not
-matter how x and w were found, and d has room for the rounding of the sums.
+Let F be the Bellman operator and w a vector with w >= 1 + Q w for the transition matrix Q of every policy. If F(x) and
+x differ by at most d, the solution is between x - d w and x + d w, because F moves both bounds inward (Hartmanns and
+Kaminski, Optimistic value iteration, 2020, give the argument for the upper bound). The bounds therefore hold however x
+and w were found, and d includes a margin for rounding.
 """
 
 from __future__ import annotations
@@ -12,117 +12,115 @@ import copy
 
 import numpy as np
 
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Floats, Ints, Schedule, Subset, decide
+from quorate.analyses.probabilistic.mdp import Floats, Ints, Mask, MdpScheduler, SparseMdp, reduce_choices
 
 PRECISION = 1e-10
-"""How far apart the two bounds should be at most; relative to the solution where that is above 1."""
-PATIENCE = 256
-"""The rounds of iteration after which the equations are solved directly, for the choices that seem best."""
-MOST_DIRECT = 20_000
-"""The most equations that are solved directly: with more, the factors may not fit into memory."""
-MOST_ROUNDS = 20_000
+"""The target width of the bounds: absolute, or relative where the solution exceeds 1."""
+DIRECT_SOLVE_INTERVAL = 256
+"""The number of iterations between direct solutions of the linear system for the current greedy policy."""
+MAX_DIRECT_EQUATIONS = 20_000
+"""The largest system that is solved directly. The factors of a larger one may not fit in memory."""
+MAX_ITERATIONS = 20_000
 EPSILON = float(np.finfo(float).eps)
 
 
-class Equations:
-    """x[s] = the least, greatest or mean value of a choice c of state s, which is gains[c] + the mean of x behind it.
+class BellmanEquations:
+    """The equations x[s] = min, max or mean over the choices c of s of (rewards[c] + expected x after c).
 
-    They are for the states `inside`, each of which has a choice, and every way to choose leads out of these in the end.
-    `gains` are those of all choices; nothing comes behind a choice that is not `followed`.
+    They cover the states `inside`. Each of these must have a choice, and every policy must eventually leave them.
+    `rewards` has an entry for every choice of the MDP. A choice that is not `followed` earns its reward and stops.
     """
 
-    def __init__(
-        self, process: DecisionProcess, inside: Subset, gains: Floats, followed: Subset, schedule: Schedule
-    ) -> None:
+    def __init__(self, mdp: SparseMdp, inside: Mask, rewards: Floats, followed: Mask, scheduler: MdpScheduler) -> None:
         from scipy.sparse import csr_array
 
-        self.schedule = schedule
-        rows = np.flatnonzero(inside[process.owner])
-        self.starts = np.flatnonzero(np.diff(process.owner[rows], prepend=-1))
-        self.gains, self.shares = gains[rows], process.shares[rows]
-        chances = process.chances[rows][:, np.flatnonzero(inside)]
+        self.scheduler = scheduler
+        rows = np.flatnonzero(inside[mdp.owner])
+        self.starts = np.flatnonzero(np.diff(mdp.owner[rows], prepend=-1))
+        self.rewards, self.shares = rewards[rows], mdp.shares[rows]
+        matrix = mdp.probabilities[rows][:, np.flatnonzero(inside)]
         if not followed.all():
-            chances = csr_array(chances.multiply(followed[rows][:, None]))
-            chances.eliminate_zeros()
-        self.chances = csr_array(chances)
-        longest = int(np.diff(process.chances.indptr).max(initial=0)) + int(np.diff(self.starts).max(initial=1))
-        self.rounding = 2 * EPSILON * (longest + 4)
+            matrix = csr_array(matrix.multiply(followed[rows][:, None]))
+            matrix.eliminate_zeros()
+        self.matrix = csr_array(matrix)
+        max_terms = int(np.diff(mdp.probabilities.indptr).max(initial=0)) + int(np.diff(self.starts).max(initial=1))
+        self.rounding = 2 * EPSILON * (max_terms + 4)
 
-    def bounds(self) -> tuple[Floats, Floats]:
-        """Two vectors between which the solution lies. Where no end is in sight, they are infinitely far apart."""
+    def solve_bounds(self) -> tuple[Floats, Floats]:
+        """Return lower and upper bounds on the solution; infinite ones if the time spent inside cannot be bounded."""
         if not len(self.starts):
             return np.zeros(0), np.zeros(0)
-        lives = self._lives()
-        if lives is None:
-            unknown = np.full(len(self.starts), np.inf)
-            return -unknown, unknown
-        found, error = self._solved(self.gains, PRECISION / float(lives.max()), self.schedule)
-        room = error + self.rounding * (float(np.abs(found).max()) + float(np.abs(self.gains).max()))
-        return found - room * lives, found + room * lives
+        steps = self._bound_steps_inside()
+        if steps is None:
+            infinite = np.full(len(self.starts), np.inf)
+            return -infinite, infinite
+        values, error = self._value_iteration(self.rewards, PRECISION / float(steps.max()), self.scheduler)
+        margin = error + self.rounding * (float(np.abs(values).max()) + float(np.abs(self.rewards).max()))
+        return values - margin * steps, values + margin * steps
 
-    def bounds_from_below(self) -> tuple[Floats, Floats]:
-        """The same where a run can be kept inside for ever, though at a price that nobody pays who wants little."""
+    def solve_from_below(self) -> tuple[Floats, Floats]:
+        """Return bounds when minimizing, where a policy could stay inside forever but only at infinite cost."""
         low = np.zeros(len(self.starts))
-        for _ in range(MOST_ROUNDS):
-            values = self.gains + self.chances @ low
-            # rounded down, each round is still below the solution
-            better = decide(values, self.starts, self.shares, self.schedule) * (1 - self.rounding)
-            step, low = float((better - low).max()), np.maximum(low, better)
-            if step <= PRECISION / PATIENCE:
+        for _ in range(MAX_ITERATIONS):
+            values = self.rewards + self.matrix @ low
+            # Rounding down keeps every iterate below the solution.
+            updated = reduce_choices(values, self.starts, self.shares, self.scheduler) * (1 - self.rounding)
+            change, low = float((updated - low).max()), np.maximum(low, updated)
+            if change <= PRECISION / DIRECT_SOLVE_INTERVAL:
                 break
-        chosen = best_choices(values, self.starts, self.schedule)
-        # to keep to the choices that seem best costs no less than the solution
-        kept = copy.copy(self)
-        kept.schedule, kept.starts, kept.shares = Schedule.UNIFORM, np.arange(len(chosen)), np.ones(len(chosen))
-        kept.chances, kept.gains = self.chances[chosen], self.gains[chosen]
-        return low, kept.bounds()[1]
+        policy = best_choices(values, self.starts, self.scheduler)
+        # The cost of any fixed policy is an upper bound on the minimum.
+        fixed = copy.copy(self)
+        fixed.scheduler, fixed.starts, fixed.shares = MdpScheduler.UNIFORM, np.arange(len(policy)), np.ones(len(policy))
+        fixed.matrix, fixed.rewards = self.matrix[policy], self.rewards[policy]
+        return low, fixed.solve_bounds()[1]
 
-    def choices(self, guess: Floats) -> Ints:
-        """The choice of each state that is best if the solution is this, by its place among those inside."""
-        if self.schedule is Schedule.UNIFORM or not len(guess):
+    def greedy_policy(self, values: Floats) -> Ints:
+        """Return the best choice of each state given `values`, as an index into the choices inside."""
+        if self.scheduler is MdpScheduler.UNIFORM or not len(values):
             return self.starts
-        return best_choices(self.gains + self.chances @ guess, self.starts, self.schedule)
+        return best_choices(self.rewards + self.matrix @ values, self.starts, self.scheduler)
 
-    def _lives(self) -> Floats | None:
-        """The vector w: about twice the steps that a run can stay inside on average; None if none is found."""
-        longest = Schedule.UNIFORM if self.schedule is Schedule.UNIFORM else Schedule.GREATEST
-        found, error = self._solved(np.ones(len(self.gains)), 0.25, longest)
-        return 2 * found if error + self.rounding * (1 + float(found.max())) <= 0.5 else None
+    def _bound_steps_inside(self) -> Floats | None:
+        """Return the vector w, about twice the maximum expected number of steps inside, or None if none is found."""
+        scheduler = MdpScheduler.UNIFORM if self.scheduler is MdpScheduler.UNIFORM else MdpScheduler.MAX
+        steps, error = self._value_iteration(np.ones(len(self.rewards)), 0.25, scheduler)
+        return 2 * steps if error + self.rounding * (1 + float(steps.max())) <= 0.5 else None
 
-    def _solved(self, gains: Floats, wanted: float, schedule: Schedule) -> tuple[Floats, float]:
-        """A guess, and by how much the equations differ from it."""
+    def _value_iteration(self, rewards: Floats, tolerance: float, scheduler: MdpScheduler) -> tuple[Floats, float]:
+        """Return an approximate solution and its residual in the maximum norm."""
         guess = np.zeros(len(self.starts))
-        for number in range(1, MOST_ROUNDS + 1):
-            values = gains + self.chances @ guess
-            better = decide(values, self.starts, self.shares, schedule)
-            error = float(np.abs(better - guess).max())
-            if error <= max(wanted, self.rounding * float(np.abs(better).max())):
+        for iteration in range(1, MAX_ITERATIONS + 1):
+            values = rewards + self.matrix @ guess
+            updated = reduce_choices(values, self.starts, self.shares, scheduler)
+            residual = float(np.abs(updated - guess).max())
+            if residual <= max(tolerance, self.rounding * float(np.abs(updated).max())):
                 break
-            is_stuck = number % PATIENCE == 0 and len(guess) <= MOST_DIRECT
-            guess = self._direct(values, gains, schedule) if is_stuck else better
-        return guess, error
+            is_slow = iteration % DIRECT_SOLVE_INTERVAL == 0 and len(guess) <= MAX_DIRECT_EQUATIONS
+            guess = self._solve_greedy_policy(values, rewards, scheduler) if is_slow else updated
+        return guess, residual
 
-    def _direct(self, values: Floats, gains: Floats, schedule: Schedule) -> Floats:
-        """The solution if each state keeps to the choice with the best of these values."""
+    def _solve_greedy_policy(self, values: Floats, rewards: Floats, scheduler: MdpScheduler) -> Floats:
+        """Solve the linear system in which each state always takes the choice with the best of these values."""
         from scipy.sparse import csr_array, eye_array
         from scipy.sparse.linalg import spsolve
 
         count = len(self.starts)
-        if schedule is Schedule.UNIFORM:
+        if scheduler is MdpScheduler.UNIFORM:
             ends = np.append(self.starts, len(values))
-            choose = csr_array((self.shares, np.arange(len(values)), ends), (count, len(values)))
+            selector = csr_array((self.shares, np.arange(len(values)), ends), (count, len(values)))
         else:
-            chosen = best_choices(values, self.starts, schedule)
-            choose = csr_array((np.ones(count), chosen, np.arange(count + 1)), (count, len(values)))
-        matrix = (eye_array(count) - choose @ self.chances).tocsc()
-        solution: Floats = np.atleast_1d(spsolve(matrix, choose @ gains))
+            policy = best_choices(values, self.starts, scheduler)
+            selector = csr_array((np.ones(count), policy, np.arange(count + 1)), (count, len(values)))
+        matrix = (eye_array(count) - selector @ self.matrix).tocsc()
+        solution: Floats = np.atleast_1d(spsolve(matrix, selector @ rewards))
         return solution
 
 
-def best_choices(values: Floats, starts: Ints, schedule: Schedule) -> Ints:
-    """The first choice of each state that has its best value."""
-    best = decide(values, starts, values, schedule)
+def best_choices(values: Floats, starts: Ints, scheduler: MdpScheduler) -> Ints:
+    """Return, for each state, the first choice that attains its optimal value."""
+    best = reduce_choices(values, starts, values, scheduler)
     counts = np.diff(starts, append=len(values))
-    places = np.where(values == np.repeat(best, counts), np.arange(len(values)), len(values))
-    chosen: Ints = np.minimum.reduceat(places, starts)
-    return chosen
+    indices = np.where(values == np.repeat(best, counts), np.arange(len(values)), len(values))
+    policy: Ints = np.minimum.reduceat(indices, starts)
+    return policy

@@ -1,4 +1,4 @@
-"""A Markov decision process: in each state somebody makes a choice, and chance decides where it leads."""
+"""Sparse Markov decision processes (MDPs), with qualitative reachability and maximal end components."""
 
 from __future__ import annotations
 
@@ -15,38 +15,37 @@ if TYPE_CHECKING:
 
 Floats: TypeAlias = NDArray[np.float64]
 Ints: TypeAlias = NDArray[np.int64]
-Subset: TypeAlias = NDArray[np.bool_]
-"""Whether each state, or each choice, belongs to a set."""
+Mask: TypeAlias = NDArray[np.bool_]
+"""A set of states or of choices, as one Boolean each."""
 
 
-class Schedule(enum.Enum):
-    """Who decides among the choices of a state."""
+class MdpScheduler(enum.Enum):
+    """The way in which nondeterminism among the choices of a state is resolved."""
 
-    LEAST = "least"  # somebody who wants the answer to be small
-    GREATEST = "greatest"  # somebody who wants it to be great
-    UNIFORM = "uniform"  # chance too: each choice is as likely as its rate says
+    MIN = "least"
+    MAX = "greatest"
+    UNIFORM = "uniform"  # pick at random, in proportion to the rates
 
 
 @dataclass(frozen=True)
-class DecisionProcess:
-    """The choices of all states, in the order of the states.
+class SparseMdp:
+    """A Markov decision process with fairness constraints, stored as choices sorted by state.
 
-    Choice c belongs to state `owner[c]`, and leads to the states in row c of `weights` (whole numbers), each as likely
-    as its part of the row's sum. `rates` are whole numbers too. A state without a choice is the end of a run.
+    Choice c belongs to state `owner[c]`. Row c of `weights` holds integer weights of its successors, proportional to
+    their probabilities. `rates` are integers too. A state without choices is terminal.
 
-    Choices of the same fairness group must not be put off for ever: where one of them is possible in every state from
-    some moment on, or again and again if the group is strong, one is made again and again. `groups` has the group of
-    each choice, 0 for none, and `strong` an entry for each group.
+    `groups` gives the fairness group of each choice (0 for none), and `strong` has a flag per group. A group must be
+    taken infinitely often if it is eventually always enabled or, for a strong group, enabled infinitely often.
     """
 
     weights: csr_array
     owner: Ints
     rates: Ints
     groups: Ints
-    strong: Subset
+    strong: Mask
 
     @classmethod
-    def of(
+    def from_csr(
         cls,
         weights: Ints,
         targets: Ints,
@@ -56,9 +55,9 @@ class DecisionProcess:
         owner: Ints,
         rates: Ints,
         groups: Ints,
-        strong: Subset,
-    ) -> DecisionProcess:
-        """The process whose choice c leads to `targets[offsets[c]:offsets[c + 1]]`, with the weights there."""
+        strong: Mask,
+    ) -> SparseMdp:
+        """Build the MDP whose choice c leads to `targets[offsets[c]:offsets[c + 1]]`, with the matching weights."""
         from scipy.sparse import csr_array
 
         table = csr_array((weights, targets, offsets), (len(owner), states))
@@ -66,68 +65,67 @@ class DecisionProcess:
         return cls(table, owner, rates, groups, strong)
 
     @property
-    def states(self) -> int:
-        """The number of states."""
+    def state_count(self) -> int:
         return int(self.weights.shape[1])
 
     @cached_property
     def totals(self) -> Ints:
-        """The sum of each row of the weights."""
-        return _by_row(np.add, self.weights.data, self.weights.indptr)
+        """The total weight of each choice."""
+        return _reduce_rows(np.add, self.weights.data, self.weights.indptr)
 
     @cached_property
-    def chances(self) -> csr_array:
-        """How likely each choice leads to each state."""
+    def probabilities(self) -> csr_array:
+        """The transition probabilities, with a row per choice and a column per state."""
         from scipy.sparse import csr_array
 
         sums = np.repeat(self.totals, np.diff(self.weights.indptr))
         return csr_array((self.weights.data / sums, self.weights.indices, self.weights.indptr), self.weights.shape)
 
     @cached_property
-    def starts(self) -> Ints:
-        """The first choice of each state that has one."""
+    def first_choices(self) -> Ints:
+        """The index of the first choice of each non-terminal state."""
         return np.flatnonzero(np.diff(self.owner, prepend=-1))
 
     @cached_property
     def shares(self) -> Floats:
-        """How likely each choice is among those of its state, if chance decides."""
-        sums = np.add.reduceat(self.rates, self.starts) if len(self.owner) else self.rates
-        counts = np.diff(self.starts, append=len(self.owner))
+        """The probability with which the uniform scheduler picks each choice in its state."""
+        sums = np.add.reduceat(self.rates, self.first_choices) if len(self.owner) else self.rates
+        counts = np.diff(self.first_choices, append=len(self.owner))
         shares: Floats = self.rates / np.repeat(sums, counts)
         return shares
 
-    def leading(self, goal: Subset, ends: Subset, followed: Subset, schedule: Schedule) -> Subset:
-        """The states from which `followed` choices may lead to the goal, or to a choice that `ends` well."""
-        found, every = goal, schedule is Schedule.LEAST
+    def may_reach(self, goal: Mask, winning: Mask, followed: Mask, scheduler: MdpScheduler) -> Mask:
+        """Return the states that may reach `goal`, or take a `winning` choice, by way of `followed` choices."""
+        reached, needs_all = goal, scheduler is MdpScheduler.MIN
         while True:
-            hits = ends | (followed & ((self.chances @ found.astype(float)) > 0))
-            more = found.copy()
+            hits = winning | (followed & ((self.probabilities @ reached.astype(float)) > 0))
+            grown = reached.copy()
             if len(self.owner):
-                met = (np.logical_and if every else np.logical_or).reduceat(hits, self.starts)
-                more[self.owner[self.starts]] |= met
-            if np.array_equal(more, found):
-                return found
-            found = more
+                state_hits = (np.logical_and if needs_all else np.logical_or).reduceat(hits, self.first_choices)
+                grown[self.owner[self.first_choices]] |= state_hits
+            if np.array_equal(grown, reached):
+                return reached
+            reached = grown
 
-    def surely(self, goal: Subset, schedule: Schedule) -> tuple[Subset, Subset]:
-        """The states from which the goal is met for sure, and the choices that lead to no others."""
-        none, before = np.zeros(len(self.owner), bool), ~goal[self.owner]
-        if schedule is Schedule.LEAST:
-            # somebody who wants to get there: leave out what may lose the way, until nothing does
-            sure, safe = np.ones(self.states, bool), before
+    def almost_surely_reach(self, goal: Mask, scheduler: MdpScheduler) -> tuple[Mask, Mask]:
+        """Return the states that reach `goal` with probability 1, and the choices that stay within those states.
+        `scheduler` optimizes the cost of getting there: MIN seeks the goal and MAX avoids it."""
+        empty, outside_goal = np.zeros(len(self.owner), bool), ~goal[self.owner]
+        if scheduler is MdpScheduler.MIN:
+            # Greatest fixed point: repeatedly drop the choices that may leave the candidate set.
+            sure, safe = np.ones(self.state_count, bool), outside_goal
             while True:
-                safe = before & _by_row(np.logical_and, sure[self.weights.indices], self.weights.indptr)
-                found = self.leading(goal, none, safe, Schedule.GREATEST)
-                if np.array_equal(found, sure):
+                safe = outside_goal & _reduce_rows(np.logical_and, sure[self.weights.indices], self.weights.indptr)
+                reached = self.may_reach(goal, empty, safe, MdpScheduler.MAX)
+                if np.array_equal(reached, sure):
                     return sure, safe
-                sure = found
-        avoided = Schedule.LEAST if schedule is Schedule.GREATEST else Schedule.GREATEST
-        lost = ~self.leading(goal, none, before, avoided)
-        sure = ~self.leading(lost, none, before, Schedule.GREATEST)
-        return sure, before & sure[self.owner]
+                sure = reached
+        opposite = MdpScheduler.MIN if scheduler is MdpScheduler.MAX else MdpScheduler.MAX
+        lost = ~self.may_reach(goal, empty, outside_goal, opposite)
+        sure = ~self.may_reach(lost, empty, outside_goal, MdpScheduler.MAX)
+        return sure, outside_goal & sure[self.owner]
 
-    def only(self, choices: Subset) -> DecisionProcess:
-        """The process without the other choices."""
+    def restrict_to(self, choices: Mask) -> SparseMdp:
         return replace(
             self,
             weights=self.weights[choices],
@@ -136,61 +134,57 @@ class DecisionProcess:
             groups=self.groups[choices],
         )
 
-    def traps(self, inside: Subset, allowed: Subset) -> tuple[Ints, Subset]:
-        """The parts of `inside` in which a run can be kept for ever by `allowed` choices (maximal end components).
-
-        Returns a number for each state, the same for those of one part, and the choices that never leave their part.
-        """
+    def maximal_end_components(self, inside: Mask, allowed: Mask) -> tuple[Ints, Mask]:
+        """Compute the maximal end components within `inside` that use only `allowed` choices. Return a component id for
+        each state, and the choices that never leave their component."""
         from scipy.sparse import csr_array
         from scipy.sparse.csgraph import connected_components
 
         sources = np.repeat(self.owner, np.diff(self.weights.indptr))
         targets = self.weights.indices
-        kept = allowed & inside[self.owner] & _by_row(np.logical_and, inside[targets], self.weights.indptr)
+        internal = allowed & inside[self.owner] & _reduce_rows(np.logical_and, inside[targets], self.weights.indptr)
         while True:
-            edges = np.repeat(kept, np.diff(self.weights.indptr))
+            edges = np.repeat(internal, np.diff(self.weights.indptr))
             ones = np.ones(int(edges.sum()), np.int8)
-            graph = csr_array((ones, (sources[edges], targets[edges])), (self.states, self.states))
-            _, parts = connected_components(graph, connection="strong")
-            stays = kept & _by_row(np.logical_and, parts[sources] == parts[targets], self.weights.indptr)
-            if np.array_equal(stays, kept):
-                return parts.astype(np.int64), kept
-            kept = stays
+            graph = csr_array((ones, (sources[edges], targets[edges])), (self.state_count, self.state_count))
+            _, sccs = connected_components(graph, connection="strong")
+            stays = internal & _reduce_rows(np.logical_and, sccs[sources] == sccs[targets], self.weights.indptr)
+            if np.array_equal(stays, internal):
+                return sccs.astype(np.int64), internal
+            internal = stays
 
-    def moving(self) -> Subset:
-        """The choices that may lead to another state."""
+    def non_stuttering_choices(self) -> Mask:
         stays = self.weights.indices == np.repeat(self.owner, np.diff(self.weights.indptr))
-        return ~_by_row(np.logical_and, stays, self.weights.indptr)
+        return ~_reduce_rows(np.logical_and, stays, self.weights.indptr)
 
-    def merged(self, parts: Ints, order: Ints) -> DecisionProcess:
-        """The process whose states are the `parts` of this one's, with those of its choices that are in `order`, which
-        sorts them by their parts."""
+    def quotient(self, state_map: Ints, order: Ints) -> SparseMdp:
+        """Merge states by `state_map`, keeping the choices in `order`, which must be sorted by their new state."""
         from scipy.sparse import csr_array
 
         rows = self.weights[order]
-        weights = csr_array((rows.data, parts[rows.indices], rows.indptr), rows.shape)
+        weights = csr_array((rows.data, state_map[rows.indices], rows.indptr), rows.shape)
         weights.sum_duplicates()
         return replace(
             self,
             weights=weights,
-            owner=parts[self.owner[order]],
+            owner=state_map[self.owner[order]],
             rates=self.rates[order],
             groups=self.groups[order],
         )
 
 
-def decide(values: Floats, starts: Ints, shares: Floats, schedule: Schedule) -> Floats:
-    """The value of each state that has choices, given those of its choices; `starts` has the first choice of each."""
-    match schedule:
-        case Schedule.LEAST:
+def reduce_choices(values: Floats, starts: Ints, shares: Floats, scheduler: MdpScheduler) -> Floats:
+    """Reduce choice values to one value per non-terminal state. `starts` has the first choice of each state."""
+    match scheduler:
+        case MdpScheduler.MIN:
             return np.minimum.reduceat(values, starts)
-        case Schedule.GREATEST:
+        case MdpScheduler.MAX:
             return np.maximum.reduceat(values, starts)
-        case Schedule.UNIFORM:
+        case MdpScheduler.UNIFORM:
             return np.add.reduceat(values * shares, starts)
 
 
-def _by_row(combine: Any, data: NDArray[Any], offsets: NDArray[Any]) -> NDArray[Any]:
-    """The entries of each row combined; no row is empty."""
-    result: NDArray[Any] = combine.reduceat(data, offsets[:-1]) if len(offsets) > 1 else data[:0]
+def _reduce_rows(ufunc: Any, data: NDArray[Any], offsets: NDArray[Any]) -> NDArray[Any]:
+    """Reduce each row of a CSR matrix with a NumPy ufunc. No row may be empty."""
+    result: NDArray[Any] = ufunc.reduceat(data, offsets[:-1]) if len(offsets) > 1 else data[:0]
     return result

@@ -1,43 +1,43 @@
-"""The likeliest way to a goal: a shortest path, where a step is as long as it is unlikely."""
+"""The most probable path to a goal: Dijkstra's algorithm with negative log probabilities as edge lengths."""
 
 from __future__ import annotations
 
 import numpy as np
 
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Schedule, Subset
+from quorate.analyses.probabilistic.mdp import Mask, MdpScheduler, SparseMdp
 
-STEP = 1e-9
-"""What a step adds to the length of a path beside its chance: of ways that are equally likely the shortest is taken."""
+STEP_PENALTY = 1e-9
+"""A small length added to each edge, so that the shortest of equally probable paths wins."""
 
 
-def likeliest(process: DecisionProcess, start: int, goal: Subset, schedule: Schedule) -> tuple[list[int], float] | None:
-    """The states of the likeliest way from one state to the goal, and its chance; None if there is no way.
-
-    Who acts next wants to get there, or is drawn too.
-    """
+def most_probable_path(
+    mdp: SparseMdp, start: int, goal: Mask, scheduler: MdpScheduler
+) -> tuple[list[int], float] | None:
+    """Return the most probable path from `start` to the goal and its probability, or None if there is no path. Choices
+    are resolved in favor of the goal, unless the scheduler is uniform."""
     from scipy.sparse import csr_array
     from scipy.sparse.csgraph import dijkstra
 
-    chances = process.chances.data
-    sources = np.repeat(process.owner, np.diff(process.weights.indptr))
-    if schedule is Schedule.UNIFORM:
-        chances = chances * np.repeat(process.shares, np.diff(process.weights.indptr))
-    # of several choices that lead from one state to another the best counts; together they do if chance chooses
-    order = np.lexsort((process.weights.indices, sources))
-    pairs = sources[order] * process.states + process.weights.indices[order]
+    probabilities = mdp.probabilities.data
+    sources = np.repeat(mdp.owner, np.diff(mdp.weights.indptr))
+    if scheduler is MdpScheduler.UNIFORM:
+        probabilities = probabilities * np.repeat(mdp.shares, np.diff(mdp.weights.indptr))
+    # Combine parallel edges: add their probabilities for the uniform scheduler, and otherwise take the maximum.
+    order = np.lexsort((mdp.weights.indices, sources))
+    pairs = sources[order] * mdp.state_count + mdp.weights.indices[order]
     first = np.flatnonzero(np.diff(pairs, prepend=-1))
     if not len(first):
         return None
-    joined = np.add if schedule is Schedule.UNIFORM else np.maximum
-    best = np.minimum(joined.reduceat(chances[order], first), 1.0)
-    places = np.divmod(pairs[first], process.states)
-    graph = csr_array((STEP - np.log(best), places), (process.states, process.states))
-    lengths, before = dijkstra(graph, indices=start, return_predecessors=True)
-    ends = np.flatnonzero(goal)
-    if not len(ends) or not np.isfinite(lengths[ends]).any():
+    combine = np.add if scheduler is MdpScheduler.UNIFORM else np.maximum
+    best = np.minimum(combine.reduceat(probabilities[order], first), 1.0)
+    endpoints = np.divmod(pairs[first], mdp.state_count)
+    graph = csr_array((STEP_PENALTY - np.log(best), endpoints), (mdp.state_count, mdp.state_count))
+    lengths, predecessors = dijkstra(graph, indices=start, return_predecessors=True)
+    goals = np.flatnonzero(goal)
+    if not len(goals) or not np.isfinite(lengths[goals]).any():
         return None
-    path = [int(ends[np.argmin(lengths[ends])])]
+    path = [int(goals[np.argmin(lengths[goals])])]
     length = float(lengths[path[0]])
     while path[-1] != start:
-        path.append(int(before[path[-1]]))
-    return path[::-1], float(np.exp(STEP * (len(path) - 1) - length))
+        path.append(int(predecessors[path[-1]]))
+    return path[::-1], float(np.exp(STEP_PENALTY * (len(path) - 1) - length))

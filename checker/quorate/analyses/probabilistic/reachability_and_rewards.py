@@ -1,7 +1,7 @@
-"""How likely a goal is reached, within how many steps, and how many that takes: for every state, between two bounds.
+"""Unbounded reachability, reward-bounded reachability and expected rewards, as bounds for every state of an MDP.
 
-The `unknown` states are those of which nothing is known, because a limit of the search lies there. They make the lower
-bound as low, and the upper one as high, as anything behind them could.
+The `unknown` states were not expanded because the search hit a limit. The bounds cover every possible behavior beyond
+those states.
 """
 
 from __future__ import annotations
@@ -12,93 +12,92 @@ from fractions import Fraction
 
 import numpy as np
 
-from quorate.analyses.probabilistic.exact_solver import solution
-from quorate.analyses.probabilistic.float_solver import Equations
-from quorate.analyses.probabilistic.mdp import DecisionProcess, Floats, Ints, Schedule, Subset
+from quorate.analyses.probabilistic.exact_solver import solve_exactly
+from quorate.analyses.probabilistic.float_solver import BellmanEquations
+from quorate.analyses.probabilistic.mdp import Floats, Ints, Mask, MdpScheduler, SparseMdp
 
-MOST_EXACT = 5_000
-"""The most equations that are solved in fractions too."""
+MAX_EXACT_EQUATIONS = 5_000
+"""The largest system that is also solved in rational arithmetic."""
 
 
 @dataclass(frozen=True)
-class Bounds:
-    """For each state, the least and the greatest that the value can be; and the value itself for those in `exact`."""
+class ValueBounds:
+    """Lower and upper bounds on the value of each state, and the exact value for the states in `exact`."""
 
     low: Floats
     high: Floats
     exact: Mapping[int, Fraction] = field(default_factory=dict)
 
 
-def ever(process: DecisionProcess, goal: Subset, unknown: Subset, schedule: Schedule) -> Bounds:
-    """How likely it is that a run ever reaches the goal."""
-    every, none = np.ones(len(process.owner), bool), np.zeros(len(process.owner))
-    found = _reached(process, goal, none, every, schedule)
+def reach_probability(mdp: SparseMdp, goal: Mask, unknown: Mask, scheduler: MdpScheduler) -> ValueBounds:
+    all_choices, zeros = np.ones(len(mdp.owner), bool), np.zeros(len(mdp.owner))
+    bounds = _solve_reach(mdp, goal, zeros, all_choices, scheduler)
     if not unknown.any():
-        return found
-    return Bounds(found.low, _reached(process, goal | unknown, none, every, schedule).high)
+        return bounds
+    return ValueBounds(bounds.low, _solve_reach(mdp, goal | unknown, zeros, all_choices, scheduler).high)
 
 
-def within(
-    process: DecisionProcess, goal: Subset, unknown: Subset, counted: Subset, schedule: Schedule
-) -> Iterator[Bounds]:
-    """How likely it is that a run reaches the goal before more than 0, 1, 2, ... of the `counted` choices are made."""
-    low = high = np.zeros(process.states)
+def bounded_reach(
+    mdp: SparseMdp, goal: Mask, unknown: Mask, counted: Mask, scheduler: MdpScheduler
+) -> Iterator[ValueBounds]:
+    """Yield the probability of reaching the goal with at most 0, 1, 2, ... `counted` choices."""
+    low = high = np.zeros(mdp.state_count)
     while True:
-        # behind a choice that counts, one less is left
-        low = _reached(process, goal, counted * (process.chances @ low), ~counted, schedule).low
-        high = _reached(process, goal | unknown, counted * (process.chances @ high), ~counted, schedule).high
-        yield Bounds(low, high)
+        # A counted choice continues with the values for a budget that is smaller by one.
+        low = _solve_reach(mdp, goal, counted * (mdp.probabilities @ low), ~counted, scheduler).low
+        high = _solve_reach(mdp, goal | unknown, counted * (mdp.probabilities @ high), ~counted, scheduler).high
+        yield ValueBounds(low, high)
 
 
-def expected(process: DecisionProcess, goal: Subset, unknown: Subset, counted: Subset, schedule: Schedule) -> Bounds:
-    """How many of the `counted` choices are made on average until the goal is reached; infinite if it may never be."""
-    found = _counted(process, goal, counted, schedule)
-    return Bounds(_counted(process, goal | unknown, counted, schedule).low, found.high) if unknown.any() else found
+def expected_reward(mdp: SparseMdp, goal: Mask, unknown: Mask, counted: Mask, scheduler: MdpScheduler) -> ValueBounds:
+    """Return the expected number of `counted` choices until the goal; infinite if it may never be reached."""
+    value = _solve_reward(mdp, goal, counted, scheduler)
+    return (
+        ValueBounds(_solve_reward(mdp, goal | unknown, counted, scheduler).low, value.high) if unknown.any() else value
+    )
 
 
-def _counted(process: DecisionProcess, goal: Subset, counted: Subset, schedule: Schedule) -> Bounds:
-    sure, safe = process.surely(goal, schedule)
-    process, counted = process.only(safe), counted[safe]
-    every = np.ones(len(counted), bool)
-    found = _solved(process, sure & ~goal, counted.astype(float), every, schedule, counted * process.totals)
-    lost = np.where(sure, 0.0, np.inf)
-    return Bounds(np.maximum(found.low, 0.0) + lost, found.high + lost, found.exact)
+def _solve_reward(mdp: SparseMdp, goal: Mask, counted: Mask, scheduler: MdpScheduler) -> ValueBounds:
+    sure, safe = mdp.almost_surely_reach(goal, scheduler)
+    mdp, counted = mdp.restrict_to(safe), counted[safe]
+    all_choices = np.ones(len(counted), bool)
+    bounds = _solve_equations(mdp, sure & ~goal, counted.astype(float), all_choices, scheduler, counted * mdp.totals)
+    penalty = np.where(sure, 0.0, np.inf)
+    return ValueBounds(np.maximum(bounds.low, 0.0) + penalty, bounds.high + penalty, bounds.exact)
 
 
-def _reached(process: DecisionProcess, goal: Subset, gains: Floats, followed: Subset, schedule: Schedule) -> Bounds:
-    """How likely a run reaches the goal by choices that are `followed`; the others end it, and have their gains."""
-    inside = process.leading(goal, gains > 0, followed, schedule) & ~goal
-    gains = gains + followed * (process.chances @ goal.astype(float))
-    parts = process.weights @ goal.astype(np.int64) if followed.all() else None
-    found = _solved(process, inside, gains, followed, schedule, parts)
-    return Bounds(np.clip(found.low, 0, 1) + goal, np.clip(found.high, 0, 1) + goal, found.exact)
+def _solve_reach(mdp: SparseMdp, goal: Mask, rewards: Floats, followed: Mask, scheduler: MdpScheduler) -> ValueBounds:
+    """Return the probability of reaching the goal via `followed` choices. Other choices stop with their reward."""
+    inside = mdp.may_reach(goal, rewards > 0, followed, scheduler) & ~goal
+    rewards = rewards + followed * (mdp.probabilities @ goal.astype(float))
+    numerators = mdp.weights @ goal.astype(np.int64) if followed.all() else None
+    bounds = _solve_equations(mdp, inside, rewards, followed, scheduler, numerators)
+    return ValueBounds(np.clip(bounds.low, 0, 1) + goal, np.clip(bounds.high, 0, 1) + goal, bounds.exact)
 
 
-def _solved(
-    process: DecisionProcess, inside: Subset, gains: Floats, followed: Subset, schedule: Schedule, parts: Ints | None
-) -> Bounds:
-    """The solution of the equations for the states inside; 0 for the others.
-
-    `parts` are the gains in parts of each choice's total, if they can be had so: then it may be exact.
-    """
-    merged = np.arange(process.states)
-    if schedule is not Schedule.UNIFORM:
-        # where a run can be kept for ever at no gain, all states are worth the same: the best way out
-        numbers, kept = process.traps(inside, followed & (gains == 0))
-        if kept.any():
-            merged, order = numbers, np.flatnonzero(~kept)
-            order = order[np.argsort(merged[process.owner[order]], kind="stable")]
-            process, gains, followed = process.merged(merged, order), gains[order], followed[order]
-            parts = None if parts is None else parts[order]
-            inside = np.bincount(merged, inside, process.states) > 0
-    equations = Equations(process, inside, gains, followed, schedule)
-    loops = schedule is Schedule.LEAST and process.traps(inside, followed)[1].any()
-    bounds = equations.bounds_from_below() if loops else equations.bounds()
-    low, high = np.zeros(process.states), np.zeros(process.states)
+def _solve_equations(
+    mdp: SparseMdp, inside: Mask, rewards: Floats, followed: Mask, scheduler: MdpScheduler, scaled: Ints | None
+) -> ValueBounds:
+    """Solve the Bellman equations for the states `inside`; all other states get 0. `scaled`, if given, has the rewards
+    times each choice's total weight, which enables an exact solution."""
+    state_map = np.arange(mdp.state_count)
+    if scheduler is not MdpScheduler.UNIFORM:
+        # Collapse zero-reward end components: all their states have the value of the best exit.
+        components, internal = mdp.maximal_end_components(inside, followed & (rewards == 0))
+        if internal.any():
+            state_map, order = components, np.flatnonzero(~internal)
+            order = order[np.argsort(state_map[mdp.owner[order]], kind="stable")]
+            mdp, rewards, followed = mdp.quotient(state_map, order), rewards[order], followed[order]
+            scaled = None if scaled is None else scaled[order]
+            inside = np.bincount(state_map, inside, mdp.state_count) > 0
+    equations = BellmanEquations(mdp, inside, rewards, followed, scheduler)
+    has_cycles = scheduler is MdpScheduler.MIN and mdp.maximal_end_components(inside, followed)[1].any()
+    bounds = equations.solve_from_below() if has_cycles else equations.solve_bounds()
+    low, high = np.zeros(mdp.state_count), np.zeros(mdp.state_count)
     low[inside], high[inside] = bounds
     exact: dict[int, Fraction] = {}
-    if parts is not None and 0 < inside.sum() <= MOST_EXACT:
-        found = solution(process, inside, parts, schedule, equations.choices(bounds[0]))
-        known = dict(zip(np.flatnonzero(inside).tolist(), found or (), strict=False))
-        exact = {state: known[part] for state, part in enumerate(merged.tolist()) if part in known}
-    return Bounds(low[merged], high[merged], exact)
+    if scaled is not None and 0 < inside.sum() <= MAX_EXACT_EQUATIONS:
+        values = solve_exactly(mdp, inside, scaled, scheduler, equations.greedy_policy(bounds[0]))
+        by_state = dict(zip(np.flatnonzero(inside).tolist(), values or (), strict=False))
+        exact = {state: by_state[merged] for state, merged in enumerate(state_map.tolist()) if merged in by_state}
+    return ValueBounds(low[state_map], high[state_map], exact)

@@ -1,4 +1,4 @@
-"""What `how_likely` answers: numbers with their bounds. Plain data, for reports."""
+"""The results of `how_likely`, as plain data for reports."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from fractions import Fraction
 
-from quorate.data.renderer_hook import Shown
+from quorate.data.renderer_hook import Renderable
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Inconclusive
 
 
 @dataclass(frozen=True)
 class Estimate:
-    """A number that lies between `low` and `high`. `exact` is the number itself, where it is known."""
+    """A number guaranteed to be between `low` and `high`. `exact` is its exact value, if known."""
 
     low: float
     high: float
@@ -22,13 +22,12 @@ class Estimate:
 
 @dataclass(frozen=True)
 class Answer:
-    """The answer to one question of a model.
+    """The result for one `@chance` or `@expected` property.
 
-    `kind` is "chance" or "expected"; `counted` names what counts, and is empty for steps of all kinds; `within` is how
-    many of them there may be, or None. The number is between `least` and `greatest`, whoever acts next.
-    `curve` has the same two numbers for how likely it has come true when 0, 1, 2, ... of what counts have happened.
-    `never` says that the condition is true in none of the states found. `run` is the likeliest way to one in which it
-    is, with its chance, if that was asked for.
+    `kind` is "chance" or "expected". `counted` names the steps that are counted (empty for all steps), and `within` is
+    the limit on their number, or None. `least` and `greatest` are the minimum and maximum over all schedulers.
+    `curve[n]` is the minimum and maximum probability of reaching the goal within n counted steps. `never` is True if no
+    explored state satisfies the goal. `run` is the most probable trace to the goal and its probability, if requested.
     """
 
     name: str
@@ -43,17 +42,17 @@ class Answer:
     run: tuple[Trace, float] | None = None
 
     def by(self, chance: float) -> int | None:
-        """How many have to happen until it has come true with at least this chance, whoever acts next; None if more
-        than the curve has."""
+        """Return the fewest counted steps that reach the goal with probability at least `chance` under every scheduler,
+        or None if `curve` ends before that."""
         return next((number for number, (least, _) in enumerate(self.curve) if least.low >= chance), None)
 
 
 @dataclass(frozen=True, repr=False)
-class ChanceResult(Shown):
-    """The answers to the questions of a model, in the order of its text. `result["all_know"]` is the one to `all_know`.
+class ChanceResult(Renderable):
+    """The answers to a model's probabilistic properties, in source order. Index by name: `result["all_know"]`.
 
-    `schedule` is "free" (somebody decides who acts next) or "uniform" (that is chance too). `cuts` are the bounds that
-    limited the search and `stopped` is why it ended before its end: both make the answers less precise.
+    `schedule` is "free" (the next action is nondeterministic) or "uniform" (it is random). `cuts` are the bounds that
+    pruned the search, and `stopped` is the reason it ended early. Both make the answers less precise.
     """
 
     model: str
@@ -67,7 +66,7 @@ class ChanceResult(Shown):
     seconds: float
 
     def __getitem__(self, name: str) -> Answer:
-        """The answer to the question with a name. Raises KeyError."""
+        """Return the answer for the named property. Raises KeyError if there is none."""
         for answer in self.answers:
             if answer.name == name:
                 return answer

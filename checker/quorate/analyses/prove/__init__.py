@@ -1,1 +1,2 @@
-"""Do the properties hold after any number of steps?"""
+"""Proofs of invariants by k-induction, invariant inference and bounded model checking, all with z3. Start with `prove`,
+which drives the Houdini loop in `induction` and the solver queries in `queries`."""

@@ -1,4 +1,4 @@
-"""The assumptions of a proof: the bounds that it rests on, and the step failures that it does not exclude."""
+"""The assumptions of a proof: the bounds that it depends on and the step failures that it does not rule out."""
 
 from __future__ import annotations
 
@@ -9,56 +9,56 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.prove.proof_cache import PROVED
+from quorate.analyses.prove.proof_cache import PROVED_STATUSES
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 from quorate.data.results import PossibleFailure, ProofBound, PropertyResult
 from quorate.data.verdict import Proof
 from quorate.language.declarations import Node
 from quorate.language.model import Model
-from quorate.language.params import Computed, Param
+from quorate.language.params import BinaryExpression, Param
 from quorate.smt.statements import SymbolicStep
 
 
 @dataclass(frozen=True)
-class Assumptions:
-    """The assumptions that the proofs of one induction share."""
+class ProofAssumptions:
+    """The bounds and possible step failures shared by all proofs from one induction."""
 
     bounds: tuple[ProofBound, ...] = ()
     failures: tuple[PossibleFailure, ...] = ()
 
-    def qualify(self, proof: Proof) -> Proof:
+    def annotate(self, proof: Proof) -> Proof:
         """Return the proof with these assumptions recorded, if it succeeded."""
-        if proof.status not in PROVED:
+        if proof.status not in PROVED_STATUSES:
             return proof
         bounds = dict.fromkeys(bound.condition for bound in self.bounds if not bound.lifted_by)
         kinds = dict.fromkeys(failure.kind for failure in self.failures)
         return dataclasses.replace(proof, bounds=tuple(bounds), possible_failures=tuple(kinds))
 
-    def qualify_all(self, results: Iterable[PropertyResult]) -> tuple[PropertyResult, ...]:
+    def annotate_all(self, results: Iterable[PropertyResult]) -> tuple[PropertyResult, ...]:
         """Return the results with these assumptions recorded in their proofs."""
-        return tuple(dataclasses.replace(one, proof=one.proof and self.qualify(one.proof)) for one in results)
+        return tuple(dataclasses.replace(r, proof=r.proof and self.annotate(r.proof)) for r in results)
 
-    def __or__(self, other: Assumptions) -> Assumptions:
-        """Return the assumptions of both. A bound stays lifted only if neither is restricted by it."""
+    def __or__(self, other: ProofAssumptions) -> ProofAssumptions:
+        """Return the union of the assumptions. A bound stays lifted only if it restricts neither proof."""
         bounds = dict.fromkeys((*self.bounds, *other.bounds))
         restricting = {(bound.condition, bound.span) for bound in bounds if not bound.lifted_by}
-        return Assumptions(
-            tuple(one for one in bounds if not one.lifted_by or (one.condition, one.span) not in restricting),
+        return ProofAssumptions(
+            tuple(bound for bound in bounds if not bound.lifted_by or (bound.condition, bound.span) not in restricting),
             tuple(dict.fromkeys((*self.failures, *other.failures))),
         )
 
 
-def unchecked_assumptions(model: Model, system: ir.System, steps: Iterable[SymbolicStep]) -> Assumptions:
-    """Return the assumptions of a fixed-size proof that did not try to exclude step failures."""
+def unchecked_assumptions(model: Model, system: ir.System, steps: Iterable[SymbolicStep]) -> ProofAssumptions:
+    """Return the assumptions of a fixed-size proof that did not try to rule out step failures."""
     sites = ((step.action.name, system.sites[site]) for step in steps for site, _ in step.faults)
     failures = tuple(PossibleFailure(action, site.kind, site.span) for action, site in sites)
-    return Assumptions(bounds_of(model, system), failures)
+    return ProofAssumptions(proof_bounds(model, system), failures)
 
 
 def constraint_clauses(system: ir.System) -> list[ir.PropertyIR]:
-    """Return the top-level conjuncts of all constraints, each under the name of its constraint."""
+    """Return the top-level conjuncts of all constraints, each named after its constraint."""
     return [
         dataclasses.replace(constraint, condition=clause)
         for constraint in system.constraints
@@ -70,34 +70,34 @@ def _conjuncts(condition: ir.Expr) -> Sequence[ir.Expr]:
     return condition.arguments if isinstance(condition, ir.Lazy) and condition.operator == "and" else [condition]
 
 
-def bounds_of(
+def proof_bounds(
     model: Model,
     system: ir.System,
     free: Collection[str] = (),
     goals: Sequence[ir.PropertyIR] = (),
     clauses: Sequence[ir.PropertyIR] | None = None,
 ) -> tuple[ProofBound, ...]:
-    """Return every `within` of a system, and the constraints that `clauses` belong to (all by default).
+    """Return the bounds of a proof: every `within`, and the constraints that `clauses` belong to (all by default).
 
     A bound is lifted if it only sets upper limits, each by a `free` parameter that occurs nowhere else in the steps or
-    the `goals`: then any finite run stays within the bound once these parameters are large enough.
+    the `goals`: any finite execution then stays within the bound once these parameters are large enough.
     """
     systems = [system, *([compile_inits(model)] if any(action.kind == "init" for action in model.actions) else [])]
-    guards = [(node, one) for one in systems for node in nodes(one.actions) if _is_within(node)]
-    conditions = [*(guard.condition for guard, _ in guards), *(one.condition for one in constraint_clauses(system))]
-    as_limit = Counter(name for condition in conditions for name in _limits(condition) or ())
-    uses = Counter(_other_uses(model, (*(one.actions for one in systems), system.constraints, *goals)))
-    liftable = {name for name in free if uses[name] == as_limit[name]}
+    guards = [(node, owner) for owner in systems for node in walk_ir(owner.actions) if _is_within(node)]
+    conditions = [*(guard.condition for guard, _ in guards), *(c.condition for c in constraint_clauses(system))]
+    limit_uses = Counter(name for condition in conditions for name in _limit_parameters(condition) or ())
+    uses = Counter(_parameter_uses(model, (*(owner.actions for owner in systems), system.constraints, *goals)))
+    liftable = {name for name in free if uses[name] == limit_uses[name]}
 
-    places: dict[ProofBound, list[ir.Expr]] = {}
+    by_bound: dict[ProofBound, list[ir.Expr]] = {}
     for guard, owner in guards:
         span = owner.sites[guard.site].span
-        places.setdefault(ProofBound("within", span.text() or "within(...)", span), []).append(guard.condition)
+        by_bound.setdefault(ProofBound("within", span.text() or "within(...)", span), []).append(guard.condition)
     for clause in constraint_clauses(system) if clauses is None else clauses:
-        places.setdefault(ProofBound("constraint", clause.name), []).append(clause.condition)
+        by_bound.setdefault(ProofBound("constraint", clause.name), []).append(clause.condition)
     bounds = []
-    for bound, parts in places.items():
-        names = _all_limits(parts)
+    for bound, parts in by_bound.items():
+        names = _all_limit_parameters(parts)
         is_lifted = names is not None and liftable.issuperset(names)
         bounds.append(dataclasses.replace(bound, lifted_by=tuple(dict.fromkeys(names or ())) if is_lifted else ()))
     return tuple(bounds)
@@ -107,49 +107,49 @@ def _is_within(node: Any) -> bool:
     return isinstance(node, ir.Guard) and node.kind == "within"
 
 
-def _other_uses(model: Model, parts: tuple[Any, ...]) -> Iterator[str]:
-    """Yield a parameter's name for each use in the IR, as a number of nodes or as an initial value."""
-    for node in nodes(parts):
+def _parameter_uses(model: Model, parts: tuple[Any, ...]) -> Iterator[str]:
+    """Yield a parameter's name once for each use in the IR, as a node count or as an initial value."""
+    for node in walk_ir(parts):
         if isinstance(node, ir.Const):
-            yield from _parameters(node.source)
+            yield from _parameter_names(node.source)
     for declared in model._declared.values():
-        yield from _parameters(declared.n if isinstance(declared, Node) else declared.init)
+        yield from _parameter_names(declared.n if isinstance(declared, Node) else declared.init)
 
 
-def _parameters(constant: Any) -> list[str]:
-    if isinstance(constant, Computed):
-        return [*_parameters(constant.left), *_parameters(constant.right)]
+def _parameter_names(constant: Any) -> list[str]:
+    if isinstance(constant, BinaryExpression):
+        return [*_parameter_names(constant.left), *_parameter_names(constant.right)]
     return [str(constant)] if isinstance(constant, Param) else []
 
 
-def _limits(condition: ir.Expr) -> list[str] | None:
-    """Return the parameters of a condition that consists of `x < parameter` and the like; None for any other."""
+def _limit_parameters(condition: ir.Expr) -> list[str] | None:
+    """Return the parameters of a conjunction of upper limits such as `x < parameter`, or None for other conditions."""
     match condition:
         case ir.Lazy(_, "and", arguments):
-            return _all_limits(arguments)
+            return _all_limit_parameters(arguments)
         case ir.Fold(kind="all", element=element):
-            return _limits(element)
+            return _limit_parameters(element)
         case ir.Operate(_, "lt" | "le", (_, limit)) | ir.Operate(_, "gt" | "ge", (limit, _)):
-            return _growing(limit)
+            return _offset_parameter(limit)
         case _:
             return None
 
 
-def _all_limits(conditions: Iterable[ir.Expr]) -> list[str] | None:
-    limits = list(map(_limits, conditions))
+def _all_limit_parameters(conditions: Iterable[ir.Expr]) -> list[str] | None:
+    limits = list(map(_limit_parameters, conditions))
     return None if None in limits else [name for names in limits for name in names or ()]
 
 
-def _growing(limit: Any) -> list[str] | None:
-    """Return the parameter of a limit that is a parameter plus or minus a number; None for any other."""
+def _offset_parameter(limit: Any) -> list[str] | None:
+    """Return `[name]` if `limit` is a parameter plus or minus a constant, and None otherwise."""
     match limit:
         case Param():
             return [str(limit)]
         case ir.Const(source=inner) | ir.Convert(value=inner):
-            return _growing(inner)
+            return _offset_parameter(inner)
         case ir.Operate(_, "add" | "sub", (inner, ir.Const(source=None))):
-            return _growing(inner)
-        case Computed(function=operator.add | operator.sub, left=inner, right=int()):
-            return _growing(inner)
+            return _offset_parameter(inner)
+        case BinaryExpression(function=operator.add | operator.sub, left=inner, right=int()):
+            return _offset_parameter(inner)
         case _:
             return None

@@ -1,4 +1,4 @@
-"""What z3 says of the invariants, while a long search runs or after it: one process more."""
+"""Inductive proofs of the invariants in a separate process, during or after an explicit-state search."""
 
 from __future__ import annotations
 
@@ -7,86 +7,87 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from quorate.analyses.prove.proof_cache import PROVED, entry_of, read, write
-from quorate.compiler.build import Build
+from quorate.analyses.prove.proof_cache import PROVED_STATUSES, proof_cache_path, read_proofs, write_proofs
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
-from quorate.data.reasons.unproved import NoFormula, NotDoneBeside, ReachableFailure
+from quorate.data.reasons.unproved import BackgroundProofTimedOut, NotEncodable, ReachableFailure
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
-from quorate.host.processes import Child, is_readable, lower_priority, start
-from quorate.language.loading.property_selection import of_states
+from quorate.host.processes import ChildProcess, is_readable, lower_priority, start_child
+from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.search.results import Explored
+from quorate.search.results import ExploredSpace
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
 
 QUERY_SECONDS = 20.0
-LEAST_SECONDS = 1.0
-SHORT_SECONDS = 2.0
-START_UP_SECONDS = 10.0
-"""The longest wait for a spawned process to start and to compile the model. It does not count as time for proofs."""
+MIN_WAIT_SECONDS = 1.0
+SHORT_WAIT_SECONDS = 2.0
+STARTUP_SECONDS = 10.0
+"""The longest wait for a spawned process to start and compile the model. It does not count as proof time."""
 
 
-class Beside:
-    """Proofs of the invariants of a model, made in a process of their own from `start` on, or once they are asked for.
+class BackgroundProver:
+    """A child process that proves a model's invariants. It is launched by `start_child`, or lazily by `wait_for_proofs`.
 
-    The check `began` then, if before now. Answers that are known from an earlier time are taken from the cache.
+    `started` is the start time of the enclosing check (default: now). Results of earlier checks come from the cache.
     """
 
     def __init__(
         self,
-        build: Build,
-        chosen: Sequence[Property],
-        began: float | None = None,
+        build: ModelBuild,
+        properties: Sequence[Property],
+        started: float | None = None,
     ) -> None:
         self.build = build
-        self.proved = [prop for prop in of_states(chosen) if prop.kind != "reachable"]
-        self.began = time.perf_counter() if began is None else began
-        self._process: Child | None = None
+        self.goals = [prop for prop in non_temporal_properties(properties) if prop.kind != "reachable"]
+        self.started = time.perf_counter() if started is None else started
+        self._process: ChildProcess | None = None
         self._pipe: Connection | None = None
-        self._entry = entry_of(build, chosen)
-        self._kept = read(self._entry)
-        self._open = [prop.name for prop in self.proved if self._kept.is_open(prop.name)]
+        self._cache_path = proof_cache_path(build, properties)
+        self._cached = read_proofs(self._cache_path)
+        self._unsettled = [prop.name for prop in self.goals if self._cached.is_unsettled(prop.name)]
 
     def start(self) -> None:
-        """Begin with what is not known yet, unless that has been done. No other thread may be at work."""
-        if self._process is None and self._open and self._kept.refused is None:
-            self._process, self._pipe = start(_prove, self.build, self.proved, self._open)
+        """Launch the process if it is not running and goals remain. This may fork, so no other thread may be active."""
+        if self._process is None and self._unsettled and self._cached.refused is None:
+            self._process, self._pipe = start_child(_prover_main, self.build, self.goals, self._unsettled)
 
-    def proofs(self, seconds: float) -> Mapping[str, Proof]:
-        """The proofs by the names of their properties, waited for so many seconds at most. Where that is no more than
-        `SHORT_SECONDS`, they are not waited for longer than all has taken so far either (a second at least), so
-        that a small check stays a short one; nor are they waited for again if the last check settled none in that time.
+    def wait_for_proofs(self, seconds: float) -> Mapping[str, Proof]:
+        """Wait at most `seconds` for the proofs and return them by property name.
 
-        Raises InternalError when z3 and native Python disagree.
+        A wait of up to `SHORT_WAIT_SECONDS` is also capped at the time elapsed so far (at least one second), so that a
+        small check stays fast. There is no wait if the previous check waited as long and settled nothing.
+
+        Raises InternalError if z3 and native Python disagree.
         """
-        patience = seconds
-        if seconds <= SHORT_SECONDS:
-            patience = min(seconds, max(LEAST_SECONDS, time.perf_counter() - self.began))
-        if patience > self._kept.waited:
+        timeout = seconds
+        if seconds <= SHORT_WAIT_SECONDS:
+            timeout = min(seconds, max(MIN_WAIT_SECONDS, time.perf_counter() - self.started))
+        if timeout > self._cached.waited:
             self.start()
         if self._process is not None:
             try:
-                self._listen(patience)
+                self._receive_proofs(timeout)
             finally:
                 self.close()
-            if self._entry is not None:
-                write(self._entry, self._kept)
-        refused = self._kept.refused
-        unknown = Proof("unknown", why=NotDoneBeside() if refused is None else NoFormula(refused))
-        return {prop.name: self._kept.proofs.get(prop.name, unknown) for prop in self.proved}
+            if self._cache_path is not None:
+                write_proofs(self._cache_path, self._cached)
+        error = self._cached.refused
+        unknown = Proof("unknown", why=BackgroundProofTimedOut() if error is None else NotEncodable(error))
+        return {prop.name: self._cached.proofs.get(prop.name, unknown) for prop in self.goals}
 
-    def _listen(self, patience: float) -> None:
-        """Note what the process says in time."""
+    def _receive_proofs(self, timeout: float) -> None:
+        """Record the results that the child process sends within `timeout` seconds."""
         assert self._pipe is not None
-        kept = self._kept
-        waits = patience if patience > kept.waited else 0.0
-        if waits:
-            is_readable(self._pipe, START_UP_SECONDS)
-        until = time.perf_counter() + waits
-        while is_readable(self._pipe, max(0.0, until - time.perf_counter())):
+        cached = self._cached
+        wait = timeout if timeout > cached.waited else 0.0
+        if wait:
+            is_readable(self._pipe, STARTUP_SECONDS)
+        deadline = time.perf_counter() + wait
+        while is_readable(self._pipe, max(0.0, deadline - time.perf_counter())):
             try:
                 message = self._pipe.recv()
             except (EOFError, OSError):
@@ -96,17 +97,16 @@ class Beside:
             if message is None:
                 continue
             if isinstance(message, str):
-                kept.refused = message
+                cached.refused = message
                 break
             name, proof = message
-            kept.proofs[name] = proof
-        if any(not kept.is_open(name) for name in self._open):
-            kept.waited = 0.0
-        elif waits:
-            kept.waited = waits
+            cached.proofs[name] = proof
+        if any(not cached.is_unsettled(name) for name in self._unsettled):
+            cached.waited = 0.0
+        elif wait:
+            cached.waited = wait
 
     def close(self) -> None:
-        """End the process."""
         if self._process is not None:
             self._process.kill()
             self._process.join()
@@ -116,81 +116,77 @@ class Beside:
             self._pipe = None
 
 
-def _prove(build: Build, chosen: Sequence[Property], names: Sequence[str], pipe: Connection) -> None:
-    """What the process does: send the proofs of those of the chosen properties as they come, or in words why there are
-    none."""
-    # the search has the right of way
+def _prover_main(build: ModelBuild, goals: Sequence[Property], names: Sequence[str], pipe: Connection) -> None:
+    """Run in the child process: send each (name, proof) when it is ready, or an error message if proving fails."""
+    # Leave the CPU to the search.
     lower_priority()
     try:
-        # None announces that the model is compiled; a forked process has inherited that work
-        build.system(chosen)
+        # None signals that the model is compiled. A forked process inherits the compiled model.
+        build.system(goals)
         pipe.send(None)
-        for named in _proofs(build, chosen, names):
-            pipe.send(named)
+        for named_proof in _prove_each(build, goals, names):
+            pipe.send(named_proof)
     except InternalError:
         raise
     except QuorateError as error:
         pipe.send(str(error))
 
 
-def _proofs(build: Build, chosen: Sequence[Property], names: Sequence[str]) -> Iterator[tuple[str, Proof]]:
-    """The proofs one after the other, each by the name of its property."""
+def _prove_each(build: ModelBuild, goals: Sequence[Property], names: Sequence[str]) -> Iterator[tuple[str, Proof]]:
+    """Prove the named goals one at a time, yielding (name, proof)."""
     from quorate.analyses.prove.assumptions import unchecked_assumptions
     from quorate.analyses.prove.induction import Prover
-    from quorate.analyses.prove.workers import Here
+    from quorate.analyses.prove.workers import InProcessPool
 
-    lemmas = [lemma for lemma in build.model.model_lemmas() if lemma not in chosen]
-    prover = Prover(build, [*chosen, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, spare=False)
-    asker = prover.asker()
+    lemmas = [lemma for lemma in build.model.model_lemmas() if lemma not in goals]
+    prover = Prover(build, [*goals, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, minimize_core=False)
+    solver = prover.make_solver()
     pool, assumptions = (
-        Here(asker),
-        unchecked_assumptions(build.model, asker.encoding.system, asker.encoding.first_steps),
+        InProcessPool(solver),
+        unchecked_assumptions(build.model, solver.encoding.system, solver.encoding.action_steps),
     )
-    numbers = {prop.name: number for number, prop in enumerate(chosen)}
+    indices = {prop.name: index for index, prop in enumerate(goals)}
     for name in names:
-        prover.run(pool, [numbers[name]], 1)
-        yield name, assumptions.qualify(prover.proof_alone(numbers[name]))
+        prover.run(pool, [indices[name]], 1)
+        yield name, assumptions.annotate(prover.proof_of(indices[name]))
 
 
-# -- together with what the search found
-
-
-def with_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: Explored) -> CheckResult:
-    """The result of a search with what z3 said of each property. A counterexample to induction is looked up among the
-    states of the search; what the search left open and z3 proved is *proved*."""
+def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: ExploredSpace) -> CheckResult:
+    """Add proofs to a search result: look up each CTI among the visited states, and upgrade inconclusive properties
+    that z3 proved to *proved*."""
     if any(prop.kind == "fault" and isinstance(prop.verdict, Violated) for prop in result.properties):
-        # every proof assumes that no step fails
+        # Every proof assumes that no step fails.
         proofs = {
-            name: Proof("unknown", why=ReachableFailure()) if one.status in PROVED else one
-            for name, one in proofs.items()
+            name: Proof("unknown", why=ReachableFailure()) if proof.status in PROVED_STATUSES else proof
+            for name, proof in proofs.items()
         }
     elif search.finished and not isinstance(result.verdict, Inconclusive):
-        proofs = {name: _discharged(proof, is_cut=bool(result.cuts)) for name, proof in proofs.items()}
-    properties = (_with_proof(prop, proofs.get(prop.name), model, search) for prop in result.properties)
+        proofs = {name: _discharge_assumptions(proof, was_pruned=bool(result.cuts)) for name, proof in proofs.items()}
+    properties = (_attach_proof(prop, proofs.get(prop.name), model, search) for prop in result.properties)
     return dataclasses.replace(result, properties=PropertyResults(properties))
 
 
-def _discharged(proof: Proof, *, is_cut: bool) -> Proof:
-    """Drop the assumptions of a fixed-size proof that a complete search has confirmed."""
+def _discharge_assumptions(proof: Proof, *, was_pruned: bool) -> Proof:
+    """Drop the assumptions of a fixed-size proof that an exhaustive search has confirmed."""
     if proof.for_any:
         return proof
-    return dataclasses.replace(proof, bounds=proof.bounds if is_cut else (), possible_failures=())
+    return dataclasses.replace(proof, bounds=proof.bounds if was_pruned else (), possible_failures=())
 
 
-def _with_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: Explored) -> PropertyResult:
-    # of what is violated no lemma makes a proof
+def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: ExploredSpace) -> PropertyResult:
+    # No lemma can prove a violated property, so its CTI is of no use.
     if proof is None or isinstance(prop.verdict, Violated):
         return prop
     if proof.cti is not None:
-        proof = dataclasses.replace(proof, cti=_looked_up(proof.cti, model, search))
-    proved = proof.status in PROVED
+        proof = dataclasses.replace(proof, cti=_mark_reachability(proof.cti, model, search))
+    proved = proof.status in PROVED_STATUSES
     verdict = Proved(proof.lemmas) if proved and isinstance(prop.verdict, Inconclusive) else prop.verdict
     return dataclasses.replace(prop, proof=proof, verdict=verdict)
 
 
-def _looked_up(cti: Induction, model: Model, search: Explored) -> Induction:
-    first = model.state_from_data(dict(cti.trace.steps[0].state))
-    found: bool | None = search.has(search.kernel.codec.encode(first))
-    if not found and not search.finished:
-        found = None
-    return dataclasses.replace(cti, reachable=found)
+def _mark_reachability(cti: Induction, model: Model, search: ExploredSpace) -> Induction:
+    pre_state = model.state_from_data(dict(cti.trace.steps[0].state))
+    reachable: bool | None = search.has_state(search.kernel.codec.encode(pre_state))
+    if not reachable and not search.finished:
+        reachable = None
+    return dataclasses.replace(cti, reachable=reachable)

@@ -1,4 +1,4 @@
-"""Counterexamples to induction: replayed natively, looked up among the reachable states, and told what they mean."""
+"""Native replay of solver counterexamples, and diagnosis of counterexamples to induction (CTIs)."""
 
 from __future__ import annotations
 
@@ -6,56 +6,56 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from quorate.analyses.prove.reachability import Reachable
-from quorate.data.errors import REPORT, InternalError, LoadError
+from quorate.analyses.prove.reachability import ReachableSet
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
 from quorate.execution.explain_property import explain_property
-from quorate.execution.native_run import Run
+from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.state_estimation import step_between
+from quorate.execution.state_estimation import find_step_between
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
 
-def replayed(model: Model, prop: Property, action: str | None, states: Sequence[Mapping[str, Any]]) -> Trace:
-    """The run of states, each step found among the native ones, after which the property is false natively (of a
-    `@reachable` one: true). With `action` it is a counterexample to induction, whose last step that action takes.
+def replay_trace(model: Model, prop: Property, action: str | None, states: Sequence[Mapping[str, Any]]) -> Trace:
+    """Replay z3's states in native Python and return a trace that ends with `prop` false (true if `@reachable`).
 
-    Raises InternalError if native Python does not agree.
+    With `action`, the trace is a CTI whose last step is that action. Raises InternalError if native Python disagrees.
     """
-    start, *others = (model.state_from_data(dict(state)) for state in states)
-    run = Run(start)
-    for number, state in enumerate(others, 1):
-        taken = step_between(model, run.last, state, action if number == len(others) else None)
-        if taken is None:
-            raise InternalError("z3 takes a step that native Python does not", hint=REPORT)
-        run = run.then(taken)
+    start, *successors = (model.state_from_data(dict(state)) for state in states)
+    run = Execution(start)
+    for index, state in enumerate(successors, 1):
+        step = find_step_between(model, run.last_state, state, action if index == len(successors) else None)
+        if step is None:
+            raise InternalError("z3 takes a step that native Python does not", hint=BUG_REPORT_HINT)
+        run = run.extended(step)
     views = [model.at(state) for state in run.states[-2 if prop.kind == "step_invariant" else -1 :]]
-    if holds(prop, *views) != (prop.kind == "reachable"):
-        raise InternalError(f"native Python and z3 differ about {prop.name} in the last state", hint=REPORT)
+    if holds_natively(prop, *views) != (prop.kind == "reachable"):
+        raise InternalError(f"native Python and z3 differ about {prop.name} in the last state", hint=BUG_REPORT_HINT)
     reason = None if prop.kind == "reachable" else explain_property(prop, *views)
     kind = "induction" if action is not None else prop.kind
     return Participants(model).trace(kind, prop.name, run, reason=reason)
 
 
-def holds(prop: Property, *views: Any) -> bool:
-    """Whether a property is true natively; one whose evaluation fails is not."""
+def holds_natively(prop: Property, *views: Any) -> bool:
+    """Evaluate a property in native Python, treating an exception as False."""
     try:
         return bool(prop(*views))
-    except Exception:  # noqa: BLE001 - whatever the model's own text raises
+    except Exception:  # noqa: BLE001 - model code can raise anything
         return False
 
 
-def explained(
-    model: Model, prop: Property, action: str, trace: Trace, reachable: Reachable | None, others: Sequence[Property]
+def diagnose_cti(
+    model: Model, prop: Property, action: str, trace: Trace, reachable: ReachableSet | None, others: Sequence[Property]
 ) -> Induction:
-    """What a counterexample to induction means. `others` are the invariants that were not among the hypotheses."""
-    first = model.state_from_data(dict(trace.steps[0].state))
-    contradicts = tuple(other.name for other in others if not holds(other, model.at(first)))
-    found: bool | None = None
-    # z3 may choose bounds so large that the states cannot be packed, or that an @init fails
+    """Determine whether a CTI's first state is reachable, and which of the unassumed invariants `others` it
+    violates."""
+    pre_state = model.state_from_data(dict(trace.steps[0].state))
+    contradicts = tuple(other.name for other in others if not holds_natively(other, model.at(pre_state)))
+    is_reachable: bool | None = None
+    # z3 may choose bounds so large that the states cannot be packed or an @init fails.
     with suppress(LoadError):
         if reachable is not None:
-            found = first in reachable or (False if reachable.complete else None)
-    return Induction(prop.name, action, trace, found, contradicts)
+            is_reachable = pre_state in reachable or (False if reachable.is_complete else None)
+    return Induction(prop.name, action, trace, is_reachable, contradicts)

@@ -1,4 +1,4 @@
-"""`find_lemmas`: lemmas for a model that has none, or others than those that were written by hand."""
+"""`find_lemmas`: the public entry point for inductive invariant inference."""
 
 from __future__ import annotations
 
@@ -9,30 +9,30 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.analyses.prove.lemmas.inference import Looking
-from quorate.analyses.prove.lemmas.work_budget import Effort
-from quorate.analyses.prove.parameterized.symbolic_parameters import numbers_of_nodes
+from quorate.analyses.prove.lemmas.inference import LemmaInference
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
 from quorate.analyses.prove.prove import prove, skipped_properties
-from quorate.analyses.prove.reachability import Spaces
-from quorate.compiler.build import Build, build_of
+from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import NothingCheckedError
-from quorate.data.reasons.parameterized import LemmasUnconfirmed, WhyNoLemmas, in_words
+from quorate.data.reasons.parameterized import InferenceFailure, LemmasUnconfirmed, describe_failure
 from quorate.data.results import FoundLemma, ProofResult
 from quorate.data.verdict import Proved
-from quorate.host.deadline import Patience
-from quorate.host.interrupt import Interrupt
-from quorate.language.loading.property_selection import chosen_properties
+from quorate.host.deadline import Deadline
+from quorate.host.interrupt import DeferredInterrupt
+from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 
 
 @dataclass(frozen=True)
 class LemmaSearch:
-    """What a search for lemmas came to.
+    """The result of `find_lemmas`.
 
-    `found` says that the properties are proved with `lemmas`, of which none can be spared; then `proof` is the proof.
-    If a step fails, `proof` has that violation.
-    Of `candidates` that were tried, `survived` were true of all states looked at, and `inductive` together, after
-    `rounds` of looking at a step that breaks something. `reason` says what stood in the way when nothing was found.
+    If `found` is True, `lemmas` is an irredundant set of lemmas that proves the properties, and `proof` is the proof.
+    Otherwise `reason` explains why; if a step fails, `proof` holds that violation. Of the `candidates` tried,
+    `survived` held in all sampled states and `inductive` were jointly inductive, after `rounds` counterexamples to
+    induction were examined. `seconds` is the elapsed time.
     """
 
     found: bool
@@ -42,17 +42,17 @@ class LemmaSearch:
     inductive: int
     rounds: int
     seconds: float
-    why: WhyNoLemmas | None = None
+    why: InferenceFailure | None = None
     proof: ProofResult | None = None
 
     @property
     def reason(self) -> str:
-        """What stood in the way when nothing was found, for a reader."""
-        return "" if self.why is None else in_words(self.why)
+        """A readable explanation of why no lemmas were found, or an empty string on success."""
+        return "" if self.why is None else describe_failure(self.why)
 
 
 def find_lemmas(
-    model: Model | type[Model] | Build,
+    model: Model | type[Model] | ModelBuild,
     *,
     properties: Sequence[str] | None = None,
     for_any: Sequence[str] = (),
@@ -61,41 +61,45 @@ def find_lemmas(
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
 ) -> LemmaSearch:
-    """Look for lemmas with which the invariants of a model are inductive, though there may be some in it.
+    """Infer lemmas that make a model's invariants inductive, ignoring the lemmas that the model declares.
 
-    `properties` names the invariants (all by default), `for_any` the parameters for whose every value a proof is tried,
-    and `max_time` is in seconds; what is not done by then is not found. `on_progress` is told in words what goes on.
+    `properties` names the invariants (all by default), and `for_any` the parameters to generalize over. The search
+    gives up after `max_time` seconds or when `interrupted` returns True. `on_progress` receives status messages, and
+    `cache_dir` overrides the cache directory.
 
-    Raises LoadError for a model that does not compile or has no formula, ParameterError for an unknown property,
+    Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown property, and
     NothingCheckedError if there is no invariant.
     """
-    began, build = time.perf_counter(), build_of(model, cache_dir)
-    goals = [prop for prop in chosen_properties(build.model, properties, temporal=False) if prop.kind == "invariant"]
+    started, build = time.perf_counter(), as_build(model, cache_dir)
+    goals = [prop for prop in select_properties(build.model, properties, temporal=False) if prop.kind == "invariant"]
     if not goals:
         raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to look for lemmas of")
-    with Interrupt() if interrupted is None else nullcontext(interrupted) as asked, Spaces(goals, asked) as spaces:
-        free = tuple(dict.fromkeys([*for_any, *numbers_of_nodes(build.model)]))
-        effort = Effort(max_time, Patience(max_time, asked))
-        looking = Looking(build, goals, (), free, spaces, effort, on_progress or (lambda line: None))
-        looking.run()
+    with (
+        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped,
+        StateSpaceCache(goals, stopped) as spaces,
+    ):
+        free = tuple(dict.fromkeys([*for_any, *node_count_parameters(build.model)]))
+        effort = WorkBudget(max_time, Deadline(max_time, stopped))
+        inference = LemmaInference(build, goals, (), free, spaces, effort, on_progress or (lambda line: None))
+        inference.run()
         names = [goal.name for goal in goals]
         others = [p.name for p in build.model.model_properties() if p.kind == "invariant" and p.name not in names]
-        left = max(1.0, max_time - (time.perf_counter() - began))
+        remaining = max(1.0, max_time - (time.perf_counter() - started))
         proof = prove(
-            build, properties=names, lemmas=looking.lemmas, without=others, for_any=for_any, max_time=left,
-            explore_time=1.0, interrupted=asked,
+            build, properties=names, lemmas=inference.lemmas, without=others, for_any=for_any, max_time=remaining,
+            explore_time=1.0, interrupted=stopped,
         )  # fmt: skip
     proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
     found = isinstance(proof.verdict, Proved)
     has_failure = any(result.kind == "fault" for result in proof.properties)
     return LemmaSearch(
         found,
-        looking.texts if found else (),
-        effort.tally.tried,
-        effort.tally.true,
-        effort.tally.inductive,
-        effort.tally.odd,
-        time.perf_counter() - began,
-        None if found else looking.why or LemmasUnconfirmed(),
+        inference.rendered if found else (),
+        effort.stats.tried,
+        effort.stats.survived,
+        effort.stats.inductive,
+        effort.stats.ctis,
+        time.perf_counter() - started,
+        None if found else inference.failure or LemmasUnconfirmed(),
         proof if found or has_failure else None,
     )

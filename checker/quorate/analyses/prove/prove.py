@@ -1,9 +1,9 @@
-"""`prove`: invariants that hold at every depth, by induction over the steps, all of them at once.
+"""`prove`: proofs of invariants for executions of any length, by mutual induction.
 
-The hypotheses are the invariants to be proved and the lemmas together. What is broken by some step is no hypothesis any
-longer, and what rested on it is asked again, until the rest supports itself (the greatest fixed point of Houdini;
-Flanagan & Leino, "Houdini, an annotation assistant for ESC/Java", FME 2001). k-induction: Sheeran, Singh & Stalmarck,
-"Checking safety properties using induction and a SAT-solver", FMCAD 2000.
+All invariants and lemmas start as hypotheses. A hypothesis that some step breaks is dropped and the proofs that used it
+are rechecked, until the rest is inductive (Houdini: Flanagan & Leino, "Houdini, an annotation assistant for ESC/Java",
+FME 2001). For k-induction, see Sheeran, Singh & Stalmarck, "Checking safety properties using induction and a
+SAT-solver", FMCAD 2000.
 """
 
 from __future__ import annotations
@@ -17,53 +17,57 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.analyses.prove.assumptions import Assumptions, bounds_of
-from quorate.analyses.prove.failure_search import search_failure
-from quorate.analyses.prove.induction import ProofExplainer, Prover, initial_within_constraints
-from quorate.analyses.prove.lemmas.vocabulary import read_lemmas
-from quorate.analyses.prove.lemmas.work_budget import Effort
-from quorate.analyses.prove.parameterized.prover import ForAny, prove_for_any
-from quorate.analyses.prove.parameterized.small_instance_check import MOST_STATES, confirm, failing
-from quorate.analyses.prove.parameterized.symbolic_parameters import numbers_of_nodes, numbers_without_bound
-from quorate.analyses.prove.proof_cache import keep_proofs, kept_lemmas
-from quorate.analyses.prove.reachability import Spaces
-from quorate.analyses.prove.step_failures import FailureProof, prove_no_failure
-from quorate.analyses.prove.workers import answering
-from quorate.compiler.build import Build, build_of
-from quorate.compiler.never_enabled import switched_off
-from quorate.data.errors import LoadError, ParameterError, nearest
-from quorate.data.reasons.unproved import ProvedForOne, ReachableFailure
+from quorate.analyses.prove.assumptions import ProofAssumptions, proof_bounds
+from quorate.analyses.prove.failure_search import find_step_failure
+from quorate.analyses.prove.induction import ProofExplainer, Prover, constrained_initial_states
+from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.parameterized.prover import ParameterizedResult, prove_parameterized
+from quorate.analyses.prove.parameterized.small_instance_check import (
+    MAX_INSTANCE_STATES,
+    cross_check_proof,
+    find_small_violation,
+)
+from quorate.analyses.prove.parameterized.symbolic_parameters import generalizable_parameters, node_count_parameters
+from quorate.analyses.prove.proof_cache import cache_proofs, cached_lemmas
+from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
+from quorate.analyses.prove.workers import open_solver_pool
+from quorate.compiler.build import ModelBuild, as_build
+from quorate.compiler.never_enabled import is_switched_off
+from quorate.data.errors import LoadError, ParameterError, did_you_mean
+from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
 from quorate.data.reasons.vacuous import (
-    ActionsNeverTaken,
+    ActionsProvedDead,
+    NoEnabledStep,
     NoInitialState,
     NoInvariant,
-    NoStep,
-    NothingChanges,
-    WhyVacuous,
+    OnlyStutteringSteps,
+    VacuityReason,
 )
 from quorate.data.results import FoundLemma, ProofResult, PropertyResult, PropertyResults, SkippedProperty
 from quorate.data.trace import Trace
-from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst
-from quorate.host.deadline import Patience
-from quorate.host.interrupt import Interrupt
+from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst_verdict
+from quorate.host.deadline import Deadline
+from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
-from quorate.language.loading.property_selection import chosen_properties
-from quorate.language.model import Model, each_initial_state
+from quorate.language.loading.property_selection import select_properties
+from quorate.language.model import Model, iter_initial_states
 from quorate.language.properties.base import Property
 from quorate.language.state import State
-from quorate.language.unbounded_int import is_endless
+from quorate.language.unbounded_int import has_unbounded_int
 from quorate.search.verdicts import fault_result
 
 if TYPE_CHECKING:
-    from quorate.analyses.prove.lemmas.inference import Looking
+    from quorate.analyses.prove.lemmas.inference import LemmaInference
 
 EXPLORE_SECONDS = 30.0
-TRYING_SECONDS = 120.0
-"""How long a proof for any number is looked for, if nobody insists on it."""
+OPTIONAL_PROOF_SECONDS = 120.0
+"""The time limit for a parameterized proof that is attempted (`for_any`) but not required (`unbounded`)."""
 
 
 def prove(
-    model: Model | type[Model] | Build,
+    model: Model | type[Model] | ModelBuild,
     *,
     properties: Sequence[str] | None = None,
     lemmas: Sequence[Property] | None = None,
@@ -80,93 +84,94 @@ def prove(
     interrupted: Callable[[], bool] | None = None,
     cache_dir: Path | None = None,
 ) -> ProofResult:
-    """Prove the invariants and step invariants of a model by induction, for runs of any length.
+    """Prove a model's invariants and step invariants by induction, for executions of any length.
 
-    `properties` names those to prove (all by default), `lemmas` the invariants that may help (the model's own by
-    default), `without` those that may not. `unbounded` names parameters for whose every value a proof is wanted, and no
-    other counts. `for_any` names those that are tried without a value first: how many nodes there are, and other
-    numbers. What is not proved then, is proved for the smallest values at which a search finds a violation, or for
-    those of the model.
-    `k` is the most states before a step that the hypotheses may speak of. `query_time` and `max_time` are seconds, for
-    one question to the solver and for all; `workers` processes ask them. A counterexample to induction is looked up
-    among the reachable states, searched for at most `explore_time` seconds. For what is not proved and not violated,
-    lemmas are looked for, with as much work as takes `lemma_time` seconds on a machine with nothing else to do.
+    `properties` names the goals (all by default). `lemmas` lists the auxiliary invariants (the model's own by default),
+    and `without` names properties to leave out. `unbounded` names parameters for which only a proof for all values
+    counts. `for_any` names parameters, such as node counts, for which such a proof is tried first; goals that remain
+    are checked at the smallest values where a search finds a violation, or else at the model's values.
 
-    The result lists the bounds that the proofs rest on. That no step fails is proved too; where it is not, the result
-    says so, and a failure that a search finds at the given or at nearby parameter values is a violation.
+    `k` is the maximum depth of k-induction. `query_time` and `max_time` limit one solver query and the whole call, in
+    seconds; `workers` processes run the queries. A counterexample to induction is looked up among the reachable states,
+    which are explored for at most `explore_time` seconds. If goals are neither proved nor violated, lemmas are inferred
+    with a work budget equal to `lemma_time` seconds on an idle machine. `on_progress` receives status messages,
+    `interrupted` is polled to stop early, and `cache_dir` overrides the cache directory.
 
-    Raises LoadError for a model that does not compile or has no formula, ParameterError for an unknown name,
-    InternalError when z3 and native Python disagree.
+    The result lists the bounds that the proofs depend on. `prove` also tries to show that no step fails. If it cannot,
+    the result says so, and a failure that a search finds at the given or nearby parameter values is a violation.
+
+    Raises LoadError if the model cannot be compiled or encoded, ParameterError for an unknown name, and InternalError
+    if z3 and native Python disagree.
     """
-    began, build = time.perf_counter(), build_of(model, cache_dir)
+    started, build = time.perf_counter(), as_build(model, cache_dir)
     model = build.model
-    chosen = [prop for prop in chosen_properties(model, properties, temporal=False) if prop.kind != "reachable"]
+    goals = [prop for prop in select_properties(model, properties, temporal=False) if prop.kind != "reachable"]
     helpers = list(model.model_lemmas() if lemmas is None else lemmas)
-    # an invariant that is not asked about may help all the same
-    others = [prop for prop in model.model_properties() if prop.kind == "invariant"]
-    everything = list(dict.fromkeys([*chosen, *helpers, *others]))
-    _refuse_unknown(model, without, everything)
-    chosen, everything = ([prop for prop in some if prop.name not in without] for some in (chosen, everything))
-    is_kept = bool(chosen) and properties is None and lemmas is None and not without
-    if is_kept:
-        # as `check` compiles it: what is kept is found by the numbers of its sites, too
+    # Invariants that are not goals can still serve as hypotheses.
+    invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
+    candidates = list(dict.fromkeys([*goals, *helpers, *invariants]))
+    _check_lemma_names(model, without, candidates)
+    goals, candidates = ([prop for prop in group if prop.name not in without] for group in (goals, candidates))
+    use_cache = bool(goals) and properties is None and lemmas is None and not without
+    if use_cache:
+        # Compile in the same order as `check`, because the cache key includes the site numbers.
         with suppress(LoadError):
             build.system()
-    remembered: tuple[FoundLemma, ...] = ()
-    if is_kept and lemma_time > 0:
-        remembered = kept_lemmas(build)
-        everything += read_lemmas(model, remembered)
-    searched = [prop for prop in model.model_properties() if prop in everything]
+    inferred: tuple[FoundLemma, ...] = ()
+    if use_cache and lemma_time > 0:
+        inferred = cached_lemmas(build)
+        candidates += load_lemmas(model, inferred)
+    searched = [prop for prop in model.model_properties() if prop in candidates]
     with (
-        Interrupt() if interrupted is None else nullcontext(interrupted) as asked,
-        Spaces(searched, asked) as spaces,
+        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped,
+        StateSpaceCache(searched, stopped) as spaces,
     ):
-        deadline = None if max_time is None else began + max_time
-        proving = Proving(
-            chosen, everything, k, query_time, workers or default_workers(), on_progress or (lambda line: None),
+        deadline = None if max_time is None else started + max_time
+        session = ProofSession(
+            goals, candidates, k, query_time, workers or default_workers(), on_progress or (lambda line: None),
             deadline, spaces,
         )  # fmt: skip
-        attempt = partial(proving.attempt, build, unbounded, for_any, explore_time)
-        found, looking = attempt(), None
+        attempt = partial(session.attempt, build, unbounded, for_any, explore_time)
+        best, inference = attempt(), None
         if lemma_time > 0:
-            looking = proving.look(build, found, lemma_time)
-            if looking is not None and looking.lemmas:
-                proving.everything = [*everything, *looking.lemmas]
-                # with more to look at z3 may also prove less in its time
-                found = max(attempt(), found, key=lambda one: one.strength)
-                remembered += looking.texts
-        failure = proving.failure(build, found, explore_time)
+            inference = session.infer_lemmas(build, best, lemma_time)
+            if inference is not None and inference.lemmas:
+                session.candidates = [*candidates, *inference.lemmas]
+                # More hypotheses can make z3 time out on goals that it proved before, so keep the better attempt.
+                best = max(attempt(), best, key=lambda outcome: outcome.strength)
+                inferred += inference.rendered
+        failure = session.find_failure(build, best, explore_time)
     skipped = skipped_properties(model, properties)
     if failure is not None:
-        return dataclasses.replace(_failed(chosen, *failure), seconds=time.perf_counter() - began, skipped=skipped)
-    proofs = {prop.name: proof for prop in chosen if (proof := found.known[prop.name].proof) is not None}
+        return dataclasses.replace(
+            _failure_result(goals, *failure), seconds=time.perf_counter() - started, skipped=skipped
+        )
+    proofs = {prop.name: proof for prop in goals if (proof := best.goal_results[prop.name].proof) is not None}
     used = {name for proof in proofs.values() for name in proof.lemmas}
-    used |= {lemma.name for lemma in found.along if isinstance(lemma.verdict, Proved)} if proofs else set()
-    remembered = tuple(lemma for lemma in remembered if lemma.name in used)
-    if is_kept:
-        keep_proofs(found.build, proofs, remembered)
+    used |= {lemma.name for lemma in best.lemma_results if isinstance(lemma.verdict, Proved)} if proofs else set()
+    inferred = tuple(lemma for lemma in inferred if lemma.name in used)
+    if use_cache:
+        cache_proofs(best.build, proofs, inferred)
     return dataclasses.replace(
-        found.result(chosen),
-        seconds=time.perf_counter() - began,
-        is_smallest=found.build is not build,
-        found=remembered,
-        why_no_lemmas=None if looking is None else looking.why,
+        best.to_result(goals),
+        seconds=time.perf_counter() - started,
+        is_smallest=best.build is not build,
+        found=inferred,
+        why_no_lemmas=None if inference is None else inference.failure,
         skipped=skipped,
     )
 
 
 def skipped_properties(model: Model, names: Sequence[str] | None) -> tuple[SkippedProperty, ...]:
-    """Return those of the named properties (all by default) that an induction does not decide."""
-    requested = chosen_properties(model, names)
-    return tuple(SkippedProperty(one.name, one.kind) for one in requested if one.is_temporal or one.kind == "reachable")
+    """Return the named properties (all by default) that induction cannot decide: temporal and `@reachable` ones."""
+    requested = select_properties(model, names)
+    return tuple(SkippedProperty(p.name, p.kind) for p in requested if p.is_temporal or p.kind == "reachable")
 
 
-def _failed(chosen: Sequence[Property], build: Build, trace: Trace) -> ProofResult:
-    """Return the result for a model in which a step fails: a violation, and no proof."""
+def _failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) -> ProofResult:
+    """Return the result for a model in which a step fails: a violation and no proofs."""
     unproved = Proof("unknown", why=ReachableFailure())
-    results = [
-        PropertyResult(one.name, one.kind, Inconclusive(ReachableFailure()), one.doc, proof=unproved) for one in chosen
-    ]
+    results = [PropertyResult(p.name, p.kind, Inconclusive(ReachableFailure()), p.doc, proof=unproved) for p in goals]
     model = build.model
     return ProofResult(
         model=type(model).__name__,
@@ -182,38 +187,37 @@ def _failed(chosen: Sequence[Property], build: Build, trace: Trace) -> ProofResu
 
 @dataclass(frozen=True)
 class ProofAttempt:
-    """What some hypotheses prove. `anywhere` is what they prove for any number, and `build` the model at the values for
-    which the rest was asked; `known` has the results on the properties, `along` those on lemmas."""
+    """The outcome of proving the goals with one set of hypotheses. `general` holds the parameterized proofs, and
+    `build` is the instance on which the remaining goals were checked."""
 
-    build: Build
-    anywhere: ForAny
-    known: Mapping[str, PropertyResult]
-    along: tuple[PropertyResult, ...]
+    build: ModelBuild
+    general: ParameterizedResult
+    goal_results: Mapping[str, PropertyResult]
+    lemma_results: tuple[PropertyResult, ...]
     verdict: Verdict
-    assumptions: Assumptions
+    assumptions: ProofAssumptions
 
     @property
     def strength(self) -> tuple[int, int]:
-        """How many properties are proved for any number, and how many for any values."""
-        proved = sum(isinstance(result.verdict, Proved) for result in self.known.values())
-        return len(self.anywhere.goals), proved
+        """A key for ranking attempts: (goals proved for all parameter values, goals proved in total)."""
+        proved = sum(isinstance(result.verdict, Proved) for result in self.goal_results.values())
+        return len(self.general.goals), proved
 
-    def result(self, chosen: Sequence[Property]) -> ProofResult:
-        """The result on the chosen properties."""
-        model, anywhere = self.build.model, self.anywhere
-        sizes = numbers_of_nodes(model)
+    def to_result(self, goals: Sequence[Property]) -> ProofResult:
+        model, general = self.build.model, self.general
+        sizes = node_count_parameters(model)
         return ProofResult(
             model=type(model).__name__,
             parameters=model.parameter_values,
-            unbounded=anywhere.parameters if anywhere.goals else (),
+            unbounded=general.parameters if general.goals else (),
             verdict=self.verdict,
-            properties=PropertyResults(tuple(self.known[prop.name] for prop in chosen)),
-            lemmas=tuple(lemma for lemma in self.along if lemma.name not in self.known),
+            properties=PropertyResults(tuple(self.goal_results[prop.name] for prop in goals)),
+            lemmas=tuple(lemma for lemma in self.lemma_results if lemma.name not in self.goal_results),
             seconds=0.0,
-            sizes=tuple(name for name in anywhere.parameters if name in sizes) if anywhere.goals else (),
-            tried=anywhere.parameters if len(anywhere.goals) < len(chosen) else (),
-            refused=anywhere.refused,
-            gaps=anywhere.gaps,
+            sizes=tuple(name for name in general.parameters if name in sizes) if general.goals else (),
+            tried=general.parameters if len(general.goals) < len(goals) else (),
+            refused=general.unsupported,
+            gaps=general.gaps,
             failing=model._failing,
             bounds=self.assumptions.bounds,
             possible_failures=self.assumptions.failures,
@@ -221,171 +225,186 @@ class ProofAttempt:
 
 
 @dataclass
-class Proving:
-    """What one call of `prove` is to prove, with what help, and how long it may take."""
+class ProofSession:
+    """The goals, candidate hypotheses and resource limits of one call to `prove`."""
 
-    chosen: Sequence[Property]
-    everything: Sequence[Property]
+    goals: Sequence[Property]
+    candidates: Sequence[Property]
     k: int
     query_time: float
     workers: int
-    told: Callable[[str], None]
+    log: Callable[[str], None]
     deadline: float | None
-    spaces: Spaces
+    spaces: StateSpaceCache
 
-    def stopped(self, deadline: float | None) -> bool:
-        """True if there is no time left."""
+    def should_stop(self, deadline: float | None) -> bool:
         return self.spaces.interrupted() or (deadline is not None and time.perf_counter() > deadline)
 
-    def attempt(self, build: Build, insisted: Sequence[str], tried: Sequence[str], explore_time: float) -> ProofAttempt:
-        """Prove what can be for any number, and the rest for the smallest values at which it fails, or for those in
-        use."""
-        found = self.for_any(build, insisted, tried) if self.chosen else ForAny()
-        known = {result.name: result for result in found.goals}
-        left = [prop for prop in self.chosen if prop.name not in known]
-        along, verdict = found.lemmas, _all_for_any(found, build, partial(self.stopped, self.deadline))
-        assumptions = found.assumptions
-        if left or not known:
-            if found.parameters and not found.refused:
-                build = self.worse(build, found.parameters, left) or build
-            results, lemmas, fixed = self.at_values(build, left, explore_time)
-            assumptions |= fixed
-            stopped = partial(self.stopped, self.deadline)
-            nothing = _nothing(build.model, initial_within_constraints(build.model), stopped)
-            known |= {result.name: result for result in results}
-            along = tuple({result.name: result for result in (*lemmas, *along)}.values())
-            verdict = _together([result.verdict for result in known.values()], nothing)
-            if insisted and isinstance(verdict, Proved):
-                verdict = Inconclusive(ProvedForOne(str(build.model), tuple(insisted)))
-        return ProofAttempt(build, found, known, along, verdict, assumptions)
+    def attempt(
+        self, build: ModelBuild, required: Sequence[str], optional: Sequence[str], explore_time: float
+    ) -> ProofAttempt:
+        """Try a parameterized proof, then check the remaining goals on the smallest failing instance or on `build`."""
+        general = self.prove_general(build, required, optional) if self.goals else ParameterizedResult()
+        by_name = {result.name: result for result in general.goals}
+        unproved = [prop for prop in self.goals if prop.name not in by_name]
+        lemma_results, verdict = (
+            general.lemmas,
+            _parameterized_verdict(general, build, partial(self.should_stop, self.deadline)),
+        )
+        assumptions = general.assumptions
+        if unproved or not by_name:
+            if general.parameters and not general.unsupported:
+                build = self.find_failing_instance(build, general.parameters, unproved) or build
+            results, lemmas, fixed_assumptions = self.prove_instance(build, unproved, explore_time)
+            assumptions |= fixed_assumptions
+            stopped = partial(self.should_stop, self.deadline)
+            vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), stopped)
+            by_name |= {result.name: result for result in results}
+            lemma_results = tuple({result.name: result for result in (*lemmas, *lemma_results)}.values())
+            verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
+            if required and isinstance(verdict, Proved):
+                verdict = Inconclusive(ProvedForInstance(str(build.model), tuple(required)))
+        return ProofAttempt(build, general, by_name, lemma_results, verdict, assumptions)
 
-    def failure(self, build: Build, found: ProofAttempt, explore_time: float) -> tuple[Build, Trace] | None:
-        """Search for a failing step, unless that is excluded or a property is already violated."""
-        suspects, has_proofs = found.assumptions.failures, found.strength[1] > 0
-        if not self.chosen or isinstance(found.verdict, Violated) or (has_proofs and not suspects):
+    def find_failure(
+        self, build: ModelBuild, attempt: ProofAttempt, explore_time: float
+    ) -> tuple[ModelBuild, Trace] | None:
+        """Search for a failing step, unless failures are ruled out or a property is already violated."""
+        suspects, has_proofs = attempt.assumptions.failures, attempt.strength[1] > 0
+        if not self.goals or isinstance(attempt.verdict, Violated) or (has_proofs and not suspects):
             return None
-        free = found.anywhere.parameters if found.anywhere.goals else ()
-        return search_failure(build, free, suspects, self.spaces, self.time_to_explore(explore_time))
+        free = attempt.general.parameters if attempt.general.goals else ()
+        return find_step_failure(build, free, suspects, self.spaces, self.explore_budget(explore_time))
 
-    def time_to_explore(self, explore_time: float) -> float:
-        """Return the seconds that a search may take from now."""
+    def explore_budget(self, explore_time: float) -> float:
+        """Return `explore_time`, capped at the seconds left until the deadline."""
         return explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
 
-    def for_any(self, build: Build, insisted: Sequence[str], tried: Sequence[str]) -> ForAny:
-        """What is proved for every value of all these parameters, or else of those on which somebody insists."""
-        found, began = ForAny(), time.perf_counter()
-        attempts = [tuple(dict.fromkeys([*insisted, *tried])), *([tuple(insisted)] if insisted and tried else [])]
-        # formulas at the values of the model do not know all integers
-        needed = any(map(is_endless, build.model.variables.values()))
-        # half of the time is left for a proof at the values of the model
-        half = None if self.deadline is None else (began + self.deadline) / 2
-        until = half if insisted else min(began + TRYING_SECONDS, half or float("inf"))
-        for parameters in attempts if needed else filter(None, attempts):
-            found = prove_for_any(
-                build, self.chosen, self.everything, parameters, query_time=self.query_time,
-                workers=self.workers, stopped=partial(self.stopped, until), told=self.told,
+    def prove_general(self, build: ModelBuild, required: Sequence[str], optional: Sequence[str]) -> ParameterizedResult:
+        """Prove the goals for all values of the `required` and `optional` parameters, or else of the `required`
+        ones."""
+        result, started = ParameterizedResult(), time.perf_counter()
+        attempts = [tuple(dict.fromkeys([*required, *optional])), *([tuple(required)] if required and optional else [])]
+        # The fixed-size encoding cannot represent unbounded integers.
+        has_unbounded_ints = any(map(has_unbounded_int, build.model.variables.values()))
+        # Reserve half of the time for a proof at the model's parameter values.
+        halfway = None if self.deadline is None else (started + self.deadline) / 2
+        deadline = halfway if required else min(started + OPTIONAL_PROOF_SECONDS, halfway or float("inf"))
+        for parameters in attempts if has_unbounded_ints else filter(None, attempts):
+            result = prove_parameterized(
+                build, self.goals, self.candidates, parameters, query_time=self.query_time,
+                workers=self.workers, stopped=partial(self.should_stop, deadline), report=self.log,
             )  # fmt: skip
-            if len(found.goals) == len(self.chosen):
+            if len(result.goals) == len(self.goals):
                 break
-        if found.goals:
-            names = [result.name for result in found.goals]
-            confirm(build, found.parameters, names, self.spaces, self.deadline)
-        return found
+        if result.goals:
+            names = [result.name for result in result.goals]
+            cross_check_proof(build, result.parameters, names, self.spaces, self.deadline)
+        return result
 
-    def worse(self, build: Build, parameters: Sequence[str], left: Sequence[Property]) -> Build | None:
-        """The model at the smallest sizes at which a search finds a violation, if it finds any."""
-        # other numbers may have to fit together, as the sizes of quorums do; and who writes Node(2) may mean two
-        rest = {*numbers_without_bound(build.model)} - {*numbers_of_nodes(build.model)} | {*build.model._node_counts()}
-        sizes = [name for name in parameters if name not in rest]
+    def find_failing_instance(
+        self, build: ModelBuild, parameters: Sequence[str], goals: Sequence[Property]
+    ) -> ModelBuild | None:
+        """Return the smallest instance in which a search finds a violation of `goals`, or None."""
+        # Vary only named node counts: other parameters may be related (quorum sizes), and Node(2) may mean exactly two.
+        fixed = {*generalizable_parameters(build.model)} - {*node_count_parameters(build.model)} | {
+            *build.model._node_counts()
+        }
+        sizes = [name for name in parameters if name not in fixed]
         if not sizes:
             return None
-        found = failing(build, sizes, [prop.name for prop in left], self.spaces, self.deadline, is_suspect=True)
-        return None if found is None else found[0]
+        failure = find_small_violation(
+            build, sizes, [prop.name for prop in goals], self.spaces, self.deadline, is_suspect=True
+        )
+        return None if failure is None else failure[0]
 
-    def look(self, build: Build, found: ProofAttempt, seconds: float) -> Looking | None:
-        """Look for lemmas for what is not proved, or not for any number. None if there is nothing to look for."""
-        proved = {result.name for result in found.anywhere.goals}
-        if not found.anywhere.parameters or found.anywhere.refused:
-            proved = {name for name, result in found.known.items() if isinstance(result.verdict, Proved)}
-        left = [prop for prop in self.chosen if prop.name not in proved]
-        is_violated = any(isinstance(result.verdict, Violated) for result in found.known.values())
-        if not left or is_violated or self.stopped(self.deadline):
+    def infer_lemmas(self, build: ModelBuild, attempt: ProofAttempt, seconds: float) -> LemmaInference | None:
+        """Infer lemmas for goals that lack a (parameterized) proof. Return None if inference cannot help."""
+        proved = {result.name for result in attempt.general.goals}
+        if not attempt.general.parameters or attempt.general.unsupported:
+            proved = {name for name, result in attempt.goal_results.items() if isinstance(result.verdict, Proved)}
+        goals = [prop for prop in self.goals if prop.name not in proved]
+        is_violated = any(isinstance(result.verdict, Violated) for result in attempt.goal_results.values())
+        if not goals or is_violated or self.should_stop(self.deadline):
             return None
-        # it has dependencies that a proof has not
-        from quorate.analyses.prove.lemmas.inference import Looking
+        # Imported lazily because inference has dependencies that a plain proof does not need.
+        from quorate.analyses.prove.lemmas.inference import LemmaInference
 
-        free = dict.fromkeys([*found.anywhere.parameters, *numbers_of_nodes(build.model)])
-        others = [prop for prop in self.everything if prop not in left and prop.kind == "invariant"]
-        patience = Patience(
+        free = dict.fromkeys([*attempt.general.parameters, *node_count_parameters(build.model)])
+        others = [prop for prop in self.candidates if prop not in goals and prop.kind == "invariant"]
+        limit = Deadline(
             None if self.deadline is None else self.deadline - time.perf_counter(), self.spaces.interrupted
         )
-        looking = Looking(
-            build, left, others, () if found.anywhere.refused else tuple(free), self.spaces, Effort(seconds, patience),
-            self.told,
+        inference = LemmaInference(
+            build, goals, others, () if attempt.general.unsupported else tuple(free), self.spaces, WorkBudget(seconds, limit),
+            self.log,
         )  # fmt: skip
-        looking.run()
-        return looking
+        inference.run()
+        return inference
 
-    def at_values(
-        self, build: Build, goals: Sequence[Property], explore_time: float
-    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], Assumptions]:
-        """Prove the goals at the model's parameter values. Return their results, the lemmas' and the assumptions."""
-        stopped = partial(self.stopped, self.deadline)
-        prover = Prover(build, self.everything, self.query_time, stopped, self.told)
-        system = build.system(self.everything)
-        wanted = [number for number in prover.numbers if self.everything[number] in goals]
-        with answering(prover.asker, self.workers) as pool:
-            prover.run(pool, wanted, self.k)
-            has_proofs = bool(prover.proved() & set(wanted))
-            no_failure = prove_no_failure(prover, pool, system) if has_proofs else FailureProof()
-        left = self.time_to_explore(explore_time)
-        others = list(dict.fromkeys([*self.everything, *build.model.model_lemmas()]))
-        explainer = ProofExplainer(prover, others, self.spaces.of(build, left) if left > 0 else None)
-        results = tuple(prover.result(goal, explainer) for goal in wanted)
+    def prove_instance(
+        self, build: ModelBuild, goals: Sequence[Property], explore_time: float
+    ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], ProofAssumptions]:
+        """Prove the goals at the model's parameter values. Return (goal results, lemma results, assumptions)."""
+        stopped = partial(self.should_stop, self.deadline)
+        prover = Prover(build, self.candidates, self.query_time, stopped, self.log)
+        system = build.system(self.candidates)
+        targets = [index for index in prover.indices if self.candidates[index] in goals]
+        with open_solver_pool(prover.make_solver, self.workers) as pool:
+            prover.run(pool, targets, self.k)
+            has_proofs = bool(prover.proved() & set(targets))
+            no_failure = prove_no_failure(prover, pool, system) if has_proofs else NoFailureProof()
+        seconds = self.explore_budget(explore_time)
+        others = list(dict.fromkeys([*self.candidates, *build.model.model_lemmas()]))
+        explainer = ProofExplainer(prover, others, self.spaces.reachable(build, seconds) if seconds > 0 else None)
+        results = tuple(prover.result(goal, explainer) for goal in targets)
         used = {name for result in results if result.proof is not None for name in result.proof.lemmas}
         used |= no_failure.lemmas
-        done = all(isinstance(result.verdict, Proved) for result in results)
-        # where all is proved, what did not help is of no interest; else what was tried is
-        shown = [goal for goal in prover.numbers if self.everything[goal] not in self.chosen]
-        shown = [g for g in shown if self.everything[g].name in used or (g in prover.first and not done)]
-        tried = tuple(prover.result(goal, explainer) for goal in shown)
-        failures = () if no_failure.open and self.never_fails(build, explore_time) else no_failure.open
-        assumptions = Assumptions(bounds_of(build.model, system), failures) if has_proofs else Assumptions()
-        return assumptions.qualify_all(results), assumptions.qualify_all(tried), assumptions
+        all_proved = all(isinstance(result.verdict, Proved) for result in results)
+        # If all goals are proved, report only the lemmas used; otherwise report every lemma that was tried.
+        shown = [goal for goal in prover.indices if self.candidates[goal] not in self.goals]
+        shown = [g for g in shown if self.candidates[g].name in used or (g in prover.base_cases and not all_proved)]
+        lemma_results = tuple(prover.result(goal, explainer) for goal in shown)
+        failures = () if no_failure.failures and self.never_fails(build, explore_time) else no_failure.failures
+        assumptions = (
+            ProofAssumptions(proof_bounds(build.model, system), failures) if has_proofs else ProofAssumptions()
+        )
+        return assumptions.annotate_all(results), assumptions.annotate_all(lemma_results), assumptions
 
-    def never_fails(self, build: Build, explore_time: float) -> bool:
+    def never_fails(self, build: ModelBuild, explore_time: float) -> bool:
         """Return True if a search visits all reachable states and no step fails."""
-        if (seconds := self.time_to_explore(explore_time)) <= 0:
+        if (seconds := self.explore_budget(explore_time)) <= 0:
             return False
         try:
-            return self.spaces.of(build, seconds, MOST_STATES).never_fails
+            return self.spaces.reachable(build, seconds, MAX_INSTANCE_STATES).never_fails
         except LoadError:
             return False
 
 
-def _all_for_any(found: ForAny, build: Build, stopped: Callable[[], bool]) -> Verdict:
-    """The verdict on proofs for any number. They say nothing of an action that can never be taken, unless a parameter
-    has switched it off."""
+def _parameterized_verdict(general: ParameterizedResult, build: ModelBuild, stopped: Callable[[], bool]) -> Verdict:
+    """Combine parameterized verdicts. A never-enabled action makes them vacuous, unless a parameter disabled it."""
     model = build.model
-    # a constraint that fails in an initial state is a mistake in the model, for any number too
-    next(initial_within_constraints(model), None)
-    verdict = _together([result.verdict for result in found.goals], _nothing(model, each_initial_state(model), stopped))
-    off = {action.name for action in build.system(()).actions if switched_off(model, action)}
-    idle = [name for name in dict.fromkeys(found.idle) if name not in off]
-    return Vacuous(ActionsNeverTaken(tuple(idle))) if idle and isinstance(verdict, Proved) else verdict
+    # Raise if a constraint fails in an initial state: that is a model error for parameterized proofs too.
+    next(constrained_initial_states(model), None)
+    verdict = _combine_verdicts(
+        [result.verdict for result in general.goals], _vacuity_reason(model, iter_initial_states(model), stopped)
+    )
+    disabled = {action.name for action in build.system(()).actions if is_switched_off(model, action)}
+    idle = [name for name in dict.fromkeys(general.dead_actions) if name not in disabled]
+    return Vacuous(ActionsProvedDead(tuple(idle))) if idle and isinstance(verdict, Proved) else verdict
 
 
-def _refuse_unknown(model: Model, names: Sequence[str], known: Sequence[Property]) -> None:
+def _check_lemma_names(model: Model, names: Sequence[str], props: Sequence[Property]) -> None:
     for name in names:
-        if name not in {prop.name for prop in known}:
+        if name not in {prop.name for prop in props}:
             raise ParameterError(
                 f"{type(model).__name__} has no lemma {name}",
-                hint=nearest(name, [p.name for p in known]) or f"there are {', '.join(p.name for p in known)}",
+                hint=did_you_mean(name, [p.name for p in props]) or f"there are {', '.join(p.name for p in props)}",
             )
 
 
-def _nothing(model: Model, initial: Iterable[State], stopped: Callable[[], bool]) -> WhyVacuous | None:
-    """Why a proof would say nothing of the model; None if it does, or the time is up before that is known."""
+def _vacuity_reason(model: Model, initial: Iterable[State], stopped: Callable[[], bool]) -> VacuityReason | None:
+    """Return why a proof would be vacuous, or None if a step changes an initial state or time runs out."""
     idle = dict[str, None]()
     state = None
     for state in initial:
@@ -398,16 +417,15 @@ def _nothing(model: Model, initial: Iterable[State], stopped: Callable[[], bool]
                 idle[step.action] = None
     if state is None:
         return NoInitialState()
-    return NothingChanges(tuple(idle)) if idle else NoStep()
+    return OnlyStutteringSteps(tuple(idle)) if idle else NoEnabledStep()
 
 
-def _together(verdicts: Sequence[Verdict], nothing: WhyVacuous | None) -> Verdict:
-    """The verdict on several proofs: proved, if all are, by all their lemmas together. `nothing` says why that would be
-    worth nothing."""
+def _combine_verdicts(verdicts: Sequence[Verdict], vacuity: VacuityReason | None) -> Verdict:
+    """Return the worst verdict. If all are proved, merge their lemmas, or return Vacuous if `vacuity` is given."""
     if not verdicts:
         return Vacuous(NoInvariant())
     lemmas = [name for verdict in verdicts if isinstance(verdict, Proved) for name in verdict.lemmas]
-    found = worst(tuple(verdicts))
-    if nothing is not None and isinstance(found, Proved):
-        return Vacuous(nothing)
-    return Proved(tuple(dict.fromkeys(lemmas))) if isinstance(found, Proved) else found
+    combined = worst_verdict(tuple(verdicts))
+    if vacuity is not None and isinstance(combined, Proved):
+        return Vacuous(vacuity)
+    return Proved(tuple(dict.fromkeys(lemmas))) if isinstance(combined, Proved) else combined

@@ -1,6 +1,6 @@
-"""The questions that proofs are made of: is a property preserved by a step, is it true of the first states?
+"""The solver queries of a k-induction proof at fixed parameter values: base case, inductive step and no failure.
 
-A `Query` and its `QueryAnswer` are plain data, so that they can travel between processes.
+`Query` and `QueryAnswer` are plain data, so that they can be sent between processes.
 """
 
 from __future__ import annotations
@@ -12,33 +12,35 @@ from typing import Any, Literal, Protocol, assert_never
 
 import z3
 
-from quorate.compiler.build import Build
-from quorate.data.reasons.inconclusive import Interrupted, WhyUnknown
-from quorate.data.reasons.unproved import NotAsked, NumberMayOverflow, QueryTimedOut, SolverSaid
+from quorate.compiler.build import ModelBuild
+from quorate.data.reasons.inconclusive import InconclusiveReason, Interrupted
+from quorate.data.reasons.unproved import NumberMayOverflow, QuerySkipped, QueryTimedOut, SolverGaveUp
 from quorate.language.properties.base import Property
 from quorate.language.state import State
-from quorate.smt.encoding import Encoding, Symbolic
+from quorate.smt.encoding import ModelEncoding, SymbolicState
 from quorate.smt.statements import SymbolicStep
-from quorate.smt.terms import Truth, and_, implies, not_, or_, truth
-from quorate.smt.type_encodings import Terms, TupleTerms, terms_of
-from quorate.smt.values import Value, decided
+from quorate.smt.terms import BoolTerm, and_, implies, not_, or_, to_z3_bool
+from quorate.smt.type_encodings import TupleEncoder, TypeEncoder, encoder_for
+from quorate.smt.values import Value, model_bool
 
-MINIMISING_SECONDS = 2.0
-INITIAL_BATCH = 256
-FAILURE_STEPS = 3_000_000
+CTI_MINIMIZE_SECONDS = 2.0
+INITIAL_BATCH_SIZE = 256
+NO_FAILURE_RLIMIT = 3_000_000
 """z3's `rlimit` for showing that one action cannot fail. It counts solver steps, so it is deterministic."""
 
 
 @dataclass(frozen=True)
 class Query:
-    """A question about the property with number `goal`.
+    """A proof obligation about the property with index `goal`, or about the action with index `action`.
 
-    `kind` is "trivial" (is it true of every state of the types?), "first" (of the first `k` states of every run?) or
-    "step" (after every step by action number `action`, if those of `hypotheses` hold in the `k` states before it?).
-    Without a goal, "no failure" asks whether the action cannot fail where the hypotheses and constraints hold, and
-    "idle" whether it is never enabled.
-    With `spare`, a "yes" rests on no hypothesis that it can spare, which takes more questions. Of a question about any
-    number, `ways` says how z3 is asked, one way after the other: by matching patterns alone, or with all that it knows.
+    * "trivial": the goal holds in every well-typed state.
+    * "first" (base case): the goal holds in the first `k` states of every execution.
+    * "step": the goal holds after `action` if the `hypotheses` hold in the `k` preceding states.
+    * "no failure": `action` cannot fail where the hypotheses and constraints hold.
+    * "idle": `action` is never enabled.
+
+    `minimize_core` spends extra solver calls to drop unneeded hypotheses. For parameterized queries, `strategies` lists
+    the solver modes to try in order: True for E-matching only, False for z3's full quantifier reasoning.
     """
 
     kind: Literal["trivial", "first", "step", "no failure", "idle"]
@@ -47,272 +49,271 @@ class Query:
     hypotheses: tuple[int, ...] = ()
     k: int = 1
     seconds: float = 60.0
-    spare: bool = True
-    ways: tuple[bool, ...] = (True, False)
+    minimize_core: bool = True
+    strategies: tuple[bool, ...] = (True, False)
 
 
 @dataclass(frozen=True)
 class QueryAnswer:
-    """`status` is "yes", "no" or "unknown". `core` are the hypotheses that a "yes" rests on; `states`, in data form, a
-    shortest run of states that shows a "no"; `why` is there for an "unknown".
+    """The outcome of a query. `status` is "yes" (with the hypotheses used in `core`), "no" (with a shortest
+    counterexample in `states`, as plain data) or "unknown" (with the reason in `why`).
 
-    For "no failure", `site` is where the action may fail, and `~n` in the core stands for constraint clause `n`."""
+    For "no failure", `site` is where the action may fail, and `~n` in the core denotes constraint clause `n`.
+    """
 
     status: str
     seconds: float
     core: tuple[int, ...] = ()
     states: tuple[Mapping[str, Any], ...] = ()
-    why: WhyUnknown | None = None
+    why: InconclusiveReason | None = None
     site: int | None = None
 
 
-class Answers(Protocol):
-    """Whatever answers one query after the other."""
+class QuerySolver(Protocol):
+    """A solver that answers proof queries one at a time."""
 
     def answer(self, query: Query) -> QueryAnswer:
-        """Answer a query."""
+        """Decide the proof obligation in `query`."""
         ...
 
 
-class Asker:
-    """Answers queries about a model with some properties."""
+class FiniteSolver:
+    """The query solver for a model at fixed parameter values, based on the bit-vector encoding."""
 
-    def __init__(self, build: Build, properties: Sequence[Property], initial: Sequence[State]) -> None:
-        self.encoding, self.initial = Encoding(build, properties), initial
-        self._states = {0: self.encoding.first}
-        self._steps: dict[int, SymbolicStep] = dict(enumerate(self.encoding.first_steps))
-        self._holds: dict[tuple[int, int], Truth] = {
-            (goal, 0): holds for goal, holds in enumerate(self.encoding.first_holds)
+    def __init__(self, build: ModelBuild, properties: Sequence[Property], initial: Sequence[State]) -> None:
+        self.encoding, self.initial_states = ModelEncoding(build, properties), initial
+        self._states = {0: self.encoding.pre_state}
+        self._steps: dict[int, SymbolicStep] = dict(enumerate(self.encoding.action_steps))
+        self._property_cache: dict[tuple[int, int], BoolTerm] = {
+            (goal, 0): holds for goal, holds in enumerate(self.encoding.property_terms)
         }
-        self._after: dict[tuple[int, int, int], Truth] = {}
-        self.default = self.encoding.literal(initial[0]) if initial else None
+        self._post_cache: dict[tuple[int, int, int], BoolTerm] = {}
+        self.baseline = self.encoding.encode_state(initial[0]) if initial else None
 
-    # -- formulas, each made once
+    # -- memoized formulas
 
-    def state(self, depth: int) -> Symbolic:
-        """The unknown state at a depth of a run."""
+    def state_at(self, depth: int) -> SymbolicState:
         if depth not in self._states:
-            self._states[depth] = self.encoding.state(f"s{depth}")
+            self._states[depth] = self.encoding.fresh_state(f"s{depth}")
         return self._states[depth]
 
-    def holds(self, goal: int, depth: int) -> Truth:
-        """A property of the state at a depth."""
-        if (goal, depth) not in self._holds:
-            self._holds[goal, depth] = self.encoding.holds(goal, self.state(depth).values)
-        return self._holds[goal, depth]
+    def holds_at(self, goal: int, depth: int) -> BoolTerm:
+        if (goal, depth) not in self._property_cache:
+            self._property_cache[goal, depth] = self.encoding.encode_property(goal, self.state_at(depth).values)
+        return self._property_cache[goal, depth]
 
-    def step(self, action: int, depth: int) -> SymbolicStep:
-        """A step by an action from the state at a depth."""
+    def step_at(self, action: int, depth: int) -> SymbolicStep:
         key = action + depth * len(self.encoding.system.actions)
         if key not in self._steps:
-            self._steps[key] = self.encoding.step(action, self.state(depth).values, f"a{action}.{depth}.")
+            self._steps[key] = self.encoding.encode_step(action, self.state_at(depth).values, f"a{action}.{depth}.")
         return self._steps[key]
 
-    def after(self, goal: int, action: int, depth: int) -> Truth:
-        """A property of a step by an action from the state at a depth, or of the state it leads to."""
-        if (goal, action, depth) not in self._after:
-            step, before = self.step(action, depth), self.state(depth).values
+    def holds_after(self, goal: int, action: int, depth: int) -> BoolTerm:
+        """Return the condition that property `goal` holds after `action` is taken from the state at `depth`."""
+        if (goal, action, depth) not in self._post_cache:
+            step, before = self.step_at(action, depth), self.state_at(depth).values
             states = (step.after, before) if self.is_step_invariant(goal) else (step.after,)
-            self._after[goal, action, depth] = self.encoding.holds(goal, *states)
-        return self._after[goal, action, depth]
+            self._post_cache[goal, action, depth] = self.encoding.encode_property(goal, *states)
+        return self._post_cache[goal, action, depth]
 
     def is_step_invariant(self, goal: int) -> bool:
-        """Whether a property speaks of steps."""
         return self.encoding.properties[goal].kind == "step_invariant"
 
-    def moves(self, depth: int) -> Truth:
-        """That some step leads from the state at a depth to the next, which is one of the types."""
-        following = self.state(depth + 1)
-        steps = (self.step(action, depth) for action in range(len(self.encoding.system.actions)))
-        taken = or_(*(and_(step.enabled, self.encoding.equal(following.values, step.after)) for step in steps))
-        return and_(following.typed, taken)
-
-    # -- answers
+    def transition(self, depth: int) -> BoolTerm:
+        """Return the transition relation from the state at `depth` to a well-typed state at `depth + 1`."""
+        successor = self.state_at(depth + 1)
+        steps = (self.step_at(action, depth) for action in range(len(self.encoding.system.actions)))
+        taken = or_(*(and_(step.enabled, self.encoding.equal(successor.values, step.after)) for step in steps))
+        return and_(successor.well_typed, taken)
 
     def answer(self, query: Query) -> QueryAnswer:
-        """Answer a query. What z3 itself cannot do is unknown, never a failure."""
-        began = time.perf_counter()
+        """Answer a query. An exception from z3 gives an "unknown" answer and is not propagated."""
+        started = time.perf_counter()
         try:
             match query.kind:
                 case "trivial":
-                    return self._trivial(query, began)
+                    return self._check_trivial(query, started)
                 case "first":
-                    return self._first(query, began)
+                    return self._check_base_case(query, started)
                 case "step":
-                    return self._step(query, began)
+                    return self._check_inductive_step(query, started)
                 case "no failure":
-                    return self._no_failure(query, began)
+                    return self._check_no_failure(query, started)
                 case "idle":
-                    return QueryAnswer("unknown", 0.0, why=NotAsked())
+                    return QueryAnswer("unknown", 0.0, why=QuerySkipped())
                 case _:
                     assert_never(query.kind)
         except z3.Z3Exception as error:
-            return QueryAnswer("unknown", time.perf_counter() - began, why=SolverSaid(str(error)))
+            return QueryAnswer("unknown", time.perf_counter() - started, why=SolverGaveUp(str(error)))
 
-    def _trivial(self, query: Query, began: float) -> QueryAnswer:
+    def _check_trivial(self, query: Query, started: float) -> QueryAnswer:
         if self.is_step_invariant(query.goal):
             return QueryAnswer("no", 0.0)
-        solver = self.solver(query)
-        self.add(solver, self.state(0).typed, not_(self.holds(query.goal, 0)))
-        status = word(solver.check())
-        return QueryAnswer(status, time.perf_counter() - began, why=reason_of(solver, status))
+        solver = self.new_solver(query)
+        self.add(solver, self.state_at(0).well_typed, not_(self.holds_at(query.goal, 0)))
+        status = validity_status(solver.check())
+        return QueryAnswer(status, time.perf_counter() - started, why=unknown_reason(solver, status))
 
-    def _first(self, query: Query, began: float) -> QueryAnswer:
-        """The first states of all runs: those at depths 0 .. k - 1."""
-        for begins in self._beginnings():
-            solver = self.solver(query)
-            self.add(solver, self.state(0).typed, begins)
+    def _check_base_case(self, query: Query, started: float) -> QueryAnswer:
+        """Check the goal at depths 0..k-1 of every execution."""
+        for is_initial in self._initial_conditions():
+            solver = self.new_solver(query)
+            self.add(solver, self.state_at(0).well_typed, is_initial)
             for depth in range(query.k):
                 if depth:
-                    self.add(solver, self.moves(depth - 1))
+                    self.add(solver, self.transition(depth - 1))
                 solver.push()
-                self.add(solver, not_(self._true_at(query.goal, depth)))
-                status = word(solver.check())
+                self.add(solver, not_(self._goal_at(query.goal, depth)))
+                status = validity_status(solver.check())
                 if status != "yes":
-                    seconds = time.perf_counter() - began
+                    seconds = time.perf_counter() - started
                     if status == "unknown":
-                        return QueryAnswer(status, seconds, why=reason_of(solver, status))
+                        return QueryAnswer(status, seconds, why=unknown_reason(solver, status))
                     solution = solver.model()
-                    return QueryAnswer(status, seconds, states=self.run(solution, depth))
+                    return QueryAnswer(status, seconds, states=self.decode_path(solution, depth))
                 solver.pop()
-        return QueryAnswer("yes", time.perf_counter() - began)
+        return QueryAnswer("yes", time.perf_counter() - started)
 
-    def _beginnings(self) -> Iterator[Truth]:
-        """That the first state is one of a batch of initial ones, batch after batch."""
-        first = self.state(0).values
-        for start in range(0, len(self.initial), INITIAL_BATCH):
-            yield self.encoding.is_one_of(first, self.initial[start : start + INITIAL_BATCH])
+    def _initial_conditions(self) -> Iterator[BoolTerm]:
+        """Yield, for each batch of initial states, the condition that the state at depth 0 is in the batch."""
+        state = self.state_at(0).values
+        for start in range(0, len(self.initial_states), INITIAL_BATCH_SIZE):
+            yield self.encoding.is_one_of(state, self.initial_states[start : start + INITIAL_BATCH_SIZE])
 
-    def _true_at(self, goal: int, depth: int) -> Truth:
+    def _goal_at(self, goal: int, depth: int) -> BoolTerm:
         if not self.is_step_invariant(goal):
-            return self.holds(goal, depth)
-        return depth == 0 or self.encoding.holds(goal, self.state(depth).values, self.state(depth - 1).values)
+            return self.holds_at(goal, depth)
+        return depth == 0 or self.encoding.encode_property(
+            goal, self.state_at(depth).values, self.state_at(depth - 1).values
+        )
 
-    def _step(self, query: Query, began: float) -> QueryAnswer:
-        solver, last = self.solver(query), query.k - 1
-        step = self.step(query.action, last)
+    def _check_inductive_step(self, query: Query, started: float) -> QueryAnswer:
+        solver, last = self.new_solver(query), query.k - 1
+        step = self.step_at(query.action, last)
         for depth in range(query.k):
-            self.add(solver, self.state(depth).typed, self.encoding.kept(self.state(depth).values))
+            self.add(
+                solver, self.state_at(depth).well_typed, self.encoding.encode_constraints(self.state_at(depth).values)
+            )
         for depth in range(last):
-            self.add(solver, self.moves(depth))
+            self.add(solver, self.transition(depth))
             for later in range(depth + 1, query.k):
-                # a run that comes back to a state has a shorter one to the same end
-                same = self.encoding.equal(self.state(depth).values, self.state(later).values)
-                self.add(solver, not_(same))
-        labels = {number: z3.Bool(f"hypothesis{number}") for number in query.hypotheses}
-        for number, label in labels.items():
-            assumed = and_(*(self.holds(number, depth) for depth in range(query.k)))
-            solver.add(z3.Implies(label, truth(assumed)))
-        lost = self.encoding.overflows(step)
-        broken = and_(step.enabled, not_(self.after(query.goal, query.action, last)))
-        self.add(solver, or_(broken, lost))
-        status = word(solver.check(*labels.values()))
+                # Simple-path constraint: a path that revisits a state can be shortened.
+                repeats = self.encoding.equal(self.state_at(depth).values, self.state_at(later).values)
+                self.add(solver, not_(repeats))
+        labels = {index: z3.Bool(f"hypothesis{index}") for index in query.hypotheses}
+        for index, label in labels.items():
+            assumed = and_(*(self.holds_at(index, depth) for depth in range(query.k)))
+            solver.add(z3.Implies(label, to_z3_bool(assumed)))
+        overflows = self.encoding.overflow_condition(step)
+        broken = and_(step.enabled, not_(self.holds_after(query.goal, query.action, last)))
+        self.add(solver, or_(broken, overflows))
+        status = validity_status(solver.check(*labels.values()))
         if status == "yes":
-            core = self._core(solver, labels, began + query.seconds if query.spare else began)
-            return QueryAnswer("yes", time.perf_counter() - began, core=core)
+            core = self._minimize_core(solver, labels, started + query.seconds if query.minimize_core else started)
+            return QueryAnswer("yes", time.perf_counter() - started, core=core)
         if status == "unknown":
-            return QueryAnswer("unknown", time.perf_counter() - began, why=reason_of(solver, status))
+            return QueryAnswer("unknown", time.perf_counter() - started, why=unknown_reason(solver, status))
         solution = solver.model()
-        if lost is not False and z3.is_true(solution.eval(truth(lost), model_completion=True)):
-            return QueryAnswer("unknown", time.perf_counter() - began, why=NumberMayOverflow())
+        if overflows is not False and z3.is_true(solution.eval(to_z3_bool(overflows), model_completion=True)):
+            return QueryAnswer("unknown", time.perf_counter() - started, why=NumberMayOverflow())
         solver.add(*labels.values())
-        solution = self._minimised(solver, solution)
-        states = (*self.run(solution, last), self.data(step.after, solution))
-        return QueryAnswer("no", time.perf_counter() - began, states=states)
+        solution = self._minimize_cti(solver, solution)
+        states = (*self.decode_path(solution, last), self.state_data(step.after, solution))
+        return QueryAnswer("no", time.perf_counter() - started, states=states)
 
-    def _no_failure(self, query: Query, began: float) -> QueryAnswer:
-        state, faults = self.state(0), self.step(query.action, 0).faults
+    def _check_no_failure(self, query: Query, started: float) -> QueryAnswer:
+        state, faults = self.state_at(0), self.step_at(query.action, 0).faults
         fails = or_(*(condition for _, condition in faults))
         if fails is False:
             return QueryAnswer("yes", 0.0)
-        labels = {number: z3.Bool(f"hypothesis{number}") for number in query.hypotheses}
-        assumed = (implies(label, self.holds(number, 0)) for number, label in labels.items())
-        solver = self.solver(query)
-        solver.set("rlimit", FAILURE_STEPS)
-        self.add(solver, state.typed, self.encoding.kept(state.values), fails, *assumed)
-        status = word(solver.check(*labels.values()))
-        core = self._core(solver, labels, began) if status == "yes" else ()
-        site = next(site for site, fails in faults if decided(fails, solver.model())) if status == "no" else None
-        return QueryAnswer(status, time.perf_counter() - began, core, why=reason_of(solver, status), site=site)
+        labels = {index: z3.Bool(f"hypothesis{index}") for index in query.hypotheses}
+        assumed = (implies(label, self.holds_at(index, 0)) for index, label in labels.items())
+        solver = self.new_solver(query)
+        solver.set("rlimit", NO_FAILURE_RLIMIT)
+        self.add(solver, state.well_typed, self.encoding.encode_constraints(state.values), fails, *assumed)
+        status = validity_status(solver.check(*labels.values()))
+        core = self._minimize_core(solver, labels, started) if status == "yes" else ()
+        site = next(site for site, fails in faults if model_bool(fails, solver.model())) if status == "no" else None
+        return QueryAnswer(status, time.perf_counter() - started, core, why=unknown_reason(solver, status), site=site)
 
     @staticmethod
-    def _core(solver: Any, labels: Mapping[int, Any], deadline: float) -> tuple[int, ...]:
-        """The hypotheses a proof needs: those of the solver's core, less any that can be left out of it."""
-        named = {str(label): number for number, label in labels.items()}
-        core = [named[str(label)] for label in solver.unsat_core()]
-        # from the last, which are those that were not asked about and not meant to help
-        for number in sorted(core, reverse=True):
-            if number not in core:
+    def _minimize_core(solver: Any, labels: Mapping[int, Any], deadline: float) -> tuple[int, ...]:
+        """Return the hypotheses in the solver's unsat core, dropping redundant ones until `deadline`."""
+        by_label = {str(label): index for index, label in labels.items()}
+        core = [by_label[str(label)] for label in solver.unsat_core()]
+        # Drop the last hypotheses first: they are neither goals nor declared lemmas.
+        for index in sorted(core, reverse=True):
+            if index not in core:
                 continue
             if time.perf_counter() > deadline:
                 break
-            rest = [other for other in core if other != number]
+            rest = [other for other in core if other != index]
             if solver.check(*(labels[other] for other in rest)) == z3.unsat:
-                core = [named[str(label)] for label in solver.unsat_core()] if rest else []
+                core = [by_label[str(label)] for label in solver.unsat_core()] if rest else []
                 core = [other for other in rest if other in core]
         return tuple(sorted(core))
 
-    # -- solvers and their models
-
-    def solver(self, query: Query) -> Any:
-        """A solver with the time of the query, which works on bits alone."""
-        made = z3.SolverFor("QF_FD")
-        made.set("timeout", max(1, int(query.seconds * 1000)))
-        return made
+    def new_solver(self, query: Query) -> Any:
+        """Create a finite-domain (bit-blasting) z3 solver with the query's timeout."""
+        solver = z3.SolverFor("QF_FD")
+        solver.set("timeout", max(1, int(query.seconds * 1000)))
+        return solver
 
     @staticmethod
-    def add(solver: Any, *conditions: Truth) -> None:
-        """Assert conditions."""
-        solver.add(*(truth(condition) for condition in conditions))
+    def add(solver: Any, *conditions: BoolTerm) -> None:
+        """Assert conditions, which may be Python bools or z3 terms."""
+        solver.add(*(to_z3_bool(condition) for condition in conditions))
 
-    def run(self, solution: Any, last: int) -> tuple[Mapping[str, Any], ...]:
-        """The states up to a depth, as data."""
-        return tuple(self.data(self.state(depth).values, solution) for depth in range(last + 1))
+    def decode_path(self, solution: Any, last: int) -> tuple[Mapping[str, Any], ...]:
+        """Return the states at depths 0..`last` of a z3 model, as plain data."""
+        return tuple(self.state_data(self.state_at(depth).values, solution) for depth in range(last + 1))
 
-    def data(self, state: Sequence[Value], solution: Any) -> Mapping[str, Any]:
-        """A state of a solver's model, as data."""
-        return self.encoding.native(state, solution).to_data()
+    def state_data(self, state: Sequence[Value], solution: Any) -> Mapping[str, Any]:
+        """Return the value of a symbolic state in a z3 model, as plain data."""
+        return self.encoding.decode_state(state, solution).to_data()
 
-    def _minimised(self, solver: Any, solution: Any) -> Any:
-        """The solution, among all, with the fewest parts of the first state that are not as in an initial state."""
-        if self.default is None:
+    def _minimize_cti(self, solver: Any, solution: Any) -> Any:
+        """Minimize, within a time limit, the number of parts in which the CTI differs from an initial state."""
+        if self.baseline is None:
             return solution
-        deadline = time.perf_counter() + MINIMISING_SECONDS
+        deadline = time.perf_counter() + CTI_MINIMIZE_SECONDS
         kinds = (kind for _, kind in self.encoding.system.variables)
-        pairs = zip(kinds, self.state(0).values, self.default, strict=True)
-        unusual = [truth(part) for kind, value, default in pairs for part in unlike(terms_of(kind), value, default)]
+        pairs = zip(kinds, self.state_at(0).values, self.baseline, strict=True)
+        diffs = [
+            to_z3_bool(part) for kind, value, default in pairs for part in diff_terms(encoder_for(kind), value, default)
+        ]
         while time.perf_counter() < deadline:
-            count = sum(1 for part in unusual if z3.is_true(solution.eval(part, model_completion=True)))
+            count = sum(1 for part in diffs if z3.is_true(solution.eval(part, model_completion=True)))
             if count == 0:
                 break
             solver.set("timeout", max(1, int((deadline - time.perf_counter()) * 1000)))
-            solver.add(z3.PbLe([(part, 1) for part in unusual], count - 1))
+            solver.add(z3.PbLe([(part, 1) for part in diffs], count - 1))
             if solver.check() != z3.sat:
                 break
             solution = solver.model()
         return solution
 
 
-def unlike(terms: Terms, value: Value, default: Value) -> list[Truth]:
-    """For each part of a value, whether it is not as in the default."""
-    if not isinstance(terms, TupleTerms):
-        return [not_(terms.equal(value, default))]
-    trios = zip(terms.parts, value, default, strict=True)
-    return [found for part, a, b in trios for found in unlike(part, a, b) if found is not False]
+def diff_terms(encoder: TypeEncoder, value: Value, default: Value) -> list[BoolTerm]:
+    """Return, for each component of `value`, the condition that it differs from `default`."""
+    if not isinstance(encoder, TupleEncoder):
+        return [not_(encoder.equal(value, default))]
+    triples = zip(encoder.parts, value, default, strict=True)
+    return [differs for part, a, b in triples for differs in diff_terms(part, a, b) if differs is not False]
 
 
-def word(status: Any) -> str:
-    """The answer on a claim, from z3's on its negation."""
+def validity_status(status: Any) -> str:
+    """Map z3's result for a negated claim to "yes" (unsat), "no" (sat) or "unknown"."""
     return "yes" if status == z3.unsat else "no" if status == z3.sat else "unknown"
 
 
-def reason_of(solver: Any, status: str) -> WhyUnknown | None:
-    """The reason why a solver knows no answer, if it knows none."""
+def unknown_reason(solver: Any, status: str) -> InconclusiveReason | None:
+    """Return why the solver gave up, or None if `status` is not "unknown"."""
     if status != "unknown":
         return None
-    said = solver.reason_unknown()
-    if said in ("timeout", "canceled"):
+    reason = solver.reason_unknown()
+    if reason in ("timeout", "canceled"):
         return QueryTimedOut()
-    if said == "interrupted from keyboard":
+    if reason == "interrupted from keyboard":
         return Interrupted()
-    return SolverSaid(said)
+    return SolverGaveUp(reason)

@@ -1,4 +1,4 @@
-"""Processes that answer queries side by side; one that takes longer than it was given is ended from outside."""
+"""Worker processes that answer solver queries in parallel. A worker that overruns its timeout is killed."""
 
 from __future__ import annotations
 
@@ -10,143 +10,143 @@ from contextlib import suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 
-from quorate.analyses.prove.queries import Answers, Query, QueryAnswer
+from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
 from quorate.data.errors import QuorateError
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
-from quorate.host.processes import Child, start, stop
+from quorate.host.processes import ChildProcess, start_child, stop_child
 
-# what the solver may take beyond its time before it is ended from outside
+# The time that a solver may overrun its timeout before its process is killed.
 GRACE_SECONDS = 5.0
 POLL_SECONDS = 0.1
 READY = "ready"
-"""What a worker says once it has made the formulas: the time of its first query begins then."""
+"""The message that a worker sends once it has encoded the model, which starts the clock for its first query."""
 
 
 @dataclass
-class _Worker:
-    process: Child
+class _SolverWorker:
+    process: ChildProcess
     pipe: Connection
     query: Query | None = None
     deadline: float = math.inf
     ready: bool = False
 
-    def begin(self) -> None:
-        """Let the time of the query begin."""
+    def start_clock(self) -> None:
         assert self.query is not None
         self.deadline = time.perf_counter() + self.query.seconds + GRACE_SECONDS
 
 
-def _serve(make: Callable[[], Answers], pipe: Connection) -> None:
-    """What a worker does: answer until the other side hangs up."""
-    asker = make()
+def _worker_main(make_solver: Callable[[], QuerySolver], pipe: Connection) -> None:
+    """Run in a worker process: answer queries until the parent closes the pipe."""
+    solver = make_solver()
     pipe.send(READY)
     with suppress(EOFError):
         while True:
-            pipe.send(asker.answer(pipe.recv()))
+            pipe.send(solver.answer(pipe.recv()))
 
 
-class Workers:
-    """Some processes, each with its own `Answers`. Use as a context manager.
+class SolverProcessPool:
+    """A pool of up to `count` processes, each with its own `QuerySolver`. Use as a context manager.
 
-    The formulas are made in them, too, and not in the process that asks, so that it can always stop.
+    The workers also encode the model, so that the parent process can always be interrupted.
     """
 
-    def __init__(self, make: Callable[[], Answers], count: int) -> None:
-        self._make, self._count = make, max(1, count)
-        self._workers: list[_Worker] = []
+    def __init__(self, make_solver: Callable[[], QuerySolver], count: int) -> None:
+        self._make_solver, self._max_workers = make_solver, max(1, count)
+        self._workers: list[_SolverWorker] = []
 
-    def __enter__(self) -> Workers:
+    def __enter__(self) -> SolverProcessPool:
         return self
 
     def __exit__(self, *_: object) -> None:
         for worker in self._workers:
-            stop(worker.process, worker.pipe)
+            stop_child(worker.process, worker.pipe)
         self._workers = []
 
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
-        """The answers in the order in which they come; once `stopped`, the rest is unknown."""
-        waiting = list(reversed(queries))
-        while waiting or self._busy():
+        """Yield (query, answer) in completion order. Once `stopped` returns True, the remaining answers are unknown."""
+        pending = list(reversed(queries))
+        while pending or self._busy_workers():
             if stopped():
-                for worker in self._busy():
-                    waiting.append(self._given_up(worker))
-                yield from ((query, QueryAnswer("unknown", 0.0, why=NoTimeLeft())) for query in waiting)
+                for worker in self._busy_workers():
+                    pending.append(self._kill_worker(worker))
+                yield from ((query, QueryAnswer("unknown", 0.0, why=NoTimeLeft())) for query in pending)
                 return
-            self._hand_out(waiting)
-            ready = wait([worker.pipe for worker in self._busy()], POLL_SECONDS)
-            for worker in self._busy():
+            self._assign_queries(pending)
+            ready = wait([worker.pipe for worker in self._busy_workers()], POLL_SECONDS)
+            for worker in self._busy_workers():
                 if worker.pipe in ready:
-                    yield from self._collect(worker)
+                    yield from self._receive(worker)
                 elif time.perf_counter() > worker.deadline:
-                    yield self._given_up(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
+                    yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
 
-    def _busy(self) -> list[_Worker]:
+    def _busy_workers(self) -> list[_SolverWorker]:
         return [worker for worker in self._workers if worker.query is not None]
 
-    def _hand_out(self, waiting: list[Query]) -> None:
-        while waiting:
-            free = next((worker for worker in self._workers if worker.query is None), None)
-            if free is None and len(self._workers) < self._count:
-                free = self._start()
-            if free is None:
+    def _assign_queries(self, pending: list[Query]) -> None:
+        while pending:
+            worker = next((other for other in self._workers if other.query is None), None)
+            if worker is None and len(self._workers) < self._max_workers:
+                worker = self._start_worker()
+            if worker is None:
                 return
-            free.query = waiting.pop()
-            if free.ready:
-                free.begin()
-            # a process that has ended already may have left word why
+            worker.query = pending.pop()
+            if worker.ready:
+                worker.start_clock()
+            # A worker that has already exited may have left its error in the pipe.
             with suppress(OSError):
-                free.pipe.send(free.query)
+                worker.pipe.send(worker.query)
 
-    def _start(self) -> _Worker:
-        worker = _Worker(*start(_serve, self._make))
+    def _start_worker(self) -> _SolverWorker:
+        worker = _SolverWorker(*start_child(_worker_main, self._make_solver))
         self._workers.append(worker)
         return worker
 
-    def _collect(self, worker: _Worker) -> Iterator[tuple[Query, QueryAnswer]]:
-        """What a worker says: an answer, or that it is ready. Raises what went wrong in it."""
+    def _receive(self, worker: _SolverWorker) -> Iterator[tuple[Query, QueryAnswer]]:
+        """Read one message from a worker: yield an answer, record `READY`, or raise the worker's error."""
         query = worker.query
         assert query is not None
         try:
-            said = worker.pipe.recv()
+            message = worker.pipe.recv()
         except (EOFError, OSError):
-            yield self._given_up(worker), QueryAnswer("unknown", 0.0, why=SolverDied())
+            yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=SolverDied())
             return
-        if isinstance(said, QuorateError):
-            raise said
-        if said == READY:
+        if isinstance(message, QuorateError):
+            raise message
+        if message == READY:
             worker.ready = True
-            worker.begin()
+            worker.start_clock()
         else:
             worker.query = None
-            yield query, said
+            yield query, message
 
-    def _given_up(self, worker: _Worker) -> Query:
+    def _kill_worker(self, worker: _SolverWorker) -> Query:
+        """Stop a worker and return its unanswered query."""
         query = worker.query
         assert query is not None
         self._workers.remove(worker)
-        stop(worker.process, worker.pipe)
+        stop_child(worker.process, worker.pipe)
         return query
 
 
-class Here:
-    """Answers in this process, one after the other."""
+class InProcessPool:
+    """A `SolverPool` that answers queries sequentially in the current process."""
 
-    def __init__(self, asker: Answers) -> None:
-        self._asker = asker
+    def __init__(self, solver: QuerySolver) -> None:
+        self._solver = solver
 
-    def __enter__(self) -> Here:
+    def __enter__(self) -> InProcessPool:
         return self
 
     def __exit__(self, *_: object) -> None:
-        """There is nothing to end."""
+        """Do nothing: there are no processes to stop."""
 
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
-        """The answers in order; once `stopped`, the rest is unknown."""
+        """Yield (query, answer) in order. Once `stopped` returns True, the remaining answers are unknown."""
         for query in queries:
-            late = QueryAnswer("unknown", 0.0, why=NoTimeLeft())
-            yield query, late if stopped() else self._asker.answer(query)
+            timed_out = QueryAnswer("unknown", 0.0, why=NoTimeLeft())
+            yield query, timed_out if stopped() else self._solver.answer(query)
 
 
-def answering(make: Callable[[], Answers], count: int) -> Workers | Here:
-    """What answers queries: so many processes, if there can be any. A browser has none."""
-    return Here(make()) if sys.platform == "emscripten" else Workers(make, count)
+def open_solver_pool(make_solver: Callable[[], QuerySolver], count: int) -> SolverProcessPool | InProcessPool:
+    """Return a pool of `count` processes, or an in-process pool in the browser, which has no subprocesses."""
+    return InProcessPool(make_solver()) if sys.platform == "emscripten" else SolverProcessPool(make_solver, count)

@@ -1,1 +1,2 @@
-"""What is known of a design, its promises and its tests, and what is not?"""
+"""Assurance reports (`quorate receipt`): what has been verified about a model and its code, and what has not. Start
+with `receipt.py`, which runs the analyses in the other modules in order."""

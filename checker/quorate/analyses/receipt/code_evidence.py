@@ -1,4 +1,4 @@
-"""What tests with schedules have shown of the code, and how such a test can be empty."""
+"""Evidence from conformance tests of the implementation, and detection of tests that pass vacuously."""
 
 from __future__ import annotations
 
@@ -6,81 +6,82 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.compiler.build import Build
-from quorate.compiler.ir_walk import read, written
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_walk import read_set, write_set
 from quorate.data.reasons.receipt_findings import (
-    Doubt,
-    NeverSeen,
-    NobodyReports,
-    NothingIsLate,
-    OfAnotherModel,
-    TakesStepsItself,
-    TestEnds,
-    WithoutSchedules,
+    ActionsNotExercised,
+    MonitoredByOtherModel,
+    NoMonitoredTests,
+    ReceiptFinding,
+    SingleSchedule,
+    StepsOnlyFromTest,
+    TestNotPassed,
+    UnreportedActions,
 )
 
 
 @dataclass(frozen=True)
-class TestedCode:
-    """A test that judges code by a model: the name of that and its `file`, how many `runs` there were and how many
-    `different` ones, and for each action that was taken the files of the code that led to it. `never` are the actions
-    that nobody reported, `hidden` those that nobody has to. `outcome` is that of pytest; of a test that does not judge
-    anything there is nothing else."""
+class ConformanceEvidence:
+    """The record of one conformance test of the `model` in `file`, or just its name and pytest `outcome` if it monitors
+    no model. `runs` counts the schedules, and `distinct_runs` the different ones. `callers` lists the files that
+    triggered each observed action. `unseen` actions were never reported, and `hidden` actions need not be."""
 
     test: str
     outcome: str
     model: str = ""
     file: Path = Path()
     runs: int = 0
-    different: int = 0
+    distinct_runs: int = 0
     callers: tuple[tuple[str, tuple[Path, ...]], ...] = ()
-    never: tuple[str, ...] = ()
+    unseen: tuple[str, ...] = ()
     hidden: tuple[str, ...] = ()
 
-    def code(self, tests: Sequence[Path]) -> set[Path]:
-        """The files that steps were taken by, without the tests themselves."""
+    def implementation_files(self, tests: Sequence[Path]) -> set[Path]:
+        """Return the files that triggered actions, excluding the tests and the model."""
         return {file for _, files in self.callers for file in files if file not in tests and file != self.file}
 
 
-def doubts_of_code(build: Build, source: Path, tests: Sequence[Path], found: Sequence[TestedCode]) -> Iterator[Doubt]:
-    """What speaks against the tests in some files. `source` is where the model stands."""
-    for one in found:
-        if one.outcome != "passed":
-            yield TestEnds(one.test, one.outcome)
-    judging = [one for one in found if one.runs]
-    if not judging:
-        if all(one.outcome == "passed" for one in found):
-            yield WithoutSchedules(tuple(test.name for test in tests))
+def audit_tests(
+    build: ModelBuild, model_file: Path, tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]
+) -> Iterator[ReceiptFinding]:
+    """Yield findings about the conformance tests in the files `tests`, such as failures or vacuous passes."""
+    for record in evidence:
+        if record.outcome != "passed":
+            yield TestNotPassed(record.test, record.outcome)
+    monitored = [record for record in evidence if record.runs]
+    if not monitored:
+        if all(record.outcome == "passed" for record in evidence):
+            yield NoMonitoredTests(tuple(test.name for test in tests))
         return
-    own = []
-    for one in judging:
-        if (one.model, one.file) != (type(build.model).__name__, source):
-            yield OfAnotherModel(one.test, one.model)
+    relevant = []
+    for record in monitored:
+        if (record.model, record.file) != (type(build.model).__name__, model_file):
+            yield MonitoredByOtherModel(record.test, record.model)
             continue
-        own.append(one)
-        if one.different < 2:
-            yield NothingIsLate(one.test)
-        if not one.code(tests):
-            yield TakesStepsItself(one.test)
-    if own:
-        yield from _unseen(build, own)
+        relevant.append(record)
+        if record.distinct_runs < 2:
+            yield SingleSchedule(record.test)
+        if not record.implementation_files(tests):
+            yield StepsOnlyFromTest(record.test)
+    if relevant:
+        yield from _find_unobserved_actions(build, relevant)
 
 
-def _unseen(build: Build, own: Sequence[TestedCode]) -> Iterator[Doubt]:
-    """The actions that no test has seen, as far as they matter."""
-    seen = {action for one in own for action, _ in one.callers}
-    never = [name for name in own[0].never if name not in seen and all(name in one.never for one in own)]
-    if never:
-        yield NeverSeen(tuple(never))
+def _find_unobserved_actions(build: ModelBuild, evidence: Sequence[ConformanceEvidence]) -> Iterator[ReceiptFinding]:
+    """Yield findings for actions that no test observed. Hidden ones count only if they write what a property reads."""
+    seen = {action for test in evidence for action, _ in test.callers}
+    unseen = [name for name in evidence[0].unseen if name not in seen and all(name in test.unseen for test in evidence)]
+    if unseen:
+        yield ActionsNotExercised(tuple(unseen))
     system = build.system()
-    promised = read((system.properties, system.temporal))
+    property_reads = read_set((system.properties, system.temporal))
     hidden = [
         action.name
         for action in system.actions
         if action.name not in seen
-        and action.name not in never
-        and written(action.body) & promised
-        and any(action.name in one.hidden for one in own)
+        and action.name not in unseen
+        and write_set(action.body) & property_reads
+        and any(action.name in test.hidden for test in evidence)
     ]
     if hidden:
-        yield NobodyReports(tuple(dict.fromkeys(hidden)))
+        yield UnreportedActions(tuple(dict.fromkeys(hidden)))

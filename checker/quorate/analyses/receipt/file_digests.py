@@ -1,4 +1,4 @@
-"""The files that a receipt speaks of, each with its digest: a receipt is true of these texts, and of no others."""
+"""SHA-256 digests of the files that a receipt covers. A receipt is valid only for exactly these contents."""
 
 from __future__ import annotations
 
@@ -8,36 +8,35 @@ import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from quorate.host.files import relative
-from quorate.language.loading.importer import RECORD
-from quorate.language.model import Model, own_classes
+from quorate.host.files import relative_path
+from quorate.language.loading.importer import SOURCES_KEY
+from quorate.language.model import Model, user_classes
 
 
-def files_of(model: type[Model]) -> list[Path]:
-    """The files that a model was loaded from: that of its class, and those of its bases and of what they import."""
-    found: dict[Path, None] = {}
-    for owner in own_classes(model):
+def model_source_files(model: type[Model]) -> list[Path]:
+    """Return the source files of a model's class, its base classes and the modules that they import."""
+    files: dict[Path, None] = {}
+    for owner in user_classes(model):
         module = sys.modules.get(owner.__module__)
-        texts = None if module is None else vars(module).get(RECORD)
-        found |= dict.fromkeys(one.place for one in texts.found.values()) if texts is not None else {}
+        record = None if module is None else vars(module).get(SOURCES_KEY)
+        files |= dict.fromkeys(entry.path for entry in record.files.values()) if record is not None else {}
         source = Path(inspect.getsourcefile(owner) or "")
-        found |= {source.resolve(): None} if source.is_file() else {}
-    return list(found)
+        files |= {source.resolve(): None} if source.is_file() else {}
+    return list(files)
 
 
-def digests(files: Iterable[Path]) -> Mapping[str, str]:
-    """The SHA-256 of some files, by their paths from the current folder."""
-    return {shown(file): digest(file) or "" for file in sorted(set(files))}
+def digest_files(files: Iterable[Path]) -> Mapping[str, str]:
+    """Return the SHA-256 of each file, keyed by its path relative to the working directory."""
+    return {display_path(file): file_sha256(file) or "" for file in sorted(set(files))}
 
 
-def digest(file: Path) -> str | None:
-    """The SHA-256 of a file; None if it is not there."""
+def file_sha256(file: Path) -> str | None:
+    """Return the hexadecimal SHA-256 of a file, or None if it cannot be read."""
     try:
         return hashlib.sha256(file.read_bytes()).hexdigest()
     except OSError:
         return None
 
 
-def shown(file: Path) -> str:
-    """A file as seen from the current folder."""
-    return relative(file)
+def display_path(file: Path) -> str:
+    return relative_path(file)

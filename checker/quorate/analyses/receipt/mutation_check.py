@@ -1,4 +1,4 @@
-"""Would the promises of a design notice a mistake in it?"""
+"""The mutation testing stage of a receipt, which checks that the properties can detect bugs in the model."""
 
 from __future__ import annotations
 
@@ -6,70 +6,69 @@ import time
 from collections.abc import Callable, Mapping
 
 from quorate.analyses.mutation.mutants import Mutant
-from quorate.analyses.mutation.mutation_testing import Judged, Setting, mutation_score
-from quorate.analyses.receipt.results import Teeth
+from quorate.analyses.mutation.mutation_testing import CheckSetup, MutantResult, run_mutation_tests
+from quorate.analyses.receipt.results import MutationSummary
 from quorate.data.errors import UsageError
-from quorate.data.reasons.receipt_caveats import Unnoticed
-from quorate.data.reasons.receipt_findings import Doubt, NotAllTried, NoticesNothing
+from quorate.data.reasons.receipt_caveats import NoKillsInSample
+from quorate.data.reasons.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding
 
 FIRST = 20
-"""The small mistakes that are tried, spread over the text. The others are, too, until one of them is noticed."""
-LEAST_SECONDS = 1.0
-"""The least time for each."""
+"""The size of the first sample of mutants. If none violates a property, the rest are tried until one does."""
+MIN_SECONDS = 1.0
 
 
-def teeth(
-    setting: Setting,
-    promises: Mapping[str, bool],
+def run_mutation_stage(
+    setup: CheckSetup,
+    props: Mapping[str, bool],
     *,
     workers: int,
     seconds: float,
     interrupted: Callable[[], bool],
-) -> tuple[Teeth, list[Doubt], list[Unnoticed]]:
-    """Try small mistakes. Of each promise it is known whether it speaks of anything that changes."""
-    until, judged = time.perf_counter() + seconds, dict[Mutant, Judged]()
+) -> tuple[MutationSummary, list[ReceiptFinding], list[NoKillsInSample]]:
+    """Check a sample of mutants, and return the summary, the findings and the caveats. `props` maps each property name
+    to whether the property reads a variable that ever changes."""
+    deadline, results = time.perf_counter() + seconds, dict[Mutant, MutantResult]()
 
-    def note(one: Judged) -> None:
-        judged[one.mutant] = one
+    def record(result: MutantResult) -> None:
+        results[result.mutant] = result
 
-    def idle() -> list[str]:
-        broken = {name for one in judged.values() for name in one.broken}
-        return [name for name in promises if name not in broken]
+    def unviolated() -> list[str]:
+        violated = {name for result in results.values() for name in result.violated}
+        return [name for name in props if name not in violated]
 
-    def is_enough() -> bool:
-        return interrupted() or len(idle()) < len(promises) or time.perf_counter() > until
+    def should_stop() -> bool:
+        return interrupted() or len(unviolated()) < len(props) or time.perf_counter() > deadline
 
-    def tried(at_most: int | None, stop: Callable[[], bool]) -> bool:
-        """Whether these were all."""
+    def run_sample(max_mutants: int | None, stop: Callable[[], bool]) -> bool:
+        """Check up to `max_mutants` mutants, and return True if that covered all of them."""
         try:
-            score = mutation_score(
-                setting, workers=workers, at_most=at_most, each=idle(), least_time=LEAST_SECONDS,
-                on_judged=note, interrupted=stop,
+            score = run_mutation_tests(
+                setup, workers=workers, max_mutants=max_mutants, tracked=unviolated(), min_seconds=MIN_SECONDS,
+                on_result=record, interrupted=stop,
             )  # fmt: skip
         except (KeyboardInterrupt, UsageError):
-            # the time was over, perhaps while the model itself was checked once more
+            # `stop` ended the run, possibly while the original model was being rechecked.
             if interrupted() or not stop():
                 raise
             return False
-        return not score.left_out
+        return not score.skipped
 
-    are_all = tried(FIRST, interrupted)
-    if not are_all and len(idle()) == len(promises):
-        are_all = tried(None, is_enough)
-    counted = [one for one in judged.values() if one.fate not in ("equivalent", "invalid")]
-    # the first in the text: which one is judged first differs
-    missed = min((one for one in counted if one.fate == "survived"), key=_place, default=None)
-    found = Teeth(sum(one.fate == "killed" for one in counted), len(counted), missed)
-    nothing = idle() if len(idle()) == len(promises) else [name for name in idle() if not promises[name]]
-    others = tuple(name for name in idle() if name not in nothing)
-    doubts: list[Doubt] = []
-    if nothing:
-        is_known = are_all or len(nothing) < len(promises)
-        names, tries = tuple(nothing), len(counted)
-        doubts.append(NoticesNothing(names, tries) if is_known else NotAllTried(names, tries))
-    return found, doubts, [Unnoticed(others, len(counted))] if others else []
+    exhausted = run_sample(FIRST, interrupted)
+    if not exhausted and len(unviolated()) == len(props):
+        exhausted = run_sample(None, should_stop)
+    counted = [result for result in results.values() if result.status not in ("equivalent", "invalid")]
+    # Report the first survivor in source order, because completion order is nondeterministic.
+    missed = min((result for result in counted if result.status == "survived"), key=_source_order, default=None)
+    summary = MutationSummary(sum(result.status == "killed" for result in counted), len(counted), missed)
+    vacuous = unviolated() if len(unviolated()) == len(props) else [name for name in unviolated() if not props[name]]
+    others = tuple(name for name in unviolated() if name not in vacuous)
+    findings: list[ReceiptFinding] = []
+    if vacuous:
+        is_certain = exhausted or len(vacuous) < len(props)
+        names, tries = tuple(vacuous), len(counted)
+        findings.append(KillsNoMutants(names, tries) if is_certain else MutationTimedOut(names, tries))
+    return summary, findings, [NoKillsInSample(others, len(counted))] if others else []
 
 
-def _place(one: Judged) -> tuple[str, int, int, str]:
-    """The place of a mutant's change, for sorting."""
-    return str(one.mutant.path), one.mutant.start, one.mutant.end, one.mutant.replacement
+def _source_order(result: MutantResult) -> tuple[str, int, int, str]:
+    return str(result.mutant.path), result.mutant.start, result.mutant.end, result.mutant.replacement

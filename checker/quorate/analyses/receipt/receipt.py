@@ -1,7 +1,7 @@
-"""`receipt`: what is known of a design, and what is not.
+"""Construction of a receipt: model checking, vacuity checks, mutation testing, a proof attempt and conformance tests.
 
-It asks the questions that Quorate has, one after the other, and looks for the ways in which an answer can be empty. A
-doubt ends it: what comes after it would be worth nothing.
+Each stage looks for ways in which a passing verdict could be vacuous. A finding skips the remaining analyses of the
+model, because their results would be meaningless.
 """
 
 from __future__ import annotations
@@ -12,226 +12,229 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.check.check import check
-from quorate.analyses.check.vacuity.vacuity import larger
-from quorate.analyses.mutation.mutation_testing import Setting
+from quorate.analyses.check.vacuity.vacuity import larger_parameters
+from quorate.analyses.mutation.mutation_testing import CheckSetup
 from quorate.analyses.prove.prove import prove
-from quorate.analyses.receipt.bound_sensitivity import hidden_by_bounds
-from quorate.analyses.receipt.code_evidence import TestedCode, doubts_of_code
-from quorate.analyses.receipt.file_digests import digests, files_of
-from quorate.analyses.receipt.larger_instances import NextValues, at_next_values, broken_at, said_by, turned
-from quorate.analyses.receipt.mutation_check import teeth
-from quorate.analyses.receipt.results import Receipt, Teeth
-from quorate.analyses.receipt.tautologies import true_by_definition
-from quorate.compiler.build import Build
-from quorate.compiler.ir_walk import read
+from quorate.analyses.receipt.bound_sensitivity import find_hidden_violation
+from quorate.analyses.receipt.code_evidence import ConformanceEvidence, audit_tests
+from quorate.analyses.receipt.file_digests import digest_files, model_source_files
+from quorate.analyses.receipt.larger_instances import (
+    LargerInstances,
+    check_larger_instances,
+    find_declared_violation,
+    toggled_parameters,
+    violation_finding,
+)
+from quorate.analyses.receipt.mutation_check import run_mutation_stage
+from quorate.analyses.receipt.results import MutationSummary, Receipt
+from quorate.analyses.receipt.tautologies import find_tautologies
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import Diagnostic, Exit, QuorateError
-from quorate.data.reasons.coverage_warnings import NeverChanges
+from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.reasons.receipt_caveats import (
-    FAULTS,
-    BehindBounds,
+    FAULT_CAVEATS,
+    BeyondBoundsUnchecked,
+    DisabledActions,
+    FaultNotModeled,
     KnownLimit,
-    Larger,
-    NoCode,
-    NoFault,
-    NoProgress,
-    OnlyLarger,
-    SwitchedOff,
-    Unsaid,
+    LargerSizesUnchecked,
+    NoConformanceTests,
+    NoLivenessProperty,
+    ReceiptCaveat,
+    VacuousAtThisSize,
 )
 from quorate.data.reasons.receipt_findings import (
-    BreaksPromise,
+    CheckUndecided,
     DeadActions,
-    Doubt,
-    Idle,
-    NotDecided,
-    NothingPromised,
+    IneffectiveCode,
+    NoFalsifiableProperty,
+    PropertyViolated,
+    ReceiptFinding,
     TrueByDefinition,
 )
 from quorate.data.results import CheckResult, ProofResult
-from quorate.data.trace import TEMPORAL
+from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.host.processes import default_workers
 from quorate.language.faults.injection import with_faults
-from quorate.language.loading.importer import INSTALLED
+from quorate.language.loading.importer import SITE_DIRECTORIES
 from quorate.language.model import Model
 from quorate.language.types import BoolType
 
-SECONDS = 60.0
-"""How long it is looked for mistakes that the promises notice, and for a proof."""
+DEFAULT_RECEIPT_SECONDS = 60.0
+"""The default time budget for mutation testing. The proof attempt gets a fraction of it."""
 
 
-def receipt(
-    setting: Setting,
+def build_receipt(
+    setup: CheckSetup,
     *,
     for_any: Sequence[str] = (),
     tests: Sequence[Path] = (),
-    run_tests: Callable[[Sequence[Path]], Sequence[TestedCode]] = lambda files: (),
-    seconds: float = SECONDS,
+    run_tests: Callable[[Sequence[Path]], Sequence[ConformanceEvidence]] = lambda files: (),
+    seconds: float = DEFAULT_RECEIPT_SECONDS,
     workers: int | None = None,
-    told: Callable[[str], None] = lambda line: None,
+    on_progress: Callable[[str], None] = lambda line: None,
     interrupted: Callable[[], bool] = lambda: False,
 ) -> Receipt:
-    """What is known of a model. `for_any` names the numbers for whose every value a proof is looked for. `tests` are
-    files with tests that hold code to it, and `run_tests` runs them.
-
-    Raises what finding and checking the model raise, and KeyboardInterrupt once `interrupted`.
-    """
-    model = setting.model(setting.spec)
-    with Build(model, setting.cache_dir) as build:
-        told("searching all states")
+    """Run the analyses on a model and return its receipt. `for_any` names the parameters for which a parameterized
+    proof is attempted. `tests` are files of conformance tests, which `run_tests` runs. Raise KeyboardInterrupt once
+    `interrupted`, and any error from loading or checking the model."""
+    model = setup.load_model(setup.spec)
+    with ModelBuild(model, setup.cache_dir) as build:
+        on_progress("searching all states")
         result = check(build, interrupted=interrupted)
-        made = _Made(setting, result)
-        made.doubts += _of_check(model, result)
-        if not made.doubts:
-            told("looking behind the bounds")
-            made.look_further(build, interrupted)
-        if not made.doubts:
-            told("trying small mistakes")
-            made.bite(build, workers or default_workers(), seconds, interrupted)
-        if not made.doubts and any(prop.kind in ("invariant", "step_invariant") for prop in model.model_properties()):
-            told("looking for a proof")
-            # the search has decided; a proof is for what it cannot reach
+        builder = _ReceiptBuilder(setup, result)
+        builder.findings += _findings_from_check(model, result)
+        if not builder.findings:
+            on_progress("looking behind the bounds")
+            builder.check_beyond_bounds(build, interrupted)
+        if not builder.findings:
+            on_progress("trying small mistakes")
+            builder.check_mutants(build, workers or default_workers(), seconds, interrupted)
+        if not builder.findings and any(p.kind in ("invariant", "step_invariant") for p in model.model_properties()):
+            on_progress("looking for a proof")
+            # The search has already decided this instance, so the proof is optional and only generalizes it.
             try:
-                made.proof = prove(
+                builder.proof = prove(
                     build, for_any=for_any, max_time=seconds / 3, lemma_time=seconds / 12, workers=workers,
                     interrupted=interrupted,
                 )  # fmt: skip
             except QuorateError:
-                made.proof = None
-            made.note_failing_step(model)
+                builder.proof = None
+            builder.record_proof_failure(model)
         if tests and result.exit_code is Exit.HOLDS:
-            told("running the tests of the code")
-            made.tests = [file.resolve() for file in tests]
-            made.code = tuple(run_tests(tests))
-            source = Path(inspect.getsourcefile(type(model)) or "").resolve()
-            made.doubts += doubts_of_code(build, source, made.tests, made.code)
-        return made.receipt(build)
+            on_progress("running the tests of the code")
+            builder.tests = [file.resolve() for file in tests]
+            builder.evidence = tuple(run_tests(tests))
+            model_file = Path(inspect.getsourcefile(type(model)) or "").resolve()
+            builder.findings += audit_tests(build, model_file, builder.tests, builder.evidence)
+        return builder.finish(build)
 
 
-class _Made:
-    """A receipt that is being made."""
+class _ReceiptBuilder:
+    """The findings, caveats and results that the stages of a receipt have produced so far."""
 
-    def __init__(self, setting: Setting, result: CheckResult) -> None:
-        self.setting, self.result = setting, result
-        self.doubts: list[Doubt] = []
-        self.unsaid: list[Unsaid] = []
+    def __init__(self, setup: CheckSetup, result: CheckResult) -> None:
+        self.setup, self.result = setup, result
+        self.findings: list[ReceiptFinding] = []
+        self.caveats: list[ReceiptCaveat] = []
         self.proof: ProofResult | None = None
-        self.teeth: Teeth | None = None
-        self.further = NextValues()
-        self.empty: list[str] = []
+        self.mutation: MutationSummary | None = None
+        self.larger = LargerInstances()
+        self.tautologies: list[str] = []
         self.tests: list[Path] = []
-        self.code: tuple[TestedCode, ...] = ()
+        self.evidence: tuple[ConformanceEvidence, ...] = ()
 
-    def look_further(self, build: Build, interrupted: Callable[[], bool]) -> None:
-        """Look for what the values and bounds of the model hide."""
-        self.empty = true_by_definition(build, interrupted)
-        if self.empty:
-            # with one value a list is always in order: it may be the parameters that leave nothing to break
-            others = [
-                set(true_by_definition(build.at(values), interrupted))
-                for values in (*larger(build.model), *turned(build.model))
+    def check_beyond_bounds(self, build: ModelBuild, interrupted: Callable[[], bool]) -> None:
+        """Look for tautologies, for violations hidden by bounds or by small parameters, and for dead actions."""
+        self.tautologies = find_tautologies(build, interrupted)
+        if self.tautologies:
+            # A property may be trivial only at these parameters: a list over one value is always sorted.
+            elsewhere = [
+                set(find_tautologies(build.with_parameters(values), interrupted))
+                for values in (*larger_parameters(build.model), *toggled_parameters(build.model))
             ]
-            always = [name for name in self.empty if all(name in names for names in others)]
+            always = [name for name in self.tautologies if all(name in names for names in elsewhere)]
             if always:
-                self.doubts.append(TrueByDefinition(tuple(always)))
-            only_larger = tuple(name for name in self.empty if name not in always)
-            self.unsaid += [OnlyLarger(only_larger)] if only_larger else []
-        hidden = hidden_by_bounds(build.model) if self.result.cuts else None
-        self.doubts += [] if hidden is None else [hidden]
-        self.further = at_next_values(build, self.result, interrupted)
-        self.doubts += self.further.broken
-        off = [action.name for action in self.result.actions if action.is_off and action.name not in self.further.alive]
-        self.doubts += [DeadActions(tuple(off))] if off else []
+                self.findings.append(TrueByDefinition(tuple(always)))
+            only_larger = tuple(name for name in self.tautologies if name not in always)
+            self.caveats += [VacuousAtThisSize(only_larger)] if only_larger else []
+        hidden = find_hidden_violation(build.model) if self.result.cuts else None
+        self.findings += [] if hidden is None else [hidden]
+        self.larger = check_larger_instances(build, self.result, interrupted)
+        self.findings += self.larger.violations
+        dead = [a.name for a in self.result.actions if a.is_off and a.name not in self.larger.enabled]
+        self.findings += [DeadActions(tuple(dead))] if dead else []
 
-    def note_failing_step(self, model: Model) -> None:
-        """Raise a doubt if the proof found a failing step, unless the model declares that limit."""
+    def record_proof_failure(self, model: Model) -> None:
+        """Add a finding if the proof attempt found a runtime error, unless the model declares that violation."""
         if self.proof is None or not isinstance(self.proof.verdict, Violated) or self.proof.verdict.trace.fault is None:
             return
-        given = model.parameter_values
-        values = {name: value for name, value in self.proof.parameters.items() if given.get(name) != value}
-        doubt = broken_at(self.proof.verdict.trace, values)
-        self.doubts += [doubt] if said_by(type(model), doubt) is None else []
+        current = model.parameter_values
+        values = {name: value for name, value in self.proof.parameters.items() if current.get(name) != value}
+        finding = violation_finding(self.proof.verdict.trace, values)
+        self.findings += [finding] if find_declared_violation(type(model), finding) is None else []
 
-    def bite(self, build: Build, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:
-        """Find out whether the promises notice mistakes."""
-        names = [one.name for one in self.result.properties if one.kind != "reachable"]
-        promises = {name: self._is_of_what_changes(build, name) for name in names if name not in self.empty}
-        self.teeth, doubts, unsaid = teeth(
-            self.setting, promises, workers=workers, seconds=seconds, interrupted=interrupted
+    def check_mutants(self, build: ModelBuild, workers: int, seconds: float, interrupted: Callable[[], bool]) -> None:
+        """Run mutation testing for the properties that are neither tautologies nor reachability goals."""
+        names = [prop.name for prop in self.result.properties if prop.kind != "reachable"]
+        props = {name: self._reads_changing_variable(build, name) for name in names if name not in self.tautologies}
+        self.mutation, findings, caveats = run_mutation_stage(
+            self.setup, props, workers=workers, seconds=seconds, interrupted=interrupted
         )
-        self.doubts += doubts
-        self.unsaid += unsaid
+        self.findings += findings
+        self.caveats += caveats
 
-    def _is_of_what_changes(self, build: Build, name: str) -> bool:
-        """True if a property reads a variable that has more than one value."""
+    def _reads_changing_variable(self, build: ModelBuild, name: str) -> bool:
         system, variables = build.system(), list(build.model.variables)
-        parts: list[Any] = [*system.properties, *system.temporal]
-        asked = tuple(one for one in parts if one.name == name)
-        return any(variables[number] not in self.result.unchanged for number in read(asked))
+        properties: list[Any] = [*system.properties, *system.temporal]
+        matching = tuple(prop for prop in properties if prop.name == name)
+        return any(variables[index] not in self.result.unchanged for index in read_set(matching))
 
-    def receipt(self, build: Build) -> Receipt:
-        """The receipt, with what it does not say."""
+    def finish(self, build: ModelBuild) -> Receipt:
+        """Add the caveats about what was not checked, and return the receipt."""
         model, result = build.model, self.result
-        self.unsaid += _faults(self.setting, build)
-        if not any(one.kind in (*TEMPORAL, "reachable") for one in result.properties):
-            self.unsaid.append(NoProgress())
+        self.caveats += _untested_faults(self.setup, build)
+        if not any(prop.kind in (*TEMPORAL_KINDS, "reachable") for prop in result.properties):
+            self.caveats.append(NoLivenessProperty())
         if result.cuts:
-            self.unsaid.append(BehindBounds(tuple(dict.fromkeys(cut.condition for cut in result.cuts))))
-        off = tuple(action.name for action in result.actions if action.is_off)
-        self.unsaid += [SwitchedOff(off)] if off else []
-        self.unsaid += [KnownLimit(one.broken, one.parameters, name) for name, one in self.further.known]
+            self.caveats.append(BeyondBoundsUnchecked(tuple(dict.fromkeys(cut.condition for cut in result.cuts))))
+        disabled = tuple(action.name for action in result.actions if action.is_off)
+        self.caveats += [DisabledActions(disabled)] if disabled else []
+        self.caveats += [KnownLimit(v.broken, v.parameters, name) for name, v in self.larger.declared]
         proved = () if self.proof is None or self.proof.possible_failures else self.proof.unbounded
-        held = {name: value for values in self.further.holds for name, value in values.items() if name not in proved}
+        held = {name: value for values in self.larger.holds for name, value in values.items() if name not in proved}
         if held:
-            self.unsaid.append(Larger(held))
-        self.unsaid += [] if self.tests else [NoCode()]
+            self.caveats.append(LargerSizesUnchecked(held))
+        self.caveats += [] if self.tests else [NoConformanceTests()]
         return Receipt(
-            self.setting.spec,
+            self.setup.spec,
             model.parameter_values,
             result,
             self.proof,
-            self.teeth,
-            tuple(self.doubts),
-            tuple(self.unsaid),
-            digests([*files_of(type(model)), *self.tests, *_own_code(self.tests, self.code)]),
-            self.code,
+            self.mutation,
+            tuple(self.findings),
+            tuple(self.caveats),
+            digest_files([*model_source_files(type(model)), *self.tests, *_project_files(self.tests, self.evidence)]),
+            self.evidence,
         )
 
 
-def _own_code(tests: Sequence[Path], found: Sequence[TestedCode]) -> Iterator[Path]:
-    """The files of the code that was tested, without installed packages."""
-    for one in found:
-        yield from (file for file in one.code(tests) if not set(INSTALLED) & set(file.parts))
+def _project_files(tests: Sequence[Path], evidence: Sequence[ConformanceEvidence]) -> Iterator[Path]:
+    """Yield the implementation files that the tests exercised, excluding installed packages."""
+    for record in evidence:
+        yield from (file for file in record.implementation_files(tests) if not set(SITE_DIRECTORIES) & set(file.parts))
 
 
-def _of_check(model: Model, result: CheckResult) -> Iterator[Doubt]:
+def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptFinding]:
     match result.verdict:
         case Violated(trace):
-            yield BreaksPromise(trace.property or trace.kind, len(trace.steps) - 1)
+            yield PropertyViolated(trace.property or trace.kind, len(trace.steps) - 1)
         case Inconclusive(reason) | Vacuous(reason):
-            yield NotDecided(reason)
-    never = tuple(action.name for action in result.actions if not action.enabled and not action.is_off)
+            yield CheckUndecided(reason)
+    dead = tuple(action.name for action in result.actions if not action.enabled and not action.is_off)
     if result.exit_code is not Exit.HOLDS:
         return
-    if never:
-        yield DeadActions(never)
+    if dead:
+        yield DeadActions(dead)
     for suspicion in result.suspicions:
         match suspicion:
             case Diagnostic(message=message):
-                yield Idle(message)
-            case NeverChanges(name) if not isinstance(model.variables[name], BoolType):
-                # a flag that goes up when something is wrong ought to stay down
-                yield Idle(f"{name} never changes")
-    if all(one.kind == "reachable" for one in result.properties):
-        yield NothingPromised()
+                yield IneffectiveCode(message)
+            case ConstantVariable(name) if not isinstance(model.variables[name], BoolType):
+                # Booleans are exempt, because an error flag is supposed to stay false.
+                yield IneffectiveCode(f"{name} never changes")
+    if all(prop.kind == "reachable" for prop in result.properties):
+        yield NoFalsifiableProperty()
 
 
-def _faults(setting: Setting, build: Build) -> Iterator[NoFault]:
-    """The faults that the model could have, and has not."""
-    for kind in FAULTS:
-        if not setting.faults:
+def _untested_faults(setup: CheckSetup, build: ModelBuild) -> Iterator[FaultNotModeled]:
+    """Yield a caveat for each kind of fault that applies to the model, provided that no faults were injected."""
+    for kind in FAULT_CAVEATS:
+        if not setup.faults:
             try:
                 with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)
             except QuorateError:
                 continue
-            yield NoFault(kind)
+            yield FaultNotModeled(kind)

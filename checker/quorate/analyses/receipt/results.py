@@ -1,4 +1,4 @@
-"""What a receipt says."""
+"""The result types of `receipt`."""
 
 from __future__ import annotations
 
@@ -6,48 +6,44 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.mutation.mutation_testing import Judged
-from quorate.analyses.receipt.code_evidence import TestedCode
+from quorate.analyses.mutation.mutation_testing import MutantResult
+from quorate.analyses.receipt.code_evidence import ConformanceEvidence
 from quorate.data.errors import Exit
-from quorate.data.reasons.receipt_caveats import Unsaid
-from quorate.data.reasons.receipt_findings import Doubt
+from quorate.data.reasons.receipt_caveats import ReceiptCaveat
+from quorate.data.reasons.receipt_findings import ReceiptFinding
 from quorate.data.results import CheckResult, ProofResult
 
 
 @dataclass(frozen=True)
-class Teeth:
-    """How many of the small mistakes that were `tried` the promises notice, and one that they do not."""
+class MutationSummary:
+    """The number of mutants `killed` out of those `tried`, and the first `survivor`, if any."""
 
-    noticed: int
+    killed: int
     tried: int
-    missed: Judged | None
+    survivor: MutantResult | None
 
 
 @dataclass(frozen=True)
 class Receipt:
-    """What is known of a design. Each of the `doubts` costs it the ✓; `unsaid` is what nobody has looked at.
-
-    `proof` and `teeth` are None where there is a doubt before them: then they are worth nothing. `files` are the texts
-    that all this is true of, each with its digest.
-    """
+    """An assurance report for a model. Any of the `findings` fails it, whereas `caveats` list what was not checked.
+    `proof` and `mutation` are None if an earlier stage had a finding. `files` maps each covered file to its digest."""
 
     spec: str
     parameters: Mapping[str, Any]
     check: CheckResult
     proof: ProofResult | None
-    teeth: Teeth | None
-    doubts: tuple[Doubt, ...]
-    unsaid: tuple[Unsaid, ...]
+    mutation: MutationSummary | None
+    findings: tuple[ReceiptFinding, ...]
+    caveats: tuple[ReceiptCaveat, ...]
     files: Mapping[str, str]
-    code: tuple[TestedCode, ...] = ()
+    evidence: tuple[ConformanceEvidence, ...] = ()
 
     @property
     def is_clean(self) -> bool:
-        """True if nothing speaks against it."""
-        return not self.doubts
+        return not self.findings
 
     @property
     def exit_code(self) -> Exit:
-        """That of the check, unless that is well and there are doubts."""
+        """The exit code of the check, or `Exit.VACUOUS` if the check passed but there are findings."""
         code = self.check.exit_code
-        return Exit.VACUOUS if code is Exit.HOLDS and self.doubts else code
+        return Exit.VACUOUS if code is Exit.HOLDS and self.findings else code

@@ -1,4 +1,4 @@
-"""The situations in which the methods of a model are called, in a failure and where all goes well."""
+"""Samples of a model's method calls, from counterexamples and from good steps, which violate no property."""
 
 from __future__ import annotations
 
@@ -8,119 +8,118 @@ from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, TypeAlias
 
-from quorate.analyses.repair.edits import MethodText
-from quorate.analyses.repair.terms_in_scope import MetIntType, type_of
+from quorate.analyses.repair.edits import EditableMethod
+from quorate.analyses.repair.terms_in_scope import ObservedIntType, infer_type
 from quorate.language.actions import Action
-from quorate.language.model import Model, version_of
+from quorate.language.model import Model, derive_model
 from quorate.language.state import State
 from quorate.language.types import IntType, Type
 
-STEPS_EACH = 6
-"""The steps by one action that are looked at in a state: a model may have thousands."""
-MOST_GOOD = 40
-"""The good steps in which a call of a method is noted."""
+MAX_STEPS_PER_ACTION = 6
+"""The number of argument choices sampled per action and state. A model may have thousands."""
+MAX_GOOD_SAMPLES = 40
+"""The maximum number of good steps in which a call is recorded for each method."""
 
 
 @dataclass(frozen=True)
-class NotedCall:
-    """A call of a method: the model as it was, frozen, and the arguments by name. `good` is the number of the step, if
-    that broke no promise; None in a failure."""
+class CallSample:
+    """A recorded method call: a frozen snapshot of the model and the arguments by name. `good_step` is the index of the
+    good step that made the call, or None for a call in a counterexample."""
 
     view: Any
     arguments: Mapping[str, Any]
-    good: int | None
+    good_step: int | None
 
 
-Calls: TypeAlias = dict[str, list[NotedCall]]
-"""NotedCalls by the name of the method."""
-Taken: TypeAlias = tuple[State, str, Mapping[str, Any]]
-"""A step: the state it begins in, the action and its arguments."""
+CallLog: TypeAlias = dict[str, list[CallSample]]
+"""Call samples by method name."""
+NativeStep: TypeAlias = tuple[State, str, Mapping[str, Any]]
+"""A step as its source state, action name and arguments."""
 
 
-class NotedCalls:
-    """Has native Python take steps of a model, and notes each call of its methods."""
+class CallSampler:
+    """A recorder that runs steps of a model in native Python and samples the method calls they make."""
 
-    def __init__(self, model: Model, methods: Mapping[str, MethodText]) -> None:
+    def __init__(self, model: Model, methods: Mapping[str, EditableMethod]) -> None:
         self.model = model
         self.actions = {action.name: action for action in model.actions if action.kind != "init"}
-        self.of: Calls = {}
-        """All situations that were noted, by method."""
-        self._steps = 0
-        self._good: int | None = None
-        # helpers note their calls themselves
-        helpers = {name: self._noted(text.source.code) for name, text in methods.items() if name not in self.actions}
-        self.noting = version_of(type(model), helpers)(**model.parameters_in_use)
+        self.of: CallLog = {}
+        """All recorded samples, by method name."""
+        self._good_count = 0
+        self._good_step: int | None = None
+        # Helpers are wrapped to record their own calls; `_run_step` records the actions.
+        helpers = {name: self._wrap(method.source.code) for name, method in methods.items() if name not in self.actions}
+        self.instrumented = derive_model(type(model), helpers)(**model.parameters_in_use)
 
-    def _noted(self, function: FunctionType) -> FunctionType:
+    def _wrap(self, function: FunctionType) -> FunctionType:
         parameters = function.__code__.co_varnames[1 : function.__code__.co_argcount]
 
         @functools.wraps(function)
-        def call(view: Any, *given: Any, **named: Any) -> Any:
-            self._note(function.__name__, view, dict(zip(parameters, given, strict=False)) | named)
-            return function(view, *given, **named)
+        def recording_call(view: Any, *args: Any, **kwargs: Any) -> Any:
+            self._record(function.__name__, view, dict(zip(parameters, args, strict=False)) | kwargs)
+            return function(view, *args, **kwargs)
 
-        return call  # type: ignore[return-value]
+        return recording_call  # type: ignore[return-value]
 
-    def _note(self, name: str, view: Any, arguments: Mapping[str, Any]) -> None:
-        known = self.of.setdefault(name, [])
-        if self._good is not None:
-            good = [one.good for one in known if one.good is not None]
-            if len(good) >= MOST_GOOD or self._good in good:
+    def _record(self, name: str, view: Any, arguments: Mapping[str, Any]) -> None:
+        samples = self.of.setdefault(name, [])
+        if self._good_step is not None:
+            good_steps = [sample.good_step for sample in samples if sample.good_step is not None]
+            if len(good_steps) >= MAX_GOOD_SAMPLES or self._good_step in good_steps:
                 return
-        # whoever asks it something later is to note nothing
-        seen = object.__new__(type(self.model))
-        vars(seen).update(vars(view), _working=dict(view._working), _frozen=True)
-        known.append(NotedCall(seen, arguments, self._good))
+        # Use the uninstrumented class, so that evaluating a condition on the snapshot records nothing.
+        snapshot = object.__new__(type(self.model))
+        vars(snapshot).update(vars(view), _working=dict(view._working), _frozen=True)
+        samples.append(CallSample(snapshot, arguments, self._good_step))
 
-    def in_failure(self, steps: Iterable[Taken]) -> Calls:
-        """The calls in the steps of a failure. They are not noted."""
-        found, self._good = dict(self.of), None
+    def collect_failing_calls(self, steps: Iterable[NativeStep]) -> CallLog:
+        """Replay a counterexample and return its calls, without adding them to the recorded samples."""
+        calls, self._good_step = dict(self.of), None
         self.of = {}
         for state, name, arguments in steps:
             if name in self.actions:
-                for chosen, before in self.model.choices(self.actions[name], state):
-                    if chosen == arguments:
-                        self._take(self.actions[name], arguments, before)
+                for choice, before in self.model.choices(self.actions[name], state):
+                    if choice == arguments:
+                        self._run_step(self.actions[name], arguments, before)
                         break
-        found, self.of = self.of, found
-        return found
+        calls, self.of = self.of, calls
+        return calls
 
-    def note(self, calls: Calls) -> None:
-        """Note calls."""
-        for name, found in calls.items():
-            self.of.setdefault(name, []).extend(found)
+    def add_samples(self, calls: CallLog) -> None:
+        for name, samples in calls.items():
+            self.of.setdefault(name, []).extend(samples)
 
-    def good(self, state: State, is_good: Callable[[State], bool]) -> None:
-        """Note the calls in steps from a state that lead to good ones."""
+    def sample_good_steps(self, state: State, is_good: Callable[[State], bool]) -> None:
+        """Record the calls made by steps from `state` whose successor satisfies `is_good`."""
         for action in self.actions.values():
-            for arguments, before in _some(self.model.choices(action, state)):
-                taken = self.model._run(action, arguments, before)
-                if taken is not None and taken.state is not None and is_good(taken.state):
-                    self._good = self._steps
-                    self._steps += 1
-                    self._take(action, arguments, before)
+            for arguments, before in _sample_choices(self.model.choices(action, state)):
+                step = self.model._run_action(action, arguments, before)
+                if step is not None and step.state is not None and is_good(step.state):
+                    self._good_step = self._good_count
+                    self._good_count += 1
+                    self._run_step(action, arguments, before)
 
-    def _take(self, action: Action, arguments: Mapping[str, Any], before: State) -> None:
-        self._note(action.name, self.noting.at(before), arguments)
-        self.noting._run(action, arguments, before)
+    def _run_step(self, action: Action, arguments: Mapping[str, Any], before: State) -> None:
+        self._record(action.name, self.instrumented.at(before), arguments)
+        self.instrumented._run_action(action, arguments, before)
 
-    def scope(self, name: str) -> dict[str, Type]:
-        """The types of a method's arguments: as an action declares them, and of a helper as they are met."""
+    def argument_types(self, name: str) -> dict[str, Type]:
+        """Return a method's argument types: as declared for an action, or inferred from the samples for a helper."""
         if name in self.actions:
-            return self.actions[name].kinds
-        found: dict[str, Type] = {}
-        for situation in self.of[name]:
-            for key, value in situation.arguments.items():
-                kind, known = type_of(value), found.get(key)
+            return self.actions[name].arg_types
+        types: dict[str, Type] = {}
+        for sample in self.of[name]:
+            for key, value in sample.arguments.items():
+                kind, previous = infer_type(value), types.get(key)
                 if isinstance(kind, IntType):
-                    known = known if isinstance(known, IntType) else kind
-                    found[key] = MetIntType(min(known.lo, kind.lo), max(known.hi, kind.hi))
-                elif kind is not None and known is None:
-                    found[key] = kind
-        return found
+                    previous = previous if isinstance(previous, IntType) else kind
+                    types[key] = ObservedIntType(min(previous.lo, kind.lo), max(previous.hi, kind.hi))
+                elif kind is not None and previous is None:
+                    types[key] = kind
+        return types
 
 
-def _some(choices: Iterator[tuple[dict[str, Any], State]]) -> Iterator[tuple[dict[str, Any], State]]:
-    """A few of the choices of an action's arguments, evenly chosen."""
-    every = list(choices)
-    yield from every[:: max(1, -(-len(every) // STEPS_EACH))]
+def _sample_choices(choices: Iterator[tuple[dict[str, Any], State]]) -> Iterator[tuple[dict[str, Any], State]]:
+    """Yield up to `MAX_STEPS_PER_ACTION` evenly spaced choices of an action's arguments."""
+    all_choices = list(choices)
+    yield from all_choices[:: max(1, -(-len(all_choices) // MAX_STEPS_PER_ACTION))]

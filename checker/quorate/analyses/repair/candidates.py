@@ -1,4 +1,4 @@
-"""Small changes of a model that may mend it: made of its own words, in the methods that a failure runs through."""
+"""Generation of candidate repairs: small edits to the methods that a counterexample executes."""
 
 from __future__ import annotations
 
@@ -10,268 +10,273 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from quorate.analyses.repair.call_samples import NotedCalls
-from quorate.analyses.repair.edits import NEVER, Edit, MethodText, is_require, places_in
-from quorate.analyses.repair.guard_synthesis import OPPOSITE, Condition, ConditionFinder, both
-from quorate.analyses.repair.quantifier_edits import COMPARE, narrowed, of_this_one
-from quorate.analyses.repair.results import Cost
-from quorate.analyses.repair.terms_in_scope import MetIntType, Words, type_of
+from quorate.analyses.repair.call_samples import CallSampler
+from quorate.analyses.repair.edits import DISABLE_ACTION, Edit, EditableMethod, find_accesses, is_require
+from quorate.analyses.repair.guard_synthesis import NEGATED_OPERATORS, CandidateGuard, GuardSynthesizer, conjoin
+from quorate.analyses.repair.quantifier_edits import COMPARISON_SYMBOLS, instantiate_any, narrow_filters
+from quorate.analyses.repair.results import Tradeoff
+from quorate.analyses.repair.terms_in_scope import ObservedIntType, TermEnumerator, infer_type
 from quorate.language.model import Model
 from quorate.language.types import IntType, MapType, NodeType, RecordType
 
-DROPPED = 4.0
-"""What it costs to take away what somebody wrote."""
-HALF = 2.0
-"""What it costs to have a step do only a part of what it does."""
-HIDES = 3.0
-"""What it costs to note otherwise what nobody reads but the promises."""
+DELETION_COST = 4.0
+"""The cost of deleting a statement that the author wrote."""
+PARTIAL_STEP_COST = 2.0
+"""The extra cost of making only one of a step's several writes conditional."""
+GHOST_WRITE_COST = 3.0
+"""The extra cost of changing a write that only the properties read, which may merely hide the bug."""
 
 
 @dataclass(frozen=True)
 class Candidate:
-    """A change. `size` is what it costs its reader, `keeps` the share of known good steps that it leaves possible.
-    Where its `conditions` are true at each call, it changes nothing."""
+    """A candidate repair. `size` is its syntactic cost, and `preserved` is the fraction of sampled good steps that it
+    still allows. If it has `conditions`, it has no effect on calls in which they all hold."""
 
     edits: tuple[Edit, ...]
     size: float
-    keeps: float = 1.0
-    conditions: tuple[Condition, ...] = ()
-    cost: Cost = ""
+    preserved: float = 1.0
+    conditions: tuple[CandidateGuard, ...] = ()
+    tradeoff: Tradeoff = ""
 
     @property
-    def idea(self) -> frozenset[tuple[str, frozenset[str]]]:
-        """What it speaks of, and where: to compare the same things by another sign is the same idea, to set one to the
-        other is not."""
-        said = [(one.method, one.text) for one in self.conditions] or [(one.method, one.new) for one in self.edits]
-        return frozenset((method, frozenset(re.findall(r"[^\W\d]\w*| = ", text))) for method, text in said)
+    def similarity_key(self) -> frozenset[tuple[str, frozenset[str]]]:
+        """The identifiers that the candidate mentions in each method. Comparing the same terms with another operator
+        gives the same key; assigning one to the other does not."""
+        fragments = [(c.method, c.text) for c in self.conditions] or [(c.method, c.code) for c in self.edits]
+        return frozenset((method, frozenset(re.findall(r"[^\W\d]\w*| = ", text))) for method, text in fragments)
 
     @property
-    def joined(self) -> frozenset[str]:
-        """The actions that no longer happen by themselves, since they are a part of others."""
-        return frozenset(edit.method for edit in self.edits if edit.new == NEVER)
+    def merged_actions(self) -> frozenset[str]:
+        """The actions that the candidate disables because their bodies become part of other actions."""
+        return frozenset(edit.method for edit in self.edits if edit.code == DISABLE_ACTION)
 
 
-class Candidates:
-    """All small changes of the methods that a failure runs through."""
+class CandidateGenerator:
+    """A generator of candidate repairs for the methods that the known counterexamples execute."""
 
     def __init__(
-        self, model: Model, methods: Mapping[str, MethodText], situations: NotedCalls, *, goes_on: bool = False
+        self, model: Model, methods: Mapping[str, EditableMethod], sampler: CallSampler, *, liveness: bool = False
     ) -> None:
-        """The failure may be a run that `goes_on`. Then something does not happen that ought to, in any method."""
-        self.model, self.methods, self.situations = model, methods, situations
-        self.goes_on = goes_on
-        self.conditions = ConditionFinder(model, methods, situations)
-        called = {name for name, calls in situations.of.items() if goes_on or any(one.good is None for one in calls)}
-        self.touched = [method for name, method in methods.items() if name in called]
-        self.others = [method for name, method in methods.items() if goes_on and name not in called]
+        """For a `liveness` violation, a required event never happens, so the defect may be in any method."""
+        self.model, self.methods, self.sampler = model, methods, sampler
+        self.is_liveness = liveness
+        self.synthesizer = GuardSynthesizer(model, methods, sampler)
+        called = {name for name, calls in sampler.of.items() if liveness or any(c.good_step is None for c in calls)}
+        self.suspects = [method for name, method in methods.items() if name in called]
+        self.uncalled = [method for name, method in methods.items() if liveness and name not in called]
 
-    def all(self) -> list[Candidate]:
-        """Each of them once, in no order that means anything."""
-        found: dict[tuple[Edit, ...], Candidate] = {}
-        for method in self.touched:
-            conditions = self.conditions.of(method)
-            for one in itertools.chain(
-                self._guards(method, conditions),
-                self._changed(method),
-                self._among_many(method),
-                self._only_if(method, conditions),
-                self._assigned(method),
-                self._dropped(method),
-                self._replaced(method),
-                self._exchanged(method),
+    def generate(self) -> list[Candidate]:
+        """Return every candidate once, in no particular order."""
+        unique: dict[tuple[Edit, ...], Candidate] = {}
+        for method in self.suspects:
+            conditions = self.synthesizer.of(method)
+            for candidate in itertools.chain(
+                self._add_guards(method, conditions),
+                self._mutate_exprs(method),
+                self._narrow_quantifiers(method),
+                self._guard_writes(method, conditions),
+                self._append_assignments(method),
+                self._drop_statements(method),
+                self._replace_values(method),
+                self._swap_adjacent_writes(method),
             ):
-                found.setdefault(one.edits, one)
-        for method in self.others:
-            found |= {one.edits: one for one in (*self._changed(method), *self._dropped(method))}
-        for method in (*self.touched, *self.others) if self.goes_on else ():
-            found |= {one.edits: one for one in self._fair(method)}
-        for one in self._joined():
-            found.setdefault(one.edits, one)
-        return [self._with_outcomes(one) for one in found.values()]
+                unique.setdefault(candidate.edits, candidate)
+        for method in self.uncalled:
+            unique |= {c.edits: c for c in (*self._mutate_exprs(method), *self._drop_statements(method))}
+        for method in (*self.suspects, *self.uncalled) if self.is_liveness else ():
+            unique |= {candidate.edits: candidate for candidate in self._add_fairness(method)}
+        for candidate in self._merge_actions():
+            unique.setdefault(candidate.edits, candidate)
+        return [self._penalize_ghost_writes(candidate) for candidate in unique.values()]
 
-    def _with_outcomes(self, one: Candidate) -> Candidate:
-        """A candidate, which costs more if it notes otherwise what no step reads: it may hide a failure."""
-        written = [edit for edit in one.edits if edit.how in ("instead", "without", "only if")]
-        hides = any((edit.method, edit.part) in self._outcomes for edit in written)
-        return replace(one, size=one.size + HIDES) if hides else one
+    def _penalize_ghost_writes(self, candidate: Candidate) -> Candidate:
+        """Raise the cost of a candidate that changes a ghost write, because it may merely hide the failure."""
+        rewrites = [edit for edit in candidate.edits if edit.kind in ("instead", "without", "only if")]
+        hides = any((edit.method, edit.node_index) in self._ghost_writes for edit in rewrites)
+        return replace(candidate, size=candidate.size + GHOST_WRITE_COST) if hides else candidate
 
     @functools.cached_property
-    def _outcomes(self) -> set[tuple[str, int]]:
-        """The parts of the text that note whether something is so in a variable that no step reads."""
-        every = [*self.touched, *self.others]
-        read = {name for method in self.methods.values() for name in method.read}
+    def _ghost_writes(self) -> set[tuple[str, int]]:
+        """The addresses of all AST nodes in Boolean assignments to variables that no step reads."""
+        methods = [*self.suspects, *self.uncalled]
+        read = {name for method in self.methods.values() for name in method.read_names}
         return {
-            part
-            for method in every
+            address
+            for method in methods
             for node in method.nodes
-            if isinstance(node, ast.Assign) and writes(node, method.me) and _is_truth(node.value)
-            if not any(name in read for target in node.targets for name, _ in places_in(target, method.me))
-            for part in method.parts_of(node)
+            if isinstance(node, ast.Assign) and is_write(node, method.self_name) and _is_boolean(node.value)
+            if not any(name in read for target in node.targets for name, _ in find_accesses(target, method.self_name))
+            for address in method.node_addresses(node)
         }
 
-    def without(self) -> dict[str, Candidate]:
-        """The model without each step of the failure, by the name of the action. That is no way to mend it, but shows
-        what a failure cannot do without."""
-        steps = [method for method in self.touched if self._is_step(method)]
-        return {one.name: Candidate((one.edit(one.body[0], "before", NEVER),), 0) for one in steps}
+    def disable_each_action(self) -> dict[str, Candidate]:
+        """Return, for each suspect action, a candidate that disables it. These are not repairs: they reveal which
+        actions every counterexample needs."""
+        steps = [method for method in self.suspects if self._is_action(method)]
+        return {step.name: Candidate((step.edit(step.body[0], "before", DISABLE_ACTION),), 0) for step in steps}
 
-    def _is_step(self, method: MethodText) -> bool:
-        return method.name in self.situations.actions
+    def _is_action(self, method: EditableMethod) -> bool:
+        return method.name in self.sampler.actions
 
-    def _guards(self, method: MethodText, conditions: Sequence[Condition]) -> Iterator[Candidate]:
-        """A step has one more `require`; or what a method decides by asks for more."""
-        decisions = list(_decisions(method))
-        for one in conditions:
-            if self._is_step(method):
-                yield Candidate((_one_more_require(method, one.text),), one.size, one.keeps, (one,))
+    def _add_guards(self, method: EditableMethod, conditions: Sequence[CandidateGuard]) -> Iterator[Candidate]:
+        """Yield candidates that add a `require` to an action or strengthen one of the method's conditions."""
+        decisions = list(_find_decisions(method))
+        for guard in conditions:
+            if self._is_action(method):
+                yield Candidate((_add_require(method, guard.text),), guard.size, guard.preserved, (guard,))
             for node, target in decisions:
-                if not target or target not in one.text:
-                    edit = method.edit(node, "instead", both(node, one.text))
-                    yield Candidate((edit,), one.size + 0.2 * len(decisions), one.keeps, (one,))
+                if not target or target not in guard.text:
+                    edit = method.edit(node, "instead", conjoin(node, guard.text))
+                    yield Candidate((edit,), guard.size + 0.2 * len(decisions), guard.preserved, (guard,))
 
-    def _changed(self, method: MethodText) -> Iterator[Candidate]:
-        """One comparison, number or word is another."""
-        fixed = {id(part) for node in method.nodes for part in _units(node)}
-        for top in method.body:
-            for node in ast.walk(top):
-                if isinstance(node, ast.expr) and id(node) not in fixed:
-                    for new, size in _others(node, lambda part: self._may_be_number(method, part)):
+    def _mutate_exprs(self, method: EditableMethod) -> Iterator[Candidate]:
+        """Yield candidates that change one operator or constant, or make an assignment monotonic with `max`."""
+        excluded = {id(part) for node in method.nodes for part in _excluded_operands(node)}
+        for statement in method.body:
+            for node in ast.walk(statement):
+                if isinstance(node, ast.expr) and id(node) not in excluded:
+                    for new, size in _expression_variants(node, lambda part: self._may_be_int(method, part)):
                         yield Candidate((method.edit(node, "instead", new),), size)
                 elif (
-                    isinstance(node, ast.Assign) and writes(node, method.me) and self._may_be_number(method, node.value)
+                    isinstance(node, ast.Assign)
+                    and is_write(node, method.self_name)
+                    and self._may_be_int(method, node.value)
                 ):
-                    least = f"max({ast.unparse(node.targets[0])}, {ast.unparse(node.value)})"
-                    yield Candidate((method.edit(node.value, "instead", least),), 2.6)
+                    monotonic = f"max({ast.unparse(node.targets[0])}, {ast.unparse(node.value)})"
+                    yield Candidate((method.edit(node.value, "instead", monotonic),), 2.6)
 
-    def _may_be_number(self, method: MethodText, part: ast.expr) -> bool:
-        """False for a part of a method that was no number when it was called."""
-        value = self._value(method, part)
+    def _may_be_int(self, method: EditableMethod, node: ast.expr) -> bool:
+        """Return False if the expression had a non-integer value in the method's first sampled call."""
+        value = self._sample_value(method, node)
         return value is None or type(value) is int
 
-    def _value(self, method: MethodText, part: ast.expr) -> Any:
-        """What a part of a method was when it was first called; None where that is not known."""
+    def _sample_value(self, method: EditableMethod, node: ast.expr) -> Any:
+        """Evaluate an expression in the method's first sampled call. Return None if that is not possible."""
         try:
-            function = eval(f"lambda {', '.join([method.me, *method.arguments])}: {ast.unparse(part)}", method.names)
-            call = next(iter(self.situations.of.get(method.name, ())))
-            return function(call.view, **call.arguments)
-        except Exception:  # noqa: BLE001 - a local name, or what may be wrong with any part of a text
+            func = eval(
+                f"lambda {', '.join([method.self_name, *method.arguments])}: {ast.unparse(node)}", method.namespace
+            )
+            call = next(iter(self.sampler.of.get(method.name, ())))
+            return func(call.view, **call.arguments)
+        except Exception:  # noqa: BLE001 - the expression may use a local variable or raise anything
             return None
 
-    def _dropped(self, method: MethodText) -> Iterator[Candidate]:
-        """One thing less is written; or, where something does not happen that ought to, one condition less is asked."""
+    def _drop_statements(self, method: EditableMethod) -> Iterator[Candidate]:
+        """Yield candidates that delete one write or, for a liveness violation, one `require`."""
         for node in method.body:
-            if writes(node, method.me) or (self.goes_on and is_require(node)):
-                yield Candidate((method.edit(node, "without", ""),), DROPPED)
+            if is_write(node, method.self_name) or (self.is_liveness and is_require(node)):
+                yield Candidate((method.edit(node, "without", ""),), DELETION_COST)
 
-    def _fair(self, method: MethodText) -> Iterator[Candidate]:
-        """A step that can be taken is taken at last. The weakest promise costs least."""
-        action = self.situations.actions.get(method.name)
+    def _add_fairness(self, method: EditableMethod) -> Iterator[Candidate]:
+        """Yield candidates that make an action fair. Weaker fairness assumptions cost less."""
+        action = self.sampler.actions.get(method.name)
         if action is None or method.name in self.model.fault_actions:
             return
         per = f", fair_per={tuple(method.arguments)}" if method.arguments else ""
         strengths = {'fair="weak"': 3.0, f'fair="weak"{per}': 3.5, 'fair="strong"': 4.5, f'fair="strong"{per}': 5.0}
-        if method.whole is not method:
-            # a process is fair as a whole, for each node
+        if method.parent is not method:
+            # Fairness applies to a whole process, per node.
             strengths = {'fair="weak"': 3.0, 'fair="strong"': 4.5} if action.fair is None else {}
         for new, size in strengths.items():
             if eval(f"dict({new})") != {
                 "fair": action.fair,
                 **({"fair_per": action.fair_per} if action.fair_per else {}),
             }:
-                yield Candidate((method.edit(method.source.tree, "fair", new),), size, cost="happens")
+                yield Candidate((method.edit(method.source.tree, "fair", new),), size, tradeoff="happens")
 
-    def _exchanged(self, method: MethodText) -> Iterator[Candidate]:
-        """Two things are written in the other order."""
-        for one, other in itertools.pairwise(method.body):
-            if writes(one, method.me) and writes(other, method.me):
-                first, second = ast.unparse(other), ast.unparse(one)
-                yield Candidate((method.edit(one, "instead", first), method.edit(other, "instead", second)), 2)
+    def _swap_adjacent_writes(self, method: EditableMethod) -> Iterator[Candidate]:
+        for earlier, later in itertools.pairwise(method.body):
+            if is_write(earlier, method.self_name) and is_write(later, method.self_name):
+                first, second = ast.unparse(later), ast.unparse(earlier)
+                yield Candidate((method.edit(earlier, "instead", first), method.edit(later, "instead", second)), 2)
 
-    def _replaced(self, method: MethodText) -> Iterator[Candidate]:
-        """Another value of the same kind is written, or returned."""
-        words = Words(self.model, method.me, self.situations.scope(method.name), method.names)
+    def _replace_values(self, method: EditableMethod) -> Iterator[Candidate]:
+        """Yield candidates that assign or return a different value of the same type."""
+        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
         for node in method.nodes:
-            if isinstance(node, ast.Return | ast.Assign) and node.value is not None and not _is_truth(node.value):
-                kind = type_of(self._value(method, node.value))
-                kind = MetIntType(kind.lo, kind.hi) if isinstance(kind, IntType) else kind
-                for text, size in () if kind is None else words.values(kind):
+            if isinstance(node, ast.Return | ast.Assign) and node.value is not None and not _is_boolean(node.value):
+                kind = infer_type(self._sample_value(method, node.value))
+                kind = ObservedIntType(kind.lo, kind.hi) if isinstance(kind, IntType) else kind
+                for text, size in () if kind is None else terms.values(kind):
                     if text != ast.unparse(node.value):
                         yield Candidate((method.edit(node.value, "instead", text),), size + 3)
 
-    def _among_many(self, method: MethodText) -> Iterator[Candidate]:
-        """What is said of many things is said of fewer, or of a single one."""
-        words = Words(self.model, method.me, self.situations.scope(method.name), method.names)
-        found = of_this_one(method, words, lambda part: self._value(method, part))
-        for edit, size in itertools.chain(narrowed(self.model, method, words), found):
+    def _narrow_quantifiers(self, method: EditableMethod) -> Iterator[Candidate]:
+        """Yield candidates that restrict a comprehension to fewer elements, or `any` to a single one."""
+        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+        instances = instantiate_any(method, terms, lambda part: self._sample_value(method, part))
+        for edit, size in itertools.chain(narrow_filters(self.model, method, terms), instances):
             yield Candidate((edit,), size)
 
-    def _only_if(self, method: MethodText, conditions: Sequence[Condition]) -> Iterator[Candidate]:
-        """Something is written on a condition."""
-        written = [top for top in method.body if writes(top, method.me)]
-        more = 1.5 + HALF * (len(written) > 1)
-        for top in written:
-            for one in conditions:
-                yield Candidate((method.edit(top, "only if", one.text),), one.size + more, one.keeps, (one,))
+    def _guard_writes(self, method: EditableMethod, conditions: Sequence[CandidateGuard]) -> Iterator[Candidate]:
+        """Yield candidates that wrap one write in an `if`."""
+        writes = [node for node in method.body if is_write(node, method.self_name)]
+        cost = 1.5 + PARTIAL_STEP_COST * (len(writes) > 1)
+        for node in writes:
+            for cond in conditions:
+                yield Candidate((method.edit(node, "only if", cond.text),), cond.size + cost, cond.preserved, (cond,))
 
-    def _assigned(self, method: MethodText) -> Iterator[Candidate]:
-        """One more assignment, at the end."""
+    def _append_assignments(self, method: EditableMethod) -> Iterator[Candidate]:
         last = method.body[-1]
-        if not self._is_step(method) and not any(writes(node, method.me) for node in method.nodes):
+        if not self._is_action(method) and not any(is_write(node, method.self_name) for node in method.nodes):
             return
         if isinstance(last, ast.Return):
             return
-        words = Words(self.model, method.me, self.situations.scope(method.name), method.names)
-        for place in words.state:
-            if not isinstance(place.type, MapType | RecordType):
-                for value, size in words.values(place.type):
-                    if value != place.text:
-                        new = f"{place.text} = {value}"
-                        yield Candidate((method.edit(last, "after", new),), place.size + size + 1.5)
-        for name, kind in words.variables.items():
-            if isinstance(kind, MapType) and isinstance(kind.key_type, NodeType) and kind.key_type in words.nodes:
-                for value, size in words.values(kind.value_type):
-                    each = f"for k in {method.me}.{words.nodes[kind.key_type]}:"
-                    new = f"{each}\n    {method.me}.{name}[k] = {value}"
+        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+        for lvalue in terms.state:
+            if not isinstance(lvalue.type, MapType | RecordType):
+                for value, size in terms.values(lvalue.type):
+                    if value != lvalue.text:
+                        new = f"{lvalue.text} = {value}"
+                        yield Candidate((method.edit(last, "after", new),), lvalue.size + size + 1.5)
+        for name, kind in terms.variables.items():
+            if isinstance(kind, MapType) and isinstance(kind.key_type, NodeType) and kind.key_type in terms.node_names:
+                for value, size in terms.values(kind.value_type):
+                    loop = f"for k in {method.self_name}.{terms.node_names[kind.key_type]}:"
+                    new = f"{loop}\n    {method.self_name}.{name}[k] = {value}"
                     yield Candidate((method.edit(last, "after", new),), size + 3)
 
-    def _joined(self) -> Iterator[Candidate]:
-        """Two steps are one: the second happens at once, and no more by itself."""
-        steps = [one for one in self.touched if self._is_step(one) and one.whole is one]
-        steps = [one for one in steps if self.situations.actions[one.name].message is None]
+    def _merge_actions(self) -> Iterator[Candidate]:
+        """Yield candidates that make two actions atomic: append the second to the first, and disable the second."""
+        steps = [step for step in self.suspects if self._is_action(step) and step.parent is step]
+        steps = [step for step in steps if self.sampler.actions[step.name].message is None]
         for first, second in itertools.permutations(steps, 2):
-            mine, theirs = self.situations.scope(first.name), self.situations.scope(second.name)
-            stays = any(
+            first_args, second_args = self.sampler.argument_types(first.name), self.sampler.argument_types(second.name)
+            cannot_inline = any(
                 isinstance(n, ast.Return) or (isinstance(n, ast.Name) and n.id == "super") for n in second.nodes
             )
-            if stays or first.me != second.me or not all(mine.get(name) == kind for name, kind in theirs.items()):
+            if (
+                cannot_inline
+                or first.self_name != second.self_name
+                or not all(first_args.get(name) == kind for name, kind in second_args.items())
+            ):
                 continue
-            asked = {ast.dump(statement) for statement in first.body if is_require(statement)}
-            body = "\n".join(ast.unparse(one) for one in second.body if ast.dump(one) not in asked)
-            never = second.edit(second.body[0], "before", NEVER)
-            yield Candidate((first.edit(first.body[-1], "after", body), never), 3)
+            guards = {ast.dump(statement) for statement in first.body if is_require(statement)}
+            body = "\n".join(ast.unparse(node) for node in second.body if ast.dump(node) not in guards)
+            disable = second.edit(second.body[0], "before", DISABLE_ACTION)
+            yield Candidate((first.edit(first.body[-1], "after", body), disable), 3)
 
 
-def _one_more_require(method: MethodText, condition: str) -> Edit:
-    """One more `require` behind those that a method begins with."""
+def _add_require(method: EditableMethod, condition: str) -> Edit:
+    """Return an edit that inserts `require(condition)` after the method's leading `require` statements."""
     new = f"require({condition})"
     first = next((n for n, statement in enumerate(method.body) if not is_require(statement)), len(method.body))
     return method.edit(method.body[first - 1], "after", new) if first else method.edit(method.body[0], "before", new)
 
 
-def _decisions(method: MethodText) -> Iterator[tuple[ast.expr, str]]:
-    """The conditions in a method that it answers, branches by or keeps, each with where it is kept."""
+def _find_decisions(method: EditableMethod) -> Iterator[tuple[ast.expr, str]]:
+    """Yield each condition that a method branches on, returns or assigns, with its assignment target or ""."""
     for node in method.nodes:
         match node:
             case ast.If(test=test):
                 yield test, ""
-            case ast.Return(value=ast.expr() as value) if _is_truth(value):
+            case ast.Return(value=ast.expr() as value) if _is_boolean(value):
                 yield value, ""
-            case ast.Assign(targets=[target], value=value) if _is_truth(value):
+            case ast.Assign(targets=[target], value=value) if _is_boolean(value):
                 yield value, ast.unparse(target)
 
 
-def _is_truth(node: ast.expr) -> bool:
-    """True for an expression that is a condition by its looks."""
+def _is_boolean(node: ast.expr) -> bool:
     match node:
         case ast.Compare() | ast.BoolOp() | ast.Constant(value=bool()) | ast.UnaryOp(op=ast.Not()):
             return True
@@ -280,22 +285,22 @@ def _is_truth(node: ast.expr) -> bool:
     return False
 
 
-def _units(node: ast.AST) -> Sequence[ast.expr]:
-    """The numbers in a text that nobody miscounts: what is counted by, and what is multiplied."""
+def _excluded_operands(node: ast.AST) -> Sequence[ast.expr]:
+    """Return the operands that are unlikely to be off by one: increments, counted elements, factors and divisors."""
     match node:
-        case ast.AugAssign(value=ast.Constant() as one):
-            return [one]
-        case ast.Assign(value=ast.BinOp(right=ast.Constant() as one)) if counts(node):
-            return [one]
-        case ast.GeneratorExp(elt=ast.Constant() as one):
-            return [one]
+        case ast.AugAssign(value=ast.Constant() as constant):
+            return [constant]
+        case ast.Assign(value=ast.BinOp(right=ast.Constant() as constant)) if is_increment(node):
+            return [constant]
+        case ast.GeneratorExp(elt=ast.Constant() as constant):
+            return [constant]
         case ast.BinOp(op=ast.Mult() | ast.FloorDiv() | ast.Mod(), left=left, right=right):
             return [left, right]
     return []
 
 
-def counts(node: ast.Assign | ast.AugAssign) -> bool:
-    """True for `x += 1` and `x = x + 1`."""
+def is_increment(node: ast.Assign | ast.AugAssign) -> bool:
+    """Return True for an update of a variable from its own value, such as `x += 1` or `x = x + 1`."""
     match node:
         case ast.AugAssign():
             return True
@@ -304,18 +309,18 @@ def counts(node: ast.Assign | ast.AugAssign) -> bool:
     return False
 
 
-def _others(node: ast.expr, may_be_number: Callable[[ast.expr], bool]) -> Iterator[tuple[str, float]]:
-    """What may have been meant in place of an expression, with what it costs."""
+def _expression_variants(node: ast.expr, may_be_number: Callable[[ast.expr], bool]) -> Iterator[tuple[str, float]]:
+    """Yield the expressions that the author may have intended in place of `node`, each with its cost."""
     match node:
-        case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in COMPARE:
-            signs = list(COMPARE.items()) if may_be_number(left) else [(ast.Eq, "=="), (ast.NotEq, "!=")]
-            for other, sign in signs:
+        case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in COMPARISON_SYMBOLS:
+            operators = list(COMPARISON_SYMBOLS.items()) if may_be_number(left) else [(ast.Eq, "=="), (ast.NotEq, "!=")]
+            for other, symbol in operators:
                 if other is not type(op):
-                    # nobody writes the very opposite of what was meant
-                    size = 3 if other is OPPOSITE[type(op)] else 1.2
-                    yield f"{ast.unparse(left)} {sign} {ast.unparse(right)}", size
+                    # Authors rarely write the exact opposite of what they intend.
+                    size = 3 if other is NEGATED_OPERATORS[type(op)] else 1.2
+                    yield f"{ast.unparse(left)} {symbol} {ast.unparse(right)}", size
             if may_be_number(left) and isinstance(right, ast.Attribute):
-                yield from ((f"{ast.unparse(node)} {sign} 1", 2.5) for sign in "+-")
+                yield from ((f"{ast.unparse(node)} {symbol} 1", 2.5) for symbol in "+-")
         case ast.BinOp(op=ast.Add() | ast.Sub(), left=left, right=ast.Constant(value=1)):
             yield ast.unparse(left), 1.5
         case ast.Constant(value=bool(value)):
@@ -326,20 +331,20 @@ def _others(node: ast.expr, may_be_number: Callable[[ast.expr], bool]) -> Iterat
                 yield str(value - 1), 2
         case ast.BoolOp(op=op, values=values):
             yield ast.unparse(ast.BoolOp(ast.Or() if isinstance(op, ast.And) else ast.And(), values)), len(values) - 0.5
-            for number in range(len(values)):
-                rest = values[:number] + values[number + 1 :]
-                # a condition that is asked for is there for a reason
+            for index in range(len(values)):
+                rest = values[:index] + values[index + 1 :]
+                # A conjunct usually exists for a reason, so dropping it costs more.
                 size = 1 if isinstance(op, ast.Or) else 2.5
                 yield ast.unparse(rest[0] if len(rest) == 1 else ast.BoolOp(op, rest)), size
 
 
-def writes(node: ast.AST, me: str) -> bool:
-    """True for a statement that changes the state, or calls something that may."""
+def is_write(node: ast.AST, self_name: str) -> bool:
+    """Return True if the statement assigns to the state or calls a method that may change it."""
     match node:
         case ast.Assign(targets=targets):
-            return any(isinstance(one, ast.Name) and one.id == me for target in targets for one in ast.walk(target))
+            return any(isinstance(n, ast.Name) and n.id == self_name for target in targets for n in ast.walk(target))
         case ast.AugAssign(target=target):
-            return any(isinstance(one, ast.Name) and one.id == me for one in ast.walk(target))
+            return any(isinstance(n, ast.Name) and n.id == self_name for n in ast.walk(target))
         case ast.Expr(value=ast.Call(func=ast.Attribute())):
             return True
     return False

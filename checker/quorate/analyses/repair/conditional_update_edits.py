@@ -1,4 +1,4 @@
-"""A transaction that asks again when it writes: `filter(id=job.id, status="new").update(...)`."""
+"""Compare-and-set repairs for transactions, such as `filter(id=job.id, status="new").update(...)`."""
 
 from __future__ import annotations
 
@@ -6,55 +6,57 @@ import ast
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from quorate.analyses.repair.edits import Edit, MethodText
+from quorate.analyses.repair.edits import Edit, EditableMethod
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.query_parser import IDS
+from quorate.language.database.query_parser import ID_COLUMNS
 
 
 @dataclass(frozen=True)
 class _RowRead:
-    """A row that a method reads: its name there, its table, and what was asked of it."""
+    """A row that a method reads: the variable that holds it, its table, and the query's conditions."""
 
-    row: str
+    variable: str
     table: str
-    asked: tuple[ast.keyword, ...]
+    conditions: tuple[ast.keyword, ...]
 
 
-def asking_again(method: MethodText, tables: Mapping[str, DatabaseTable]) -> Iterator[Edit]:
-    """An UPDATE or DELETE asks for what was asked when a row was read, or for a column as it was then."""
-    reads = [one for node in method.nodes if isinstance(node, ast.Assign) for one in _read_by(node, tables)]
+def conditional_update_edits(method: EditableMethod, tables: Mapping[str, DatabaseTable]) -> Iterator[Edit]:
+    """Yield edits that add one condition to an UPDATE or DELETE: either a condition of an earlier read of the same
+    table, or that a column still has the value the method last saw."""
+    reads = [read for node in method.nodes if isinstance(node, ast.Assign) for read in _row_reads(node, tables)]
     for node in method.nodes:
         match node:
             case ast.Call(func=ast.Attribute(value=ast.Call() as rows, attr="update" | "delete")):
-                table, filters = _chosen(rows, tables)
+                table, filters = _table_and_filters(rows, tables)
             case _:
                 continue
         if not filters:
             continue
-        known = {one.arg for each in filters for one in each.keywords}
+        filtered = {keyword.arg for call in filters for keyword in call.keywords}
         for read in reads:
             if read.table == table:
-                was = (ast.keyword(name, _as_it_was(method, read.row, name)) for name in tables[table].columns)
-                for one in (*read.asked, *was):
-                    if one.arg not in known and one.arg not in IDS:
-                        again = ast.Call(filters[0].func, filters[0].args, [*filters[0].keywords, one])
-                        yield method.edit(filters[0], "instead", ast.unparse(again))
+                same = (ast.keyword(name, _seen_value(method, read.variable, name)) for name in tables[table].columns)
+                for condition in (*read.conditions, *same):
+                    if condition.arg not in filtered and condition.arg not in ID_COLUMNS:
+                        stricter = ast.Call(filters[0].func, filters[0].args, [*filters[0].keywords, condition])
+                        yield method.edit(filters[0], "instead", ast.unparse(stricter))
 
 
-def _read_by(node: ast.Assign, tables: Mapping[str, DatabaseTable]) -> Iterator[_RowRead]:
-    """The row that a statement reads, if it does."""
+def _row_reads(node: ast.Assign, tables: Mapping[str, DatabaseTable]) -> Iterator[_RowRead]:
+    """Yield the read if the statement has the form `row = <query>.first()` or `row = <query>.get()`."""
     match node:
         case ast.Assign(
-            targets=[ast.Name(id=row)], value=ast.Call(func=ast.Attribute(value=rows, attr="first" | "get")) as call
+            targets=[ast.Name(id=variable)],
+            value=ast.Call(func=ast.Attribute(value=rows, attr="first" | "get")) as call,
         ):
-            table, filters = _chosen(rows, tables)
+            table, filters = _table_and_filters(rows, tables)
             if table:
-                asked = [one for each in (*filters, call) for one in each.keywords]
-                yield _RowRead(row, table, tuple(asked))
+                conditions = [keyword for query in (*filters, call) for keyword in query.keywords]
+                yield _RowRead(variable, table, tuple(conditions))
 
 
-def _chosen(rows: ast.expr, tables: Mapping[str, DatabaseTable]) -> tuple[str, list[ast.Call]]:
-    """The table that an expression chooses rows of, and its calls of `filter`; no table if it is something else."""
+def _table_and_filters(rows: ast.expr, tables: Mapping[str, DatabaseTable]) -> tuple[str, list[ast.Call]]:
+    """Return the table that a query selects from and its `filter` calls, or ("", []) for any other expression."""
     filters = []
     while isinstance(rows, ast.Call) and isinstance(rows.func, ast.Attribute):
         if rows.func.attr == "filter":
@@ -64,12 +66,12 @@ def _chosen(rows: ast.expr, tables: Mapping[str, DatabaseTable]) -> tuple[str, l
     return (rows.attr, filters) if is_table else ("", [])  # type: ignore[attr-defined]
 
 
-def _as_it_was(method: MethodText, row: str, column: str) -> ast.expr:
-    """What a method knows of a column of a row that it has read: what it has set it to since, or what it read."""
+def _seen_value(method: EditableMethod, row: str, column: str) -> ast.expr:
+    """Return an expression for the value that the method wrote to a row's column, or else the value that it read."""
     for node in method.nodes:
         match node:
-            case ast.Call(func=ast.Attribute(value=ast.Name(id=name), attr="update"), keywords=new) if name == row:
-                for one in new:
-                    if one.arg == column:
-                        return one.value
+            case ast.Call(func=ast.Attribute(value=ast.Name(id=name), attr="update"), keywords=updates) if name == row:
+                for keyword in updates:
+                    if keyword.arg == column:
+                        return keyword.value
     return ast.Attribute(ast.Name(row, ast.Load()), column, ast.Load())

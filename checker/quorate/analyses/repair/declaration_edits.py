@@ -1,4 +1,4 @@
-"""What mends a model in its declarations: what becomes of messages, and what a crash cannot reach."""
+"""Repairs that change declarations: the delivery guarantees of networks and the durability of variables."""
 
 from __future__ import annotations
 
@@ -16,51 +16,50 @@ from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.types import NetworkType
 
-ORDERED = 'order="fifo"'
-ARRIVES = "loss=False"
-KEPT = "duplicates=True, capacity=None"
-"""As a network is by default: a message stays in it, and can be received any number of times."""
+FIFO_ORDER = 'order="fifo"'
+NO_LOSS = "loss=False"
+KEEP_MESSAGES = "duplicates=True, capacity=None"
+"""The default network semantics: a message stays in the network and can be received any number of times."""
 DURABLE = "durable=True"
 
 
-def changed_declarations(model: type[Model], faults: Container[str], promised: Container[str]) -> Iterator[Candidate]:
-    """The small changes of declarations, each with what it asks of the world. What is `promised` of messages on their
-    way would mean something else where they are kept."""
+def declaration_repairs(model: type[Model], faults: Container[str], observed: Container[str]) -> Iterator[Candidate]:
+    """Yield candidates that change one declaration, each with its tradeoff. A network that is `observed` by a property
+    is never made to keep its messages, because that would change the property's meaning."""
     for name, declared in model._declarations(Declaration).items():
         if isinstance(declared, Network) and declared.form != "fifo" and declared.capacity is not None:
-            yield Candidate((Edit(name, 0, "declared", ORDERED),), 3, cost="keeps order")
+            yield Candidate((Edit(name, 0, "declared", FIFO_ORDER),), 3, tradeoff="keeps order")
         if isinstance(declared, Network) and declared.loss:
-            yield Candidate((Edit(name, 0, "declared", ARRIVES),), 3, cost="is sent again")
+            yield Candidate((Edit(name, 0, "declared", NO_LOSS),), 3, tradeoff="is sent again")
         elif (
             isinstance(declared, Network)
             and declared.form == "bag"
             and declared.order == "any"
-            and name not in promised
+            and name not in observed
         ):
-            yield Candidate((Edit(name, 0, "declared", KEPT),), 3, cost="is kept")
+            yield Candidate((Edit(name, 0, "declared", KEEP_MESSAGES),), 3, tradeoff="is kept")
         if isinstance(declared, Map) and "crash" in faults and not declared.durable:
-            yield Candidate((Edit(name, 0, "declared", DURABLE),), 2, cost="is stored")
+            yield Candidate((Edit(name, 0, "declared", DURABLE),), 2, tradeoff="is stored")
 
 
-def full_network(site: Site | None, model: Model) -> str:
-    """The name of the network that has no room for what is sent at a place where a step fails; empty if it is another
-    failure."""
+def find_full_network(site: Site | None, model: Model) -> str:
+    """Return the name of the network whose capacity is exceeded by the `send` at `site`, or "" for any other error."""
     if site is None or site.kind != "capacity":
         return ""
-    sent = re.match(r"\w+\.(\w+)\.send", linecache.getline(site.span.path, site.span.line)[site.span.column :])
-    return sent[1] if sent and isinstance(model.variables.get(sent[1]), NetworkType) else ""
+    send = re.match(r"\w+\.(\w+)\.send", linecache.getline(site.span.path, site.span.line)[site.span.column :])
+    return send[1] if send and isinstance(model.variables.get(send[1]), NetworkType) else ""
 
 
-def redeclared(declared: Declaration, new: str) -> Declaration:
-    """A declaration that says one thing more."""
-    made = copy.copy(declared)
-    if new == DURABLE:
-        made.durable = True
-    elif isinstance(made, Network):
-        if new == ORDERED:
-            made.order = made.form = "fifo"
-        elif new == ARRIVES:
-            made.loss = False
+def apply_keywords(declared: Declaration, keywords: str) -> Declaration:
+    """Return a copy of a declaration with `keywords`, one of this module's constants, applied."""
+    result = copy.copy(declared)
+    if keywords == DURABLE:
+        result.durable = True
+    elif isinstance(result, Network):
+        if keywords == FIFO_ORDER:
+            result.order = result.form = "fifo"
+        elif keywords == NO_LOSS:
+            result.loss = False
         else:
-            made.form, made.capacity = "set", None
-    return made
+            result.form, result.capacity = "set", None
+    return result

@@ -1,4 +1,4 @@
-"""Two changes together, where one is not enough: each stops some of the known failures, and both stop all."""
+"""Pairs of candidates, tried when no single one suffices: together the two block every known counterexample."""
 
 from __future__ import annotations
 
@@ -7,34 +7,33 @@ from heapq import nsmallest
 from itertools import combinations, product
 from operator import itemgetter
 
-from quorate.analyses.repair.call_samples import Calls
+from quorate.analyses.repair.call_samples import CallLog
 from quorate.analyses.repair.candidates import Candidate
 
-MOST = 400
-"""The pairs that are looked at."""
-EACH = 6
-"""The candidates that are kept of those that stop the same failures."""
-TOGETHER = 1.0
-"""What it costs that there are two."""
+MAX_PAIRS = 400
+MAX_PER_GROUP = 6
+"""The number of candidates retained among those that block the same counterexamples."""
+PAIR_COST = 1.0
+"""The extra cost of a repair that consists of two candidates."""
 
 
-def pairs(priced: Sequence[tuple[float, Candidate]], failures: Sequence[Calls]) -> list[tuple[float, Candidate]]:
-    """The cheapest pairs of conditions that stop all known failures between them."""
-    by_stopped: dict[frozenset[int], list[tuple[float, Candidate]]] = {}
-    for cost, one in sorted(priced, key=itemgetter(0)):
-        stopped = frozenset(n for n, calls in enumerate(failures) if any(c.changes(calls) for c in one.conditions))
-        alike = by_stopped.setdefault(stopped, [])
-        if stopped and len(alike) < EACH:
-            alike.append((cost, one))
-    return nsmallest(MOST, _joined(by_stopped, len(failures)), key=itemgetter(0))
+def best_pairs(priced: Sequence[tuple[float, Candidate]], traces: Sequence[CallLog]) -> list[tuple[float, Candidate]]:
+    """Return the cheapest pairs of guard candidates that together block all known counterexamples."""
+    by_blocked: dict[frozenset[int], list[tuple[float, Candidate]]] = {}
+    for cost, candidate in sorted(priced, key=itemgetter(0)):
+        blocked = frozenset(n for n, calls in enumerate(traces) if any(c.blocks(calls) for c in candidate.conditions))
+        group = by_blocked.setdefault(blocked, [])
+        if blocked and len(group) < MAX_PER_GROUP:
+            group.append((cost, candidate))
+    return nsmallest(MAX_PAIRS, _covering_pairs(by_blocked, len(traces)), key=itemgetter(0))
 
 
-def _joined(
-    by_stopped: dict[frozenset[int], list[tuple[float, Candidate]]], count: int
+def _covering_pairs(
+    by_blocked: dict[frozenset[int], list[tuple[float, Candidate]]], failure_count: int
 ) -> Iterator[tuple[float, Candidate]]:
-    for one, other in combinations(by_stopped, 2):
-        if len(one | other) == count:
-            for (cost, a), (more, b) in product(by_stopped[one], by_stopped[other]):
+    for blocked_a, blocked_b in combinations(by_blocked, 2):
+        if len(blocked_a | blocked_b) == failure_count:
+            for (cost_a, a), (cost_b, b) in product(by_blocked[blocked_a], by_blocked[blocked_b]):
                 edits, conditions = (*a.edits, *b.edits), (*a.conditions, *b.conditions)
-                size = a.size + b.size + TOGETHER
-                yield cost + more + TOGETHER, Candidate(edits, size, min(a.keeps, b.keeps), conditions)
+                size = a.size + b.size + PAIR_COST
+                yield cost_a + cost_b + PAIR_COST, Candidate(edits, size, min(a.preserved, b.preserved), conditions)

@@ -1,4 +1,4 @@
-"""Small changes of the methods of a model, as syntax trees: one by itself, or many among which a variable chooses."""
+"""AST edits of a model's methods, applied unconditionally or selected by a switch variable (mutant schemata)."""
 
 from __future__ import annotations
 
@@ -15,133 +15,129 @@ from typing import Any, Literal, TypeAlias
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import LoadError, Span
 from quorate.language.actions import require
-from quorate.language.source.parse_cache import run_text, text_of
+from quorate.language.source.parse_cache import exec_source, parse_file
 
-SWITCH = "mend_"
-"""The variable that says which of many changes is in force. It never changes, and 0 stands for none."""
-PLACE = ", mended>"
-"""How the places of edited texts end."""
-NEVER = "require(False)"
-"""What has a step never happen."""
-How: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared"]
+SWITCH_VARIABLE = "mend_"
+"""The state variable that selects the active candidate. No step changes it, and 0 selects the unedited model."""
+PATH_SUFFIX = ", mended>"
+"""The suffix of the synthetic file names under which edited methods are compiled."""
+DISABLE_ACTION = "require(False)"
+"""The statement that disables an action."""
+EditKind: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared"]
 
 
 @dataclass(frozen=True)
 class Edit:
-    """One change in a method. `part` is a statement or an expression, by its number in the order of `ast.walk`. The
-    text `new` stands before or after it, or instead of it; or it is a condition, and the statement happens only if it
-    is true; or the statement is gone. Or `new` is what the decorator says besides: `fair="weak"`; or what the
-    declaration of a variable does: `durable=True`."""
+    """One change to a method or a declaration. `node_index` addresses a statement or expression in `ast.walk` order.
+    Depending on `kind`, the source `code` is inserted "before" or "after" the node, used "instead" of it, or made its
+    condition ("only if"); "without" deletes the node. For "fair" and "declared", `code` holds keyword arguments for the
+    method's decorator (`fair="weak"`) or the variable's declaration (`durable=True`)."""
 
     method: str
-    part: int
-    how: How
-    new: str
+    node_index: int
+    kind: EditKind
+    code: str
 
 
-Choices: TypeAlias = Sequence[tuple[int | None, Edit]]
-"""Edits of one method, each with the value of the switch at which it is in force; None if it always is."""
+SwitchedEdits: TypeAlias = Sequence[tuple[int | None, Edit]]
+"""The edits of one method, each with the switch value that activates it, or None if it is always active."""
 
 
-APART = ("fair", "declared")
-"""How edits are made that no method has in it: each such change is compiled by itself."""
+STANDALONE_KINDS = ("fair", "declared")
+"""The edit kinds that apply outside a method body. They cannot be switched, so each is compiled separately."""
 
 
 @dataclass(frozen=True)
-class VariableText:
-    """The declaration of a variable in its file."""
+class VariableSource:
+    """The file and the call expression that declare a state variable."""
 
     path: str
     call: ast.expr
 
 
-class MethodText:
-    """A method that steps are made of, with its text. `me` is what it calls the model, `arguments` are the others."""
+class EditableMethod:
+    """An action or helper method with its AST. `self_name` is its first parameter, and `arguments` are the rest."""
 
     def __init__(self, owner: type, source: SourceFunction) -> None:
         self.owner, self.source, self.name = owner, source, source.name
-        self.me, *self.arguments = source.parameters
-        self.whole = self
-        """The method whose text is changed: of a step of a process another one."""
-        # operators are one object in all trees
+        self.self_name, *self.arguments = source.parameters
+        self.parent = self
+        """The method whose source receives the edits: this one, or the whole process for a process step."""
+        # Index only statements and expressions, because operator nodes are singletons shared by all trees.
         self.nodes = source.nodes
-        self._numbers = {id(n): k for k, n in enumerate(self.nodes) if isinstance(n, ast.stmt | ast.expr)}
+        self._indices = {id(n): k for k, n in enumerate(self.nodes) if isinstance(n, ast.stmt | ast.expr)}
 
     @property
     def path(self) -> str:
-        """The file that it stands in."""
         return self.source.path
 
     @property
-    def names(self) -> dict[str, Any]:
-        """The names that it sees besides its own."""
+    def namespace(self) -> dict[str, Any]:
         return self.source.code.__globals__
 
     @functools.cached_property
     def body(self) -> list[ast.stmt]:
-        """Its statements, without the docstring unless that is all."""
+        """The method's statements, excluding its docstring unless that is the only statement."""
         tree = self.source.tree
         return tree.body[1 if ast.get_docstring(tree, clean=False) is not None else 0 :] or tree.body
 
     @functools.cached_property
-    def places(self) -> set[tuple[str, str]]:
-        """The variables that it mentions, as `places_in` has them."""
-        return places_in(self.source.tree, self.me)
+    def accesses(self) -> set[tuple[str, str]]:
+        """The (attribute, key) pairs that the method accesses; see `find_accesses`."""
+        return find_accesses(self.source.tree, self.self_name)
 
     @functools.cached_property
-    def mentioned(self) -> set[str]:
-        """The names of these variables."""
-        return {name for name, _ in self.places}
+    def accessed_names(self) -> set[str]:
+        return {name for name, _ in self.accesses}
 
     @functools.cached_property
-    def known_of_all(self) -> set[str]:
-        """The variables of which it looks at many cells."""
-        bound = bound_in(self.source.tree)
-        return {name for name, key in self.places if bound.intersection(re.findall(r"\w+", key))}
+    def scanned_variables(self) -> set[str]:
+        """The variables that the method indexes with a loop or comprehension variable."""
+        bound = loop_vars(self.source.tree)
+        return {name for name, key in self.accesses if bound.intersection(re.findall(r"\w+", key))}
 
     @functools.cached_property
-    def targets(self) -> set[int]:
-        """The ids of all parts of what its assignments write to: there `self.x[k]` does not read `x`."""
+    def target_ids(self) -> set[int]:
+        """The ids of all AST nodes inside assignment targets, where `self.x[k]` does not count as a read of `x`."""
         written = [node.targets for node in self.nodes if isinstance(node, ast.Assign)]
         written += [[node.target] for node in self.nodes if isinstance(node, ast.AugAssign)]
         return {id(part) for targets in written for target in targets for part in ast.walk(target)}
 
     @functools.cached_property
-    def read(self) -> set[str]:
-        """The names of what it looks at. To count something up is not to look at it."""
-        parts = [node for node in self.nodes if isinstance(node, ast.Attribute) and id(node) not in self.targets]
-        return {node.attr for node in parts if isinstance(node.ctx, ast.Load)}
+    def read_names(self) -> set[str]:
+        """The attribute names that the method reads. An augmented assignment does not count as a read."""
+        loads = [node for node in self.nodes if isinstance(node, ast.Attribute) and id(node) not in self.target_ids]
+        return {node.attr for node in loads if isinstance(node.ctx, ast.Load)}
 
-    def parts_of(self, node: ast.AST) -> list[tuple[str, int]]:
-        """A statement or an expression, and all in it, as edits name them: by method and number."""
-        return [(self.name, self._numbers[id(part)]) for part in ast.walk(node) if id(part) in self._numbers]
+    def node_addresses(self, node: ast.AST) -> list[tuple[str, int]]:
+        """Return the (method name, node index) address of each statement and expression in `node`'s subtree."""
+        return [(self.name, self._indices[id(part)]) for part in ast.walk(node) if id(part) in self._indices]
 
-    def edit(self, part: ast.stmt | ast.expr, how: How, new: str) -> Edit:
-        """An edit at a statement or an expression of this method."""
-        return Edit(self.name, self._numbers[id(part)], how, new)
+    def edit(self, node: ast.stmt | ast.expr, kind: EditKind, code: str) -> Edit:
+        return Edit(self.name, self._indices[id(node)], kind, code)
 
 
-def places_in(tree: ast.AST, me: str) -> set[tuple[str, str]]:
-    """The attributes of the state that a text mentions, each with the key of the cell, if it is one."""
-    found, inner = set(), set()
+def find_accesses(tree: ast.AST, self_name: str) -> set[tuple[str, str]]:
+    """Return the `self` attributes that a tree mentions, each with the source of its subscript or ""."""
+    accesses, subscripted = set(), set()
     for node in ast.walk(tree):
         match node:
-            case ast.Subscript(value=ast.Attribute(value=ast.Name(id=name)) as whole, slice=key) if name == me:
-                found.add((whole.attr, ast.unparse(key)))
-                inner.add(id(whole))
-            case ast.Attribute(value=ast.Name(id=name), attr=attribute) if name == me and id(node) not in inner:
-                found.add((attribute, ""))
-    return found
+            case ast.Subscript(value=ast.Attribute(value=ast.Name(id=name)) as base, slice=key) if name == self_name:
+                accesses.add((base.attr, ast.unparse(key)))
+                subscripted.add(id(base))
+            case ast.Attribute(value=ast.Name(id=name), attr=attribute) if (
+                name == self_name and id(node) not in subscripted
+            ):
+                accesses.add((attribute, ""))
+    return accesses
 
 
-def bound_in(tree: ast.AST) -> set[str]:
-    """The names that stand for one thing after another in a text."""
+def loop_vars(tree: ast.AST) -> set[str]:
     targets = [node.target for node in ast.walk(tree) if isinstance(node, ast.comprehension | ast.For)]
     return {name.id for target in targets for name in ast.walk(target) if isinstance(name, ast.Name)}
 
 
 def is_require(node: ast.AST) -> bool:
-    """True for a statement `require(...)`."""
     return (
         isinstance(node, ast.Expr)
         and isinstance(node.value, ast.Call)
@@ -153,156 +149,163 @@ def is_require(node: ast.AST) -> bool:
 _serial = itertools.count()
 
 
-def edited(method: MethodText, choices: Choices) -> FunctionType:
-    """The method with some edits, its text where the compiler finds it."""
-    tree = _rewritten(method, choices)
+def build_edited_function(method: EditableMethod, edits: SwitchedEdits) -> FunctionType:
+    """Compile a method with edits applied, and register its source so that Quorate's compiler can find it."""
+    tree = _rewrite_copy(method, edits)
     tree.decorator_list, tree.returns = [], None
     for argument in tree.args.args:
         argument.annotation = None
     lines = ast.unparse(ast.fix_missing_locations(tree)).splitlines()
-    # `super()` finds its class under this name
+    # Zero-argument `super()` needs `__class__` in an enclosing scope.
     text = "\n".join(["def make(__class__):", *(f"    {line}" for line in lines), f"    return {method.name}", ""])
-    scope = {"require": require} | method.names
-    made: FunctionType = run_text(text, f"<{method.name} {next(_serial)}{PLACE}", scope)["make"](method.owner)
-    return made
+    scope = {"require": require} | method.namespace
+    func: FunctionType = exec_source(text, f"<{method.name} {next(_serial)}{PATH_SUFFIX}", scope)["make"](method.owner)
+    return func
 
 
-def with_edits(method: MethodText, edits: Sequence[Edit]) -> ast.FunctionDef:
-    """The tree of the method with some edits, all of them in force."""
-    return _rewritten(method, [(None, edit) for edit in edits])
+def apply_edits(method: EditableMethod, edits: Sequence[Edit]) -> ast.FunctionDef:
+    """Return a copy of the method's AST with all edits applied unconditionally."""
+    return _rewrite_copy(method, [(None, edit) for edit in edits])
 
 
-def _rewritten(method: MethodText, choices: Choices) -> ast.FunctionDef:
+def _rewrite_copy(method: EditableMethod, edits: SwitchedEdits) -> ast.FunctionDef:
     tree = copy.deepcopy(method.source.tree)
-    made: ast.FunctionDef = _Rewriter(tree, choices, method.me).visit(tree)
-    return made
+    rewritten: ast.FunctionDef = _EditApplier(tree, edits, method.self_name).visit(tree)
+    return rewritten
 
 
-class _Rewriter(ast.NodeTransformer):
-    """Puts edits into a tree of its own."""
+class _EditApplier(ast.NodeTransformer):
+    """A transformer that applies edits to a tree in place, guarding switched edits by tests of the switch variable."""
 
-    def __init__(self, tree: ast.FunctionDef, choices: Choices, me: str) -> None:
-        nodes, self.me = list(ast.walk(tree)), me
-        self.at: dict[int, list[tuple[int | None, Edit]]] = {}
-        for choice in choices:
-            self.at.setdefault(id(nodes[choice[1].part]), []).append(choice)
+    def __init__(self, tree: ast.FunctionDef, edits: SwitchedEdits, self_name: str) -> None:
+        nodes, self.self_name = list(ast.walk(tree)), self_name
+        self.edits_by_node: dict[int, list[tuple[int | None, Edit]]] = {}
+        for entry in edits:
+            self.edits_by_node.setdefault(id(nodes[entry[1].node_index]), []).append(entry)
 
-    def _is(self, number: int, operator: str = "==") -> ast.expr:
-        return expression(f"{self.me}.{SWITCH} {operator} {number}")
+    def _switch_test(self, number: int, operator: str = "==") -> ast.expr:
+        return parse_expr(f"{self.self_name}.{SWITCH_VARIABLE} {operator} {number}")
 
-    def _unless(self, number: int | None, condition: str) -> ast.expr:
-        """A condition that has to be true only where the switch has this value."""
-        made = expression(condition)
-        return made if number is None else ast.BoolOp(ast.Or(), [self._is(number, "!="), made])
+    def _switched_condition(self, number: int | None, condition: str) -> ast.expr:
+        """Build `switch != number or condition`, or just the condition if `number` is None."""
+        test = parse_expr(condition)
+        return test if number is None else ast.BoolOp(ast.Or(), [self._switch_test(number, "!="), test])
 
     def visit(self, node: ast.AST) -> Any:
-        """The node with its edits; several statements may take the place of one."""
-        here = self.at.get(id(node), [])
-        by_how: Mapping[How, Choices] = {
-            how: [choice for choice in here if choice[1].how == how]
-            for how in ("before", "after", "instead", "only if", "without")
+        """Return the node with its edits applied. One statement may become a list of statements."""
+        edits = self.edits_by_node.get(id(node), [])
+        by_kind: Mapping[EditKind, SwitchedEdits] = {
+            kind: [entry for entry in edits if entry[1].kind == kind]
+            for kind in ("before", "after", "instead", "only if", "without")
         }
-        made: Any = self.generic_visit(node)
-        if by_how["instead"]:
-            made = self._instead(by_how["instead"], made)
-        for number, _ in by_how["without"]:
-            made = ast.Pass() if number is None else ast.If(self._is(number, "!="), _listed(made), [])
-        if by_how["only if"]:
-            conditions = [self._unless(number, edit.new) for number, edit in by_how["only if"]]
-            made = ast.If(_all(conditions), _listed(made), [])
-        if by_how["before"] or by_how["after"]:
-            return [*self._more(by_how["before"]), *_listed(made), *self._more(by_how["after"])]
-        return made
+        result: Any = self.generic_visit(node)
+        if by_kind["instead"]:
+            result = self._replace(by_kind["instead"], result)
+        for number, _ in by_kind["without"]:
+            result = ast.Pass() if number is None else ast.If(self._switch_test(number, "!="), _as_list(result), [])
+        if by_kind["only if"]:
+            conditions = [self._switched_condition(number, edit.code) for number, edit in by_kind["only if"]]
+            result = ast.If(_conjunction(conditions), _as_list(result), [])
+        if by_kind["before"] or by_kind["after"]:
+            return [*self._inserted(by_kind["before"]), *_as_list(result), *self._inserted(by_kind["after"])]
+        return result
 
-    def _more(self, choices: Choices) -> Iterable[ast.stmt]:
-        """Statements that are added."""
-        for number, edit in choices:
-            new = ast.parse(edit.new).body
+    def _inserted(self, edits: SwitchedEdits) -> Iterable[ast.stmt]:
+        """Yield the statements that insertion edits add, each guarded by its switch value."""
+        for number, edit in edits:
+            statements = ast.parse(edit.code).body
             if number is None:
-                yield from new
-            elif len(new) == 1 and is_require(new[0]):
-                condition = ast.unparse(new[0].value.args[0])  # type: ignore[attr-defined]
-                call = ast.Call(ast.Name("require", ast.Load()), [self._unless(number, condition)], [])
+                yield from statements
+            elif len(statements) == 1 and is_require(statements[0]):
+                condition = ast.unparse(statements[0].value.args[0])  # type: ignore[attr-defined]
+                call = ast.Call(ast.Name("require", ast.Load()), [self._switched_condition(number, condition)], [])
                 yield ast.Expr(call)
             else:
-                yield ast.If(self._is(number), new, [])
+                yield ast.If(self._switch_test(number), statements, [])
 
-    def _instead(self, choices: Choices, old: Any) -> Any:
-        """What stands in the place of a node."""
-        if choices[0][0] is None:
-            return self._new(choices[0][1], old)
-        numbers = [number for number, _ in choices if number is not None]
-        test = self._is(numbers[0]) if len(numbers) == 1 else expression(f"{self.me}.{SWITCH} in {tuple(numbers)}")
-        return self._if(test, self._one_of(choices, old), old, old)
+    def _replace(self, edits: SwitchedEdits, old: Any) -> Any:
+        """Build a node that evaluates the active replacement, or `old` if none is active."""
+        if edits[0][0] is None:
+            return self._parse_replacement(edits[0][1], old)
+        numbers = [number for number, _ in edits if number is not None]
+        test = (
+            self._switch_test(numbers[0])
+            if len(numbers) == 1
+            else parse_expr(f"{self.self_name}.{SWITCH_VARIABLE} in {tuple(numbers)}")
+        )
+        return self._branch(test, self._dispatch(edits, old), old, old)
 
-    def _one_of(self, choices: Choices, old: Any) -> Any:
-        """One of some changes, chosen by halves: a chain would be nested too deeply."""
-        if len(choices) == 1:
-            return self._new(choices[0][1], old)
-        half = len(choices) // 2
-        middle = choices[half][0]
+    def _dispatch(self, edits: SwitchedEdits, old: Any) -> Any:
+        """Select a replacement by binary search on the switch, because a linear chain would nest too deeply."""
+        if len(edits) == 1:
+            return self._parse_replacement(edits[0][1], old)
+        half = len(edits) // 2
+        middle = edits[half][0]
         assert middle is not None
-        return self._if(
-            self._is(middle, "<"), self._one_of(choices[:half], old), self._one_of(choices[half:], old), old
+        return self._branch(
+            self._switch_test(middle, "<"), self._dispatch(edits[:half], old), self._dispatch(edits[half:], old), old
         )
 
     @staticmethod
-    def _new(edit: Edit, old: Any) -> Any:
-        return expression(edit.new) if isinstance(old, ast.expr) else ast.parse(edit.new).body
+    def _parse_replacement(edit: Edit, old: Any) -> Any:
+        return parse_expr(edit.code) if isinstance(old, ast.expr) else ast.parse(edit.code).body
 
     @staticmethod
-    def _if(test: ast.expr, then: Any, otherwise: Any, old: Any) -> Any:
+    def _branch(test: ast.expr, then: Any, otherwise: Any, old: Any) -> Any:
         if isinstance(old, ast.expr):
             return ast.IfExp(test, then, otherwise)
-        return ast.If(test, _listed(then), _listed(otherwise))
+        return ast.If(test, _as_list(then), _as_list(otherwise))
 
 
-def refused(error: LoadError) -> set[int]:
-    """The numbers of the changes that mistakes in edited texts are in, as far as their places tell."""
-    places = [mistake.span for mistake in error.diagnostics if mistake.span is not None]
-    return {number for place in places if place.path.endswith(PLACE) for number in _in_force_at(place)}
+def rejected_switch_values(error: LoadError) -> set[int]:
+    """Return the switch values of the edits that caused a compile error, as far as its spans identify them."""
+    spans = [diagnostic.span for diagnostic in error.diagnostics if diagnostic.span is not None]
+    return {number for span in spans if span.path.endswith(PATH_SUFFIX) for number in _switch_values_at(span)}
 
 
-def _in_force_at(place: Span) -> set[int]:
-    """The values of the switch at which a place of an edited text counts; none if it always does."""
-    found = set[int]()
-    # the outermost parts come first
-    for node in ast.walk(text_of(place.path).tree):
+def _switch_values_at(span: Span) -> set[int]:
+    """Return the switch values that activate the code at `span`, or an empty set if that code is always active."""
+    active = set[int]()
+    # `ast.walk` visits outer nodes first, so inner tests narrow the result.
+    for node in ast.walk(parse_file(span.path).tree):
         match node:
-            case ast.If(test=ast.Compare(left=ast.Attribute(attr=name)) as test, body=body) if name == SWITCH:
-                then = any(_covers(one, place) for one in body)
-            case ast.IfExp(test=ast.Compare(left=ast.Attribute(attr=name)) as test, body=body) if name == SWITCH:
-                then = _covers(body, place)
-            case ast.BoolOp(values=[ast.Compare(left=ast.Attribute(attr=name)) as test, body]) if name == SWITCH:
-                then = _covers(body, place)
+            case ast.If(test=ast.Compare(left=ast.Attribute(attr=name)) as test, body=body) if name == SWITCH_VARIABLE:
+                in_body = any(_contains_span(child, span) for child in body)
+            case ast.IfExp(test=ast.Compare(left=ast.Attribute(attr=name)) as test, body=body) if (
+                name == SWITCH_VARIABLE
+            ):
+                in_body = _contains_span(body, span)
+            case ast.BoolOp(values=[ast.Compare(left=ast.Attribute(attr=name)) as test, body]) if (
+                name == SWITCH_VARIABLE
+            ):
+                in_body = _contains_span(body, span)
             case _:
                 continue
-        if _covers(node, place):
+        if _contains_span(node, span):
             value = ast.literal_eval(test.comparators[0])
             if isinstance(test.ops[0], ast.Lt):
-                found = {number for number in found if (number < value) == then}
-            elif then:
-                found = set(value) if isinstance(value, tuple) else {value}
-    return found
+                active = {number for number in active if (number < value) == in_body}
+            elif in_body:
+                active = set(value) if isinstance(value, tuple) else {value}
+    return active
 
 
-def _covers(node: ast.stmt | ast.expr, place: Span) -> bool:
-    begins, ends = (node.lineno, node.col_offset), (node.end_lineno or 0, node.end_col_offset or 0)
-    return begins <= (place.line, place.column) and (place.end_line, place.end_column) <= ends
+def _contains_span(node: ast.stmt | ast.expr, span: Span) -> bool:
+    start, end = (node.lineno, node.col_offset), (node.end_lineno or 0, node.end_col_offset or 0)
+    return start <= (span.line, span.column) and (span.end_line, span.end_column) <= end
 
 
-def expression(text: str) -> ast.expr:
-    """The tree of an expression."""
-    return ast.parse(text, mode="eval").body
+def parse_expr(source: str) -> ast.expr:
+    return ast.parse(source, mode="eval").body
 
 
-def _listed(made: Any) -> list[ast.stmt]:
-    return made if isinstance(made, list) else [made]
+def _as_list(nodes: Any) -> list[ast.stmt]:
+    return nodes if isinstance(nodes, list) else [nodes]
 
 
-def _all(conditions: list[ast.expr]) -> ast.expr:
-    """All of some conditions, joined by halves."""
+def _conjunction(conditions: list[ast.expr]) -> ast.expr:
+    """Join conditions with `and` as a balanced tree."""
     if len(conditions) == 1:
         return conditions[0]
     half = len(conditions) // 2
-    return ast.BoolOp(ast.And(), [_all(conditions[:half]), _all(conditions[half:])])
+    return ast.BoolOp(ast.And(), [_conjunction(conditions[:half]), _conjunction(conditions[half:])])

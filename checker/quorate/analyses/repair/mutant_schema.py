@@ -1,4 +1,4 @@
-"""A model with many changes in its text, compiled once: a variable that never changes says which is in force."""
+"""Mutant schemata (Untch, Offutt, Harrold 1993): many candidate repairs compiled once, selected by a state variable."""
 
 from __future__ import annotations
 
@@ -13,73 +13,72 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self, TypeAlias
 
-from quorate.analyses.repair.edits import APART, SWITCH, Edit, refused
-from quorate.analyses.repair.preserved_behaviors import digest_of
-from quorate.analyses.repair.repair_target import Subject
-from quorate.codegen.kernel import kernel_of
-from quorate.codegen.kernel_abi import Finding, Job
-from quorate.codegen.packing.layout import WORD, own_bits
-from quorate.compiler.build import Build
+from quorate.analyses.repair.edits import STANDALONE_KINDS, SWITCH_VARIABLE, Edit, rejected_switch_values
+from quorate.analyses.repair.preserved_behaviors import state_set_digest
+from quorate.analyses.repair.repair_target import RepairTarget
+from quorate.codegen.kernel import kernel_for_build
+from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.packing.layout import WORD, occupied_bits
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir import Site
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
 from quorate.language.declarations import Int
-from quorate.language.loading.property_selection import of_states
-from quorate.search.bfs import Search
-from quorate.search.exploration import why_stopped
-from quorate.search.initial_states import initial
-from quorate.search.limits import Limits, StopAtLimit, memory_to_use
-from quorate.search.liveness.liveness import Liveness
+from quorate.language.loading.property_selection import non_temporal_properties
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import run_until_stopped
+from quorate.search.initial_states import enumerate_initial_states
+from quorate.search.limits import Limits, StopAtLimit, default_memory_limit
+from quorate.search.liveness.liveness import LivenessChecker
 
-MOST = 1000
-"""The changes that one machine code may have in it. The variable is as wide in each, so that all pack states alike."""
-FEW = 5_000
-"""The states up to which promises of runs are looked at together with the others."""
-Words: TypeAlias = tuple[int, ...]
-GoodStep: TypeAlias = tuple[Words, int, Words]
-"""A packed state, the number of an action, and the state that it leads to."""
+MAX_CANDIDATES = 1000
+"""The upper bound of the switch variable. It is fixed so that all schemata pack their states identically."""
+MAX_EAGER_LIVENESS_STATES = 5_000
+"""The state count up to which temporal properties are checked immediately instead of being deferred."""
+PackedWords: TypeAlias = tuple[int, ...]
+GoodStep: TypeAlias = tuple[PackedWords, int, PackedWords]
+"""A step that violates no property: the packed state, the action index and the packed successor."""
 
 
 @dataclass(frozen=True)
-class Failure:
-    """A run to where a promise is broken: its packed states with the switch at 0, and the number of the action of each
-    step. The last has none if it fails, at `site`. `broken` says what is wrong there. A run that `goes_on` breaks a
-    promise of runs: it comes back to one of its states, or stops in the last."""
+class PackedTrace:
+    """A counterexample as packed states (with the switch at 0) and action indices. A final step that fails at `site`
+    has no successor. `violated` names the property or error. If `is_liveness`, the path loops or stops at its end."""
 
-    states: tuple[Words, ...]
+    states: tuple[PackedWords, ...]
     actions: tuple[int, ...]
-    broken: str
-    goes_on: bool = False
+    violated: str
+    is_liveness: bool = False
     site: Site | None = None
 
 
 @dataclass(frozen=True)
-class Judgement:
-    """What a search of all states found of one change: a `failure`, or else why it is no answer (`unknown`), or what
-    the model still does: its states, and the steps by action. Only the same states have the same `digest`."""
+class CandidateResult:
+    """The result of model checking one candidate: a counterexample (`failure`), a reason why there is no verdict
+    (`unknown`), or else the state count, the step count per action, and a `digest` of the set of reachable states."""
 
-    failure: Failure | None = None
+    failure: PackedTrace | None = None
     unknown: str | None = None
     states: int = 0
     steps: tuple[tuple[str, int], ...] = ()
     digest: int = 0
 
 
-class Switched:
-    """A model with several changes, each a tuple of edits; the first has number 1, and 0 is the model as it is."""
+class MutantSchema:
+    """A compiled model that contains several candidates, numbered from 1. Number 0 selects the unedited model."""
 
     def __init__(
         self,
-        subject: Subject,
+        target: RepairTarget,
         changes: Sequence[tuple[Edit, ...]],
         cache_dir: Path | None,
         interrupted: Callable[[], bool],
         *,
         always: Sequence[Edit] = (),
     ) -> None:
-        """Some edits may `always` be in force. Raises LoadError for a change that does not compile."""
+        """Compile the schema with the edits in `always` applied unconditionally. Raise LoadError on failure."""
         by_method: dict[str, list[tuple[int | None, Edit]]] = {}
         for edit in always:
             by_method.setdefault(edit.method, []).append((None, edit))
@@ -87,211 +86,210 @@ class Switched:
             for edit in edits:
                 by_method.setdefault(edit.method, []).append((number, edit))
         self.interrupted = interrupted
-        self.model = subject.version(by_method, {SWITCH: Int(0, MOST, init=0)})
-        self.build = Build(self.model, cache_dir)
-        self.chosen = self.model.model_properties()
-        self.safety = of_states(self.chosen)
-        self.temporal = tuple(prop for prop in self.chosen if prop.is_temporal)
-        self.kernel = self.build.once(kernel_of, self.chosen)
-        self.starts = initial(self.model, self.kernel, Limits(), interrupted)
-        first = self.kernel.layout.firsts[SWITCH]
-        self._word, self._unit = first // 64, 1 << first % 64
-        self.walker = self.search(0, Limits())
+        self.model = target.build_variant(by_method, {SWITCH_VARIABLE: Int(0, MAX_CANDIDATES, init=0)})
+        self.build = ModelBuild(self.model, cache_dir)
+        self.properties = self.model.model_properties()
+        self.safety = non_temporal_properties(self.properties)
+        self.temporal = tuple(prop for prop in self.properties if prop.is_temporal)
+        self.kernel = self.build.cached(kernel_for_build, self.properties)
+        self.initial = enumerate_initial_states(self.model, self.kernel, Limits(), interrupted)
+        first_bit = self.kernel.layout.offsets[SWITCH_VARIABLE]
+        self._word, self._unit = first_bit // 64, 1 << first_bit % 64
+        self.stepper = self.new_search(0, Limits())
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, at: TracebackType | None) -> None:
-        self.walker.close()
+        self.stepper.close()
 
-    def mask(self, chosen: Callable[[str], bool]) -> Words:
-        """The bits of the variables with some names."""
-        firsts = self.kernel.layout.firsts
+    def mask(self, include: Callable[[str], bool]) -> PackedWords:
+        """Return the bit mask of the variables whose names satisfy `include`."""
+        offsets = self.kernel.layout.offsets
         bits = sum(
-            (1 << own_bits(kind)) - 1 << firsts[name] for name, kind in self.kernel.system.variables if chosen(name)
+            (1 << occupied_bits(kind)) - 1 << offsets[name]
+            for name, kind in self.kernel.system.variables
+            if include(name)
         )
         return tuple(bits >> WORD * n & (1 << WORD) - 1 for n in range(self.kernel.layout.words))
 
-    def switched(self, state: Words, by: int) -> Words:
-        """A packed state with the switch moved by some number."""
-        return (*state[: self._word], state[self._word] + by * self._unit, *state[self._word + 1 :])
+    def shift_switch(self, state: PackedWords, delta: int) -> PackedWords:
+        return (*state[: self._word], state[self._word] + delta * self._unit, *state[self._word + 1 :])
 
-    def search(self, number: int, limits: Limits) -> Search:
-        """A search with one change in force, within the memory that is free."""
-        limits = replace(limits, max_memory=limits.max_memory or memory_to_use())
-        starts = [self.switched(state, number) for state in self.starts.states]
-        search = Search(self.kernel, starts, list(self.starts.dropped), limits, threads=1)
+    def new_search(self, number: int, limits: Limits) -> BreadthFirstSearch:
+        """Create a single-threaded search with candidate `number` active, by default limited to the free memory."""
+        limits = replace(limits, max_memory=limits.max_memory or default_memory_limit())
+        starts = [self.shift_switch(state, number) for state in self.initial.states]
+        search = BreadthFirstSearch(self.kernel, starts, list(self.initial.dropped), limits, threads=1)
         search.interrupted = self.interrupted
         return search
 
-    # -- one known failure
+    # -- replaying known counterexamples
 
-    def repeats(self, number: int, failure: Failure) -> bool:
-        """True if a change leaves a way to fail much like a known one: the same actions are taken, each as nearly as it
-        can be, and one that cannot is left out. Every step is one of the changed model."""
-        if failure.goes_on:
+    def reproduces(self, number: int, failure: PackedTrace) -> bool:
+        """Return True if replaying a known counterexample on candidate `number` still ends in a real violation. The
+        replay skips disabled actions and picks the successor with the least Hamming distance to the recorded state."""
+        if failure.is_liveness:
             return False
-        state = self.switched(failure.states[0], number)
-        for action, known in zip(failure.actions, failure.states[1:], strict=False):
-            wanted, nearest, least = self.switched(known, number), state, None
-            for taken, new in self.walker.expander.steps(state):
+        state = self.shift_switch(failure.states[0], number)
+        for action, recorded in zip(failure.actions, failure.states[1:], strict=False):
+            expected, nearest, min_distance = self.shift_switch(recorded, number), state, None
+            for taken, successor in self.stepper.expander.successors(state):
                 if taken == action:
-                    distance = sum((a ^ b).bit_count() for a, b in zip(new, wanted, strict=True))
-                    if least is None or distance < least:
-                        nearest, least = new, distance
-            if self._step_fails():
+                    distance = sum((a ^ b).bit_count() for a, b in zip(successor, expected, strict=True))
+                    if min_distance is None or distance < min_distance:
+                        nearest, min_distance = successor, distance
+            if self._expansion_failed():
                 return True
             state = nearest
-        for _ in self.walker.expander.steps(state):
+        for _ in self.stepper.expander.successors(state):
             pass
-        return self._step_fails() or self._is_bad(state)
+        return self._expansion_failed() or self._violates_invariant(state)
 
-    def _step_fails(self) -> bool:
-        """True if the steps that were just asked for ended at one that fails or breaks a promise."""
-        alone = self.walker.expander.alone
-        return alone is not None and alone.job[Job.FINDING] != Finding.NONE
+    def _expansion_failed(self) -> bool:
+        """Return True if the last expansion stopped at a step that raises an error or violates a property."""
+        expansion = self.stepper.expander.replayer
+        return expansion is not None and expansion.job[Job.STOP_REASON] != ExpansionStop.NONE
 
-    def _is_bad(self, state: Words) -> bool:
-        """True if a state breaks a promise."""
-        job, held = self.walker.job, (ctypes.c_uint64 * len(state))(*state)
-        job[Job.STORE], job[Job.COVERAGE] = ctypes.addressof(held), ctypes.addressof(self.walker.observed)
+    def _violates_invariant(self, state: PackedWords) -> bool:
+        job, buffer = self.stepper.job, (ctypes.c_uint64 * len(state))(*state)
+        job[Job.STORE], job[Job.COVERAGE] = ctypes.addressof(buffer), ctypes.addressof(self.stepper.covered)
         for prop, check in zip(self.safety, self.kernel.check, strict=True):
             if prop.kind == "invariant" and check is not None:
-                job[Job.FIRST], job[Job.END], job[Job.FINDING] = 0, 1, Finding.NONE
-                if check(self.walker.job_address) == 0:
+                job[Job.FIRST], job[Job.END], job[Job.STOP_REASON] = 0, 1, ExpansionStop.NONE
+                if check(self.stepper.job_address) == 0:
                     return True
         return False
 
-    # -- what goes well
+    # -- preserved behavior
 
-    def kept(self, number: int, good: Sequence[GoodStep], watched: Words) -> tuple[bool, ...]:
-        """Of some good steps, whether the changed model takes each as before, as far as the `watched` bits tell."""
-        found = []
+    def replay(self, number: int, good: Sequence[GoodStep], watched: PackedWords) -> tuple[bool, ...]:
+        """Return, for each good step, whether the candidate still takes it, comparing only the `watched` bits."""
+        preserved = []
         for old, action, new in good:
-            wanted = _masked(new, watched)
-            steps = self.walker.expander.steps(self.switched(old, number))
-            found.append(any(taken == action and _masked(other, watched) == wanted for taken, other in steps))
-        return tuple(found)
+            expected = _apply_mask(new, watched)
+            steps = self.stepper.expander.successors(self.shift_switch(old, number))
+            preserved.append(any(taken == action and _apply_mask(other, watched) == expected for taken, other in steps))
+        return tuple(preserved)
 
-    # -- all states
+    # -- exhaustive checking
 
-    def judge(self, number: int, limits: Limits, *, runs: bool | None = True) -> Judgement:
-        """Search all states with one change in force; without `runs`, promises of runs are left for later; with None
-        only where there are many states. Raises KeyboardInterrupt."""
-        search = self.search(number, limits)
+    def check(self, number: int, limits: Limits, *, liveness: bool | None = True) -> CandidateResult:
+        """Model check candidate `number`. Temporal properties are checked if `liveness` is True, or if it is None and
+        the state space is small. Raise KeyboardInterrupt if the search is interrupted."""
+        search = self.new_search(number, limits)
         try:
-            stopped = why_stopped(search.run)
+            stopped = run_until_stopped(search.run)
             if stopped is not None:
                 if stopped == Inconclusive(Interrupted()):
                     raise KeyboardInterrupt
-                return Judgement(unknown=stopped.reason)
-            if search.tally.violations:
-                return Judgement(failure=self._failure(search, number))
-            never = [
+                return CandidateResult(unknown=stopped.reason)
+            if search.stats.violations:
+                return CandidateResult(failure=self._pack_violation(search, number))
+            unreached = [
                 prop.name
                 for index, prop in enumerate(self.safety)
-                if prop.kind == "reachable" and index not in search.tally.witnesses
+                if prop.kind == "reachable" and index not in search.stats.witnesses
             ]
-            if never:
-                return Judgement(unknown=f"{never[0]} is never true")
+            if unreached:
+                return CandidateResult(unknown=f"{unreached[0]} is never true")
             try:
-                broken = (
-                    self.broken_run(search, number) if runs or (runs is None and search.store.count <= FEW) else None
+                result = (
+                    self.check_liveness(search, number)
+                    if liveness or (liveness is None and search.store.count <= MAX_EAGER_LIVENESS_STATES)
+                    else None
                 )
-            except StopAtLimit as reached:
-                return Judgement(unknown=Inconclusive(reached.why).reason)
-            if broken is not None:
-                return broken
-            digest = digest_of(search, self.mask(lambda name: name != SWITCH))
-            return Judgement(states=search.store.count, steps=steps_by_action(search), digest=digest)
+            except StopAtLimit as limit:
+                return CandidateResult(unknown=Inconclusive(limit.why).reason)
+            if result is not None:
+                return result
+            digest = state_set_digest(search, self.mask(lambda name: name != SWITCH_VARIABLE))
+            return CandidateResult(states=search.store.count, steps=count_steps_by_action(search), digest=digest)
         finally:
             search.close()
 
-    def _failure(self, search: Search, number: int) -> Failure:
-        found = search.tally.violations[0]
-        path = search.path(found.state)
-        path += [] if found.successor is None else [found.successor]
-        actions = [search.expander.action(old, new) for old, new in pairwise(path)]
-        last = [found.action] if found.action is not None and found.successor is None else []
-        states = tuple(self.switched(state, -number) for state in path)
-        if found.property is not None:
-            broken = self.safety[found.property].name
+    def _pack_violation(self, search: BreadthFirstSearch, number: int) -> PackedTrace:
+        first = search.stats.violations[0]
+        path = search.path_to(first.state)
+        path += [] if first.successor is None else [first.successor]
+        actions = [search.expander.action_between(old, new) for old, new in pairwise(path)]
+        last = [first.action] if first.action is not None and first.successor is None else []
+        states = tuple(self.shift_switch(state, -number) for state in path)
+        if first.property is not None:
+            name = self.safety[first.property].name
         else:
-            broken = (
-                "deadlock" if found.action is None else f"a step of {self.kernel.system.actions[found.action].name}"
-            )
-        site = None if found.site is None else self.kernel.system.sites[found.site]
-        return Failure(states, (*(action for action in actions if action is not None), *last), broken, site=site)
+            name = "deadlock" if first.action is None else f"a step of {self.kernel.system.actions[first.action].name}"
+        site = None if first.site is None else self.kernel.system.sites[first.site]
+        return PackedTrace(states, (*(action for action in actions if action is not None), *last), name, site=site)
 
-    def broken_run(self, search: Search, number: int) -> Judgement | None:
-        """The judgement of a model that does not keep a promise of runs."""
+    def check_liveness(self, search: BreadthFirstSearch, number: int) -> CandidateResult | None:
+        """Return the result for the first temporal property that is violated or undecided, or None if all hold."""
         if not self.temporal:
             return None
-        liveness = Liveness(self.model, search, self.temporal, (), None, self.build.cache_dir)
+        liveness = LivenessChecker(self.model, search, self.temporal, (), None, self.build.cache_dir)
         for index, prop in enumerate(self.temporal):
-            verdict, _ = liveness.verdict(index)
+            verdict, _ = liveness.check_property(index)
             if isinstance(verdict, Violated):
-                return Judgement(failure=self._endless(verdict.trace, search, number, prop.name))
+                return CandidateResult(failure=self._pack_lasso(verdict.trace, search, number, prop.name))
             if not isinstance(verdict, Holds | HoldsWithinBounds):
-                return Judgement(unknown=f"{prop.name} is not known to hold")
+                return CandidateResult(unknown=f"{prop.name} is not known to hold")
         return None
 
-    def _endless(self, trace: Trace, search: Search, number: int, broken: str) -> Failure:
+    def _pack_lasso(self, trace: Trace, search: BreadthFirstSearch, number: int, name: str) -> PackedTrace:
         native = [self.model.state_from_data(step.state) for step in trace.steps]
         path = [state for state, _ in groupby(map(self.kernel.codec.encode, native))]
-        actions = [search.expander.action(old, new) for old, new in pairwise(path)]
-        states = tuple(self.switched(state, -number) for state in path)
-        return Failure(states, tuple(action for action in actions if action is not None), broken, goes_on=True)
+        actions = [search.expander.action_between(old, new) for old, new in pairwise(path)]
+        states = tuple(self.shift_switch(state, -number) for state in path)
+        return PackedTrace(states, tuple(action for action in actions if action is not None), name, is_liveness=True)
 
 
-def in_force(
-    subject: Subject, changes: Sequence[tuple[Edit, ...]], cache_dir: Path | None, interrupted: Callable[[], bool]
-) -> Iterator[tuple[int, Switched, int]]:
-    """Each of some changes that compiles, by its index, with a machine code that has it and its number there. That is
-    good until the next is asked for."""
-    together = [index for index, edits in enumerate(changes) if all(edit.how not in APART for edit in edits)]
-    yield from _together(subject, changes, together, cache_dir, interrupted)
+def compile_candidates(
+    target: RepairTarget, changes: Sequence[tuple[Edit, ...]], cache_dir: Path | None, interrupted: Callable[[], bool]
+) -> Iterator[tuple[int, MutantSchema, int]]:
+    """Yield (index, schema, switch value) for each change that compiles. A schema may be closed by the next item."""
+    batch = [index for index, edits in enumerate(changes) if all(edit.kind not in STANDALONE_KINDS for edit in edits)]
+    yield from _compile_batch(target, changes, batch, cache_dir, interrupted)
     for index, edits in enumerate(changes):
-        if index not in together:
+        if index not in batch:
             with (
                 suppress(LoadError, ParameterError),
-                Switched(subject, [], cache_dir, interrupted, always=edits) as alone,
+                MutantSchema(target, [], cache_dir, interrupted, always=edits) as schema,
             ):
-                yield index, alone, 0
+                yield index, schema, 0
 
 
-def _together(
-    subject: Subject,
+def _compile_batch(
+    target: RepairTarget,
     changes: Sequence[tuple[Edit, ...]],
-    chosen: Sequence[int],
+    indices: Sequence[int],
     cache_dir: Path | None,
     interrupted: Callable[[], bool],
-) -> Iterator[tuple[int, Switched, int]]:
-    if not chosen:
+) -> Iterator[tuple[int, MutantSchema, int]]:
+    """Compile changes into one schema. After a compile error, drop the offending changes, or bisect to find them."""
+    if not indices:
         return
     try:
-        switched = Switched(subject, [changes[index] for index in chosen], cache_dir, interrupted)
+        schema = MutantSchema(target, [changes[index] for index in indices], cache_dir, interrupted)
     except LoadError as error:
-        wrong, half = refused(error), len(chosen) // 2
-        right = [index for number, index in enumerate(chosen, 1) if number not in wrong]
-        for some in [right] if wrong else [chosen[:half], chosen[half:]] if half else []:
-            yield from _together(subject, changes, some, cache_dir, interrupted)
+        rejected, half = rejected_switch_values(error), len(indices) // 2
+        remaining = [index for number, index in enumerate(indices, 1) if number not in rejected]
+        for batch in [remaining] if rejected else [indices[:half], indices[half:]] if half else []:
+            yield from _compile_batch(target, changes, batch, cache_dir, interrupted)
         return
-    with switched:
-        yield from ((index, switched, number) for number, index in enumerate(chosen, 1))
+    with schema:
+        yield from ((index, schema, number) for number, index in enumerate(indices, 1))
 
 
-def share_of(kept: Sequence[bool], good: Sequence[GoodStep]) -> float:
-    """How much of some good steps is kept: between the share of all, and that of the action of which least is left."""
-    every = Counter(action for _, action, _ in good)
-    left = Counter(action for (_, action, _), is_kept in zip(good, kept, strict=True) if is_kept)
-    return (left.total() / len(good) + 2 * min(left[one] / count for one, count in every.items())) / 3 if good else 1.0
+def preservation_score(preserved: Sequence[bool], good: Sequence[GoodStep]) -> float:
+    """Return the weighted mean of the preserved fraction of all good steps (1/3) and of the worst action (2/3)."""
+    total = Counter(action for _, action, _ in good)
+    kept = Counter(action for (_, action, _), ok in zip(good, preserved, strict=True) if ok)
+    return (kept.total() / len(good) + 2 * min(kept[a] / count for a, count in total.items())) / 3 if good else 1.0
 
 
-def steps_by_action(search: Search) -> tuple[tuple[str, int], ...]:
-    """How many steps a search has found of each action."""
-    return tuple(zip((action.name for action in search.kernel.system.actions), search.steps, strict=True))
+def count_steps_by_action(search: BreadthFirstSearch) -> tuple[tuple[str, int], ...]:
+    return tuple(zip((action.name for action in search.kernel.system.actions), search.step_counts, strict=True))
 
 
-def _masked(state: Words, mask: Words) -> Words:
+def _apply_mask(state: PackedWords, mask: PackedWords) -> PackedWords:
     return tuple(map(and_, state, mask))

@@ -1,4 +1,4 @@
-"""What goes well in a model: the actions that can follow each other as long as every promise is kept."""
+"""The good behavior of a model, which a repair should preserve: the executions that violate no invariant."""
 
 from __future__ import annotations
 
@@ -9,74 +9,72 @@ from typing import Any, TypeAlias
 import numpy as np
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import parts, rebuilt
+from quorate.compiler.ir_walk import child_nodes, map_children
 from quorate.data.errors import Span
-from quorate.search.bfs import Search
-from quorate.search.liveness.graph import Graph, packed_states
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.liveness.graph import TransitionGraph, packed_states
 
-Kinds: TypeAlias = frozenset[tuple[str, str]]
-"""Kinds of runs: an action, and one that is taken later."""
-Reached: TypeAlias = frozenset[bytes]
-"""Packed states."""
-MOST_ROWS = 1 << 18
-"""The states that are looked at in one go."""
+ActionPairs: TypeAlias = frozenset[tuple[str, str]]
+"""Pairs (a, b) of action names such that some execution takes b at some point after a."""
+PackedStateSet: TypeAlias = frozenset[bytes]
+DIGEST_BATCH_SIZE = 1 << 18
+"""The number of states hashed in one NumPy operation."""
 
 
-def well_behaved(system: ir.System) -> ir.System:
-    """The model without the steps that break a promise: what each promises is a condition of every step."""
+def restrict_to_good_steps(system: ir.System) -> ir.System:
+    """Return the system without its violating steps, by appending each invariant to every action as a guard."""
     site = len(system.sites)
-    promises = [one for one in system.properties if one.kind in ("invariant", "step_invariant")]
+    invariants = [prop for prop in system.properties if prop.kind in ("invariant", "step_invariant")]
     actions = []
     for action in system.actions:
-        kinds, body = action.locals, action.body
-        for promise in promises:
-            body = (*body, ir.Guard("require", _moved(promise.condition, len(kinds)), site))
-            kinds = (*kinds, *promise.locals)
-        actions.append(dataclasses.replace(action, body=body, locals=kinds))
+        local_types, body = action.locals, action.body
+        for invariant in invariants:
+            body = (*body, ir.Guard("require", _shift_slots(invariant.condition, len(local_types)), site))
+            local_types = (*local_types, *invariant.locals)
+        actions.append(dataclasses.replace(action, body=body, locals=local_types))
     sites = (*system.sites, ir.Site("require", Span("", 0, 0, 0, 0)))
     return dataclasses.replace(system, actions=tuple(actions), properties=(), temporal=(), sites=sites)
 
 
-def moves(graph: Graph) -> int:
-    """The steps in a graph that lead from one state to another."""
-    sources, targets, _ = graph.taken()
+def count_moves(graph: TransitionGraph) -> int:
+    """Count the transitions of a graph that are not self-loops."""
+    sources, targets, _ = graph.edge_arrays()
     return int(np.count_nonzero(sources != targets))
 
 
-def _moved(part: Any, by: int) -> Any:
-    """A part of the IR whose locals and labels have other numbers."""
-    moved = rebuilt(part, lambda one: _moved(one, by)) if parts(part) else part
-    if isinstance(moved, ir.Local | ir.Loop | ir.Assign | ir.For):
-        moved = dataclasses.replace(moved, slot=moved.slot + by)
-    if isinstance(moved, ir.For | ir.Block | ir.Leave):
-        # those of an action are few
-        moved = dataclasses.replace(moved, label=moved.label + 1_000 * (by + 1))
-    return moved
+def _shift_slots(node: Any, offset: int) -> Any:
+    """Return an IR node with its local slots shifted by `offset` and its labels renumbered to avoid clashes."""
+    shifted = map_children(node, lambda child: _shift_slots(child, offset)) if child_nodes(node) else node
+    if isinstance(shifted, ir.Local | ir.Loop | ir.Assign | ir.For):
+        shifted = dataclasses.replace(shifted, slot=shifted.slot + offset)
+    if isinstance(shifted, ir.For | ir.Block | ir.Leave):
+        # Assumes that an action has fewer than 1,000 labels.
+        shifted = dataclasses.replace(shifted, label=shifted.label + 1_000 * (offset + 1))
+    return shifted
 
 
-def reached(search: Search, mask: Sequence[int]) -> Reached:
-    """The states that a search has found, as far as the bits of a mask tell them apart."""
+def project_states(search: BreadthFirstSearch, mask: Sequence[int]) -> PackedStateSet:
+    """Return the states that a search found, projected onto the bits of `mask`."""
     return frozenset(row.tobytes() for row in packed_states(search) & np.array(mask, np.uint64))
 
 
-def digest_of(search: Search, mask: Sequence[int]) -> int:
-    """A number for the states that a search has found, in whatever order, as far as the bits of a mask tell."""
-    rows, found = packed_states(search), 0
-    for first in range(0, len(rows), MOST_ROWS):
+def state_set_digest(search: BreadthFirstSearch, mask: Sequence[int]) -> int:
+    """Return an order-independent hash of the states that a search found, projected onto the bits of `mask`."""
+    rows, digest = packed_states(search), 0
+    for start in range(0, len(rows), DIGEST_BATCH_SIZE):
         mixed = np.uint64(0)
-        for column in (rows[first : first + MOST_ROWS] & np.array(mask, np.uint64)).T:
+        for column in (rows[start : start + DIGEST_BATCH_SIZE] & np.array(mask, np.uint64)).T:
             mixed = (mixed ^ column) * np.uint64(0x9E3779B97F4A7C15)
             mixed ^= mixed >> np.uint64(29)
-        found += int(np.sum(mixed, dtype=np.uint64))
-    return found
+        digest += int(np.sum(mixed, dtype=np.uint64))
+    return digest
 
 
-def kinds_of_runs(graph: Graph) -> Kinds:
-    """The kinds of the runs in a graph, for each action those that can be taken at any time after it."""
-    names = [label.action for label in graph.labelling]
-    sources, targets, taken = graph.taken()
-    everything, found = np.ones(graph.states, bool), set[tuple[str, str]]()
-    for number in np.unique(taken):
-        later = graph.reach(everything, np.unique(targets[taken == number]).astype(np.intp))
-        found |= {(names[number], names[after]) for after in np.unique(taken[later[sources]])}
-    return frozenset(found)
+def find_action_pairs(graph: TransitionGraph) -> ActionPairs:
+    names = [label.action for label in graph.label_ranges]
+    sources, targets, taken = graph.edge_arrays()
+    all_states, pairs = np.ones(graph.state_count, bool), set[tuple[str, str]]()
+    for action in np.unique(taken):
+        later = graph.reachable_from(all_states, np.unique(targets[taken == action]).astype(np.intp))
+        pairs |= {(names[action], names[after]) for after in np.unique(taken[later[sources]])}
+    return frozenset(pairs)

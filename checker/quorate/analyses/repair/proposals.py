@@ -1,4 +1,4 @@
-"""The best of the changes that keep every promise, compared by what still comes about."""
+"""Final ranking of the verified repairs by how much of the model's good behavior each one preserves."""
 
 from __future__ import annotations
 
@@ -9,177 +9,189 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.analyses.repair.candidates import Candidate
-from quorate.analyses.repair.mutant_schema import Judgement, Switched, Words, in_force
-from quorate.analyses.repair.preserved_behaviors import Kinds, kinds_of_runs, moves, reached
-from quorate.analyses.repair.ranking import EMPTIES, FORGETS, INVENTS, LOSES, ONLY_HERE
-from quorate.analyses.repair.reached_values import Outcomes, outcomes
-from quorate.analyses.repair.repair_target import Subject
+from quorate.analyses.repair.mutant_schema import CandidateResult, MutantSchema, PackedWords, compile_candidates
+from quorate.analyses.repair.preserved_behaviors import ActionPairs, count_moves, find_action_pairs, project_states
+from quorate.analyses.repair.ranking import LOST_PAIR_COST, LOST_STATE_COST, LOST_VALUE_COST, NOVELTY_COST, OVERFIT_COST
+from quorate.analyses.repair.reached_values import ReachedValues, find_reached_values
+from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.analyses.repair.results import Mend
-from quorate.analyses.repair.source_patches import Unwritten, places, written
+from quorate.analyses.repair.source_patches import UnpatchableError, locate_edits, patch_files
 from quorate.data.errors import LoadError, ParameterError
-from quorate.language.params import one_larger
-from quorate.search.bfs import Search
-from quorate.search.exploration import why_stopped
+from quorate.language.params import increment_parameters
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import run_until_stopped
 from quorate.search.limits import Limits
-from quorate.search.liveness.graph import Graph
+from quorate.search.liveness.graph import TransitionGraph
 
-KEPT, SHOWN = 16, 5
-"""The changes that are compared closely, and those that are shown."""
-WORSE, MUCH_WORSE, HARDLY = 3.0, 6.0, 1.0
-"""How much more than the best a change may cost that is shown beside it: less if the best loses nothing; and how much
-more is next to nothing."""
-ALIKE = 3
-"""The candidates that are kept of those that do the same."""
-SMALL, MOST_POINTS, MOST_LARGER = 20_000, 3, 50_000
-"""A model with so few good states is looked at where one of some parameters is larger, too, up to so many states."""
-MOST_CLOSE = 1_000_000
-"""The states of a changed model that is compared closely. Of a larger one only its size is known."""
+MAX_COMPARED, MAX_SHOWN = 16, 5
+"""The number of repairs that are compared in detail, and the number that are reported."""
+LOSSLESS_MARGIN, LOSSY_MARGIN, TIE_MARGIN = 3.0, 6.0, 1.0
+"""The extra cost allowed for a reported repair if the best one is lossless or lossy, and the margin for a tie."""
+MAX_EQUIVALENT = 3
+"""The number of candidates retained among those that behave identically."""
+MAX_SMALL_STATES, MAX_INSTANCES, MAX_INSTANCE_STATES = 20_000, 3, 50_000
+"""Repairs of a model with at most `MAX_SMALL_STATES` good states are rechecked on a few larger instances."""
+MAX_COMPARED_STATES = 1_000_000
+"""The state limit for comparing a repaired model's behavior in detail. Beyond it, only the state count is known."""
 
 
 @dataclass(frozen=True)
-class Outlook:
-    """What can come about: the kinds of runs, the values of variables, and how many steps lead to another state."""
+class BehaviorSummary:
+    """The action orderings, variable values and number of state-changing transitions that a model can reach."""
 
-    kinds: Kinds
-    outcomes: Outcomes
+    pairs: ActionPairs
+    values: ReachedValues
     moves: int
 
 
 @dataclass(frozen=True)
-class Found:
-    """A candidate that keeps every promise, and what it costs. `keeps` is how much of what goes well is left."""
+class VerifiedCandidate:
+    """A candidate that passed model checking, with its cost. `preserved_steps` has a flag for each sampled good step
+    that it still takes, and `preserved` summarizes the flags as a score from 0 to 1."""
 
     candidate: Candidate
-    judgement: Judgement
+    result: CandidateResult
     cost: float
-    kept: tuple[bool, ...] = ()
-    keeps: float = 1.0
+    preserved_steps: tuple[bool, ...] = ()
+    preserved: float = 1.0
 
 
-def _is_special_case(one: Found, other: Found) -> bool:
-    """True if one change forbids all known good steps that another condition forbids, and more. A change that writes
-    something else forbids little, and means something else."""
-    forbids_more = all(more or not less for less, more in zip(one.kept, other.kept, strict=True))
-    return forbids_more and one.kept != other.kept and bool(other.candidate.conditions)
+def _is_stricter(repair: VerifiedCandidate, other: VerifiedCandidate) -> bool:
+    """Return True if `other` is a guard and `repair` forbids a strict superset of the good steps that it forbids. A
+    repair that changes a write also forbids few steps, but is not comparable with a guard."""
+    subset = all(theirs or not ours for ours, theirs in zip(repair.preserved_steps, other.preserved_steps, strict=True))
+    return subset and repair.preserved_steps != other.preserved_steps and bool(other.candidate.conditions)
 
 
-def _different(
-    made: Sequence[tuple[float, int, Mend]],
+def _select_distinct(
+    ranked: Sequence[tuple[float, int, Mend]],
     states: Mapping[int, object],
     moves: Mapping[int, int],
-    best: Sequence[Found],
+    best: Sequence[VerifiedCandidate],
 ) -> tuple[Mend, ...]:
-    """The changes that are shown, from all in their order. Of those that reach the same states, the one that leaves
-    most `moves` possible will do, and of one idea the best form."""
+    """Select the repairs to report from a list sorted by cost. Among nearly tied repairs that reach the same states,
+    prefer the one with the most `count_moves`; among syntactically similar ones, keep only the best."""
     shown: dict[object, tuple[float, int, Mend]] = {}
-    ideas = set[object]()
-    most = made[0][0] + (WORSE if made[0][2].is_whole else MUCH_WORSE) if made else 0.0
-    for price, index, one in made:
-        near = (other for more, other, _ in made if 0 <= more - price < HARDLY)
-        if any(_is_special_case(best[index], best[other]) for other in near):
+    seen_keys = set[object]()
+    max_price = ranked[0][0] + (LOSSLESS_MARGIN if ranked[0][2].is_whole else LOSSY_MARGIN) if ranked else 0.0
+    for price, index, repair in ranked:
+        tied = (other for rival_price, other, _ in ranked if 0 <= rival_price - price < TIE_MARGIN)
+        if any(_is_stricter(best[index], best[other]) for other in tied):
             continue
-        idea = best[index].candidate.idea
-        if price <= most and (idea not in ideas or states[index] in shown):
-            ideas.add(idea)
-            least, known, _ = shown.setdefault(states[index], (price, index, one))
-            is_partial = any(edit.how == "only if" for edit in best[index].candidate.edits)
-            if price - least < HARDLY and not is_partial and moves.get(index, 0) > moves.get(known, 0):
-                shown[states[index]] = least, index, one
-    return tuple(one for _, _, one in shown.values())[:SHOWN]
+        key = best[index].candidate.similarity_key
+        if price <= max_price and (key not in seen_keys or states[index] in shown):
+            seen_keys.add(key)
+            min_price, incumbent, _ = shown.setdefault(states[index], (price, index, repair))
+            is_partial = any(edit.kind == "only if" for edit in best[index].candidate.edits)
+            if price - min_price < TIE_MARGIN and not is_partial and moves.get(index, 0) > moves.get(incumbent, 0):
+                shown[states[index]] = min_price, index, repair
+    return tuple(repair for _, _, repair in shown.values())[:MAX_SHOWN]
 
 
-def _stands_still(before: Outcomes, never: Outcomes) -> bool:
-    """True if some variable changed while all went well, and has one value now: then nothing is done any more."""
-    had, lost = Counter(name for name, _ in before), Counter(name for name, _ in never)
-    return any(count > 1 and had[name] - lost[name] <= 1 for name, count in had.items())
+def _freezes_variable(before: ReachedValues, lost_values: ReachedValues) -> bool:
+    """Return True if a variable that used to change is now constant, which suggests a lack of progress."""
+    old_counts, lost_counts = Counter(name for name, _ in before), Counter(name for name, _ in lost_values)
+    return any(count > 1 and old_counts[name] - lost_counts[name] <= 1 for name, count in old_counts.items())
 
 
-def _go_on() -> bool:
-    """What was found is shown, also after Ctrl-C; who presses it again ends it all."""
+def _never_interrupted() -> bool:
+    """Ignore the first Ctrl-C, so that the repairs found so far are still reported. A second Ctrl-C aborts."""
     return False
 
 
-class Proposals:
-    """Compares what was found with the states that are reached while every promise is kept. `watched` are the bits that
-    the promises speak of; the failure may be a run that `goes_on`."""
+class RepairSelector:
+    """A comparison of verified candidates with the good behavior of the original model. `watched` masks the state bits
+    that the properties read, and `liveness` is True if a temporal property is being repaired."""
 
     def __init__(
-        self, subject: Subject, base: Switched, good: Search, watched: Words, folder: Path, *, goes_on: bool
+        self,
+        target: RepairTarget,
+        base: MutantSchema,
+        good: BreadthFirstSearch,
+        watched: PackedWords,
+        cache_dir: Path,
+        *,
+        liveness: bool,
     ) -> None:
-        self.subject, self.base, self.model, self.folder = subject, base, base.model, folder
-        good.interrupted = _go_on
-        self.states, self.is_small = good.store.count, good.store.count <= SMALL
-        self.good = self._outlook(good)
-        self.watched, self.known, self.goes_on = watched, reached(good, watched), goes_on
+        self.target, self.base, self.model, self.cache_dir = target, base, base.model, cache_dir
+        good.interrupted = _never_interrupted
+        self.good_count, self.is_small = good.store.count, good.store.count <= MAX_SMALL_STATES
+        self.baseline = self._summarize(good)
+        self.watched, self.good_states, self.is_liveness = watched, project_states(good, watched), liveness
 
-    def _outlook(self, search: Search) -> Outlook:
-        graph = Graph(search, {}, self.folder)
-        return Outlook(kinds_of_runs(graph), outcomes(self.model, search), moves(graph))
+    def _summarize(self, search: BreadthFirstSearch) -> BehaviorSummary:
+        graph = TransitionGraph(search, {}, self.cache_dir)
+        return BehaviorSummary(find_action_pairs(graph), find_reached_values(self.model, search), count_moves(graph))
 
-    def best(self, found: Sequence[Sequence[Found]]) -> tuple[Mend, ...]:
-        """The best candidates as changes of the text. Those that do the same come together, and one is taken."""
-        groups = sorted(found, key=lambda alike: alike[0].cost)[:KEPT]
-        cost = self._costs_elsewhere([one for alike in groups for one in alike])
-        best = [min(alike, key=lambda one: cost[one]) for alike in groups]
-        made: list[tuple[float, int, Mend]] = []
+    def select(self, equivalents: Sequence[Sequence[VerifiedCandidate]]) -> tuple[Mend, ...]:
+        """Return the best repairs as source patches, taking one from each group of equivalent candidates."""
+        groups = sorted(equivalents, key=lambda group: group[0].cost)[:MAX_COMPARED]
+        cost = self._penalize_overfitting([member for group in groups for member in group])
+        best = [min(group, key=lambda member: cost[member]) for group in groups]
+        ranked: list[tuple[float, int, Mend]] = []
         states: dict[int, object] = {}
-        still: dict[int, int] = {}
-        changes = [one.candidate.edits for one in best]
-        for index, switched, number in in_force(self.subject, changes, self.folder, _go_on):
-            lost: Kinds = frozenset()
-            never: Outcomes = frozenset()
-            elsewhere, states[index] = 0.0, index
-            with closing(switched.search(number, Limits(max_states=MOST_CLOSE))) as search:
-                is_small = why_stopped(search.run) is None
-                if switched.temporal and (not is_small or switched.broken_run(search, number) is not None):
+        moves: dict[int, int] = {}
+        changes = [member.candidate.edits for member in best]
+        for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, _never_interrupted):
+            lost: ActionPairs = frozenset()
+            unreached: ReachedValues = frozenset()
+            drift, states[index] = 0.0, index
+            with closing(schema.new_search(number, Limits(max_states=MAX_COMPARED_STATES))) as search:
+                is_complete = run_until_stopped(search.run) is None
+                if schema.temporal and (not is_complete or schema.check_liveness(search, number) is not None):
                     continue
-                if is_small:
-                    after = self._outlook(search)
-                    lost, never = self.good.kinds - after.kinds, self.good.outcomes - after.outcomes
-                    still[index] = after.moves
-                    if switched.kernel.system.variables == self.base.kernel.system.variables:
-                        now = reached(search, self.watched)
-                        elsewhere = INVENTS * len(now - self.known) / len(now)
-                        elsewhere += FORGETS * len(self.known - now) / len(self.known)
-                        # of what happens at last the states say nothing
-                        states[index] = index if self.goes_on else best[index].judgement.digest
-            if is_small and _stands_still(self.good.outcomes, never):
+                if is_complete:
+                    after = self._summarize(search)
+                    lost, unreached = self.baseline.pairs - after.pairs, self.baseline.values - after.values
+                    moves[index] = after.moves
+                    if schema.kernel.system.variables == self.base.kernel.system.variables:
+                        reached = project_states(search, self.watched)
+                        drift = NOVELTY_COST * len(reached - self.good_states) / len(reached)
+                        drift += LOST_STATE_COST * len(self.good_states - reached) / len(self.good_states)
+                        # Equal state sets do not imply equal liveness behavior.
+                        states[index] = index if self.is_liveness else best[index].result.digest
+            if is_complete and _freezes_variable(self.baseline.values, unreached):
                 continue
-            # a step that is a part of another, or a fault that the model has no more, is nothing that is missed
-            there = {action.name for action in switched.kernel.system.actions} - best[index].candidate.joined
-            lost = frozenset(kind for kind in lost if there.issuperset(kind))
-            less = LOSES * len(lost) / max(1, len(self.good.kinds))
-            less += EMPTIES * len(never) / max(1, len(self.good.outcomes))
-            with suppress(Unwritten):
-                made.append((cost[best[index]] + less + elsewhere, index, self._mend(best[index], lost, never)))
-        return _different(sorted(made, key=lambda item: item[:2]), states, still, best)
+            # An action that was merged into another, or a fault that no longer applies, is not lost behavior.
+            actions = {action.name for action in schema.kernel.system.actions} - best[index].candidate.merged_actions
+            lost = frozenset(pair for pair in lost if actions.issuperset(pair))
+            loss = LOST_PAIR_COST * len(lost) / max(1, len(self.baseline.pairs))
+            loss += LOST_VALUE_COST * len(unreached) / max(1, len(self.baseline.values))
+            with suppress(UnpatchableError):
+                ranked.append((cost[best[index]] + loss + drift, index, self._to_repair(best[index], lost, unreached)))
+        return _select_distinct(sorted(ranked, key=lambda item: item[:2]), states, moves, best)
 
-    def _costs_elsewhere(self, found: list[Found]) -> dict[Found, float]:
-        """What some candidates cost, once it is known whether they help where a parameter is larger, too: what counts
-        to two helps two nodes."""
-        cost = {one: one.cost for one in found}
-        points = one_larger(self.model.parameters(), self.model.parameter_values)
-        for name, value in list(points.items())[:MOST_POINTS] if len(found) > 1 and self.is_small else ():
-            larger = Subject(self.subject.cls, {**self.subject.parameters, name: value}, self.subject.faults)
+    def _penalize_overfitting(self, verified: list[VerifiedCandidate]) -> dict[VerifiedCandidate, float]:
+        """Return each candidate's cost, with a penalty for every larger instance on which it fails. For example, a
+        guard that counts to two may work only for two nodes."""
+        cost = {entry: entry.cost for entry in verified}
+        points = increment_parameters(self.model.parameters(), self.model.parameter_values)
+        for name, value in list(points.items())[:MAX_INSTANCES] if len(verified) > 1 and self.is_small else ():
+            larger = RepairTarget(self.target.cls, {**self.target.parameters, name: value}, self.target.faults)
             with suppress(LoadError, ParameterError):
-                changes = [one.candidate.edits for one in found]
-                for index, switched, number in in_force(larger, changes, self.folder, _go_on):
-                    if switched.judge(number, Limits(max_states=MOST_LARGER), runs=False).failure is not None:
-                        cost[found[index]] += ONLY_HERE
+                changes = [entry.candidate.edits for entry in verified]
+                for index, schema, number in compile_candidates(larger, changes, self.cache_dir, _never_interrupted):
+                    if schema.check(number, Limits(max_states=MAX_INSTANCE_STATES), liveness=False).failure is not None:
+                        cost[verified[index]] += OVERFIT_COST
         return cost
 
-    def _mend(self, one: Found, lost: Kinds, never: Outcomes) -> Mend:
-        """A candidate as a change of the text. Raises Unwritten."""
-        edits = one.candidate.edits
-        files = written(edits, self.subject.texts)
-        costs = tuple(sorted(lost)), len(self.good.kinds), tuple(sorted(never))
-        is_whole = one.keeps == 1 and self.states <= one.judgement.states < MOST_CLOSE and not lost and not never
+    def _to_repair(self, verified: VerifiedCandidate, lost: ActionPairs, never: ReachedValues) -> Mend:
+        """Convert a verified candidate to a source patch. Raise UnpatchableError if the layout prevents it."""
+        edits = verified.candidate.edits
+        files = patch_files(edits, self.target.sources)
+        losses = tuple(sorted(lost)), len(self.baseline.pairs), tuple(sorted(never))
+        lossless = (
+            verified.preserved == 1
+            and self.good_count <= verified.result.states < MAX_COMPARED_STATES
+            and not lost
+            and not never
+        )
         return Mend(
-            places(edits, self.subject.texts),
+            locate_edits(edits, self.target.sources),
             files,
-            one.judgement.states,
-            *costs,
+            verified.result.states,
+            *losses,
             edits,
-            one.candidate.cost,
-            is_whole=is_whole,
+            verified.candidate.tradeoff,
+            is_whole=lossless,
         )

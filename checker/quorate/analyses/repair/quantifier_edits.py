@@ -1,4 +1,4 @@
-"""Changes of what a text says of many things: of fewer, or of a single one."""
+"""Edits that narrow a comprehension to fewer elements, or instantiate `any(...)` with a single term."""
 
 from __future__ import annotations
 
@@ -7,35 +7,35 @@ import copy
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypeAlias
 
-from quorate.analyses.repair.edits import Edit, MethodText
-from quorate.analyses.repair.guard_synthesis import Renamed, both
-from quorate.analyses.repair.terms_in_scope import MetIntType, Words, alike, type_of
+from quorate.analyses.repair.edits import Edit, EditableMethod
+from quorate.analyses.repair.guard_synthesis import NameSubstituter, conjoin
+from quorate.analyses.repair.terms_in_scope import ObservedIntType, TermEnumerator, infer_type, is_compatible
 from quorate.language.model import Model
 from quorate.language.types import IntType, RecordType, Type
 
-COMPARE: Mapping[type[ast.cmpop], str] = {
+COMPARISON_SYMBOLS: Mapping[type[ast.cmpop], str] = {
     ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=", ast.Eq: "==", ast.NotEq: "!=",
 }  # fmt: skip
-Sized: TypeAlias = Iterator[tuple[Edit, float]]
-"""Edits, each with what it costs its reader."""
+SizedEdits: TypeAlias = Iterator[tuple[Edit, float]]
+"""Edits, each with its syntactic cost."""
 
 
-def narrowed(model: Model, method: MethodText, words: Words) -> Sized:
-    """What is counted among messages fulfils one more condition on their fields."""
+def narrow_filters(model: Model, method: EditableMethod, terms: TermEnumerator) -> SizedEdits:
+    """Yield edits that add a comparison of a message field to the filter of a comprehension over messages."""
     for node in method.nodes:
         if not isinstance(node, ast.comprehension) or not isinstance(node.target, ast.Name) or not node.ifs:
             continue
-        for name, kind in _fields(model, node.iter):
-            for term in [*words.given, *words.state]:
-                if alike(term.type, kind):
-                    signs = COMPARE.values() if isinstance(kind, IntType) else ("==", "!=")
-                    for sign in signs:
-                        new = both(node.ifs[-1], f"{node.target.id}.{name} {sign} {term.text}")
+        for name, kind in _message_fields(model, node.iter):
+            for term in [*terms.arguments, *terms.state]:
+                if is_compatible(term.type, kind):
+                    symbols = COMPARISON_SYMBOLS.values() if isinstance(kind, IntType) else ("==", "!=")
+                    for symbol in symbols:
+                        new = conjoin(node.ifs[-1], f"{node.target.id}.{name} {symbol} {term.text}")
                         yield method.edit(node.ifs[-1], "instead", new), 1 + term.size
 
 
-def _fields(model: Model, domain: ast.expr) -> Iterator[tuple[str, Type]]:
-    """The fields of the messages that `network.of(Kind)` goes over."""
+def _message_fields(model: Model, domain: ast.expr) -> Iterator[tuple[str, Type]]:
+    """Yield the name and type of each message field if `domain` has the form `network.of(Kind)`."""
     match domain:
         case ast.Call(func=ast.Attribute(attr="of"), args=[ast.Attribute(attr=name)]):
             kind = model.types.get(name)
@@ -43,30 +43,30 @@ def _fields(model: Model, domain: ast.expr) -> Iterator[tuple[str, Type]]:
                 yield from kind.fields.items()
 
 
-def of_this_one(method: MethodText, words: Words, value: Callable[[ast.expr], Any]) -> Sized:
-    """What is asked of any is asked of the one at hand: `any(won(i, e) for e in Epoch)` is `won(i, epoch[i])`. `value`
-    is what an expression was when the method was called."""
+def instantiate_any(method: EditableMethod, terms: TermEnumerator, evaluate: Callable[[ast.expr], Any]) -> SizedEdits:
+    """Yield edits that replace `any(won(i, e) for e in Epoch)` with an instance such as `won(i, epoch[i])`. `evaluate`
+    returns the value of an expression in a sampled call of the method."""
     for node in method.nodes:
         match node:
             case ast.Call(
                 func=ast.Name(id="any"),
                 args=[
                     ast.GeneratorExp(
-                        elt=asked, generators=[ast.comprehension(target=ast.Name(id=name), iter=domain, ifs=[])]
+                        elt=body, generators=[ast.comprehension(target=ast.Name(id=name), iter=domain, ifs=[])]
                     )
                 ],
             ):
-                kind = _kind_of(value(ast.List([ast.Starred(domain, ast.Load())], ast.Load())))
-                for term in [*words.given, *words.state]:
-                    if kind is not None and alike(term.type, kind):
-                        one = ast.unparse(Renamed({name: term.text}).visit(copy.deepcopy(asked)))
-                        yield method.edit(node, "instead", one), 1 + term.size / 2
+                kind = _element_type(evaluate(ast.List([ast.Starred(domain, ast.Load())], ast.Load())))
+                for term in [*terms.arguments, *terms.state]:
+                    if kind is not None and is_compatible(term.type, kind):
+                        instance = ast.unparse(NameSubstituter({name: term.text}).visit(copy.deepcopy(body)))
+                        yield method.edit(node, "instead", instance), 1 + term.size / 2
 
 
-def _kind_of(values: Any) -> Type | None:
-    """The type of some values, as far as they have one."""
+def _element_type(values: Any) -> Type | None:
+    """Infer the element type of a non-empty list, or return None."""
     if not isinstance(values, list) or not values:
         return None
-    if all(type(one) is int for one in values):
-        return MetIntType(min(values), max(values))
-    return type_of(values[0])
+    if all(type(value) is int for value in values):
+        return ObservedIntType(min(values), max(values))
+    return infer_type(values[0])

@@ -1,4 +1,4 @@
-"""Which change comes first: it says little, looks at what its method knows anyway, and keeps what went well."""
+"""The cost model for repairs, which favors edits that are short, use only local data and preserve good behavior."""
 
 from __future__ import annotations
 
@@ -6,69 +6,66 @@ import ast
 import re
 from collections.abc import Iterator
 
-from quorate.analyses.repair.candidates import Candidate, counts
-from quorate.analyses.repair.edits import APART, Edit, MethodText, bound_in, places_in, with_edits
-from quorate.analyses.repair.guard_synthesis import promises
-from quorate.analyses.repair.repair_target import Subject
-from quorate.analyses.repair.terms_in_scope import variables_of_text
+from quorate.analyses.repair.candidates import Candidate, is_increment
+from quorate.analyses.repair.edits import STANDALONE_KINDS, Edit, EditableMethod, apply_edits, find_accesses, loop_vars
+from quorate.analyses.repair.guard_synthesis import property_sources
+from quorate.analyses.repair.repair_target import RepairTarget
+from quorate.analyses.repair.terms_in_scope import user_variables
 from quorate.language.model import Model
 from quorate.language.types import IntType, MapType, NetworkType
 
-FORBIDS = 3.0
-"""What a change costs that leaves none of the good steps."""
-CHANGES = 4.0
-"""What it costs to have every good step lead elsewhere."""
-LOSES, EMPTIES = 8.0, 16.0
-"""What it costs to leave none of the kinds of good runs, and none of the values that come about in them."""
-INVENTS = 5.0
-"""What it costs to have nothing but states that are new, as far as the promises can tell."""
-FORGETS = 1.0
-"""What it costs to reach none of the states that were reached while all went well, as far as the promises can tell."""
-ONLY_HERE = 6.0
-"""What it costs to help at these parameters, and not where one of them is larger."""
-CELL, VARIABLE, WRITTEN = 2.5, 1.0, 2.0
-"""What it costs to look at a cell, or a variable, that a method does not know yet, and how much more to write to it: it
-may be on another machine."""
-EVERYBODY = 4.0
-"""What it costs to look at the cells of all nodes, or at what only the promises speak of: nobody in the system sees
-that."""
-NOTED = 0.5
-"""What it costs to look at what steps only write down, for the promises to speak of."""
-COUNTER = 4.0
-"""What it costs to look at how often some other step was taken: such a counter is there to end the model. So is a
-clock, where it is compared with a number."""
-NUMBER = 3.0
-"""What it costs to compare with a number that the text has nowhere beside the same name: it may be right only because
-the model is small."""
-HAPPENS = re.compile(
+FORBIDDEN_STEPS_COST = 3.0
+"""The estimated cost of a guard that forbids all good steps, scaled by the fraction that it forbids."""
+CHANGED_STEPS_COST = 4.0
+"""The cost of changing the result of every good step. It replaces the estimate once a candidate is verified."""
+LOST_PAIR_COST, LOST_VALUE_COST = 8.0, 16.0
+"""The costs of losing all action orderings of the good executions, and all variable values that they reach."""
+NOVELTY_COST = 5.0
+"""The cost of reaching only new states, compared on the variables that the properties read."""
+LOST_STATE_COST = 1.0
+"""The cost of reaching none of the good states, compared on the variables that the properties read."""
+OVERFIT_COST = 6.0
+"""The cost of a repair that works for the given parameters but fails when one of them is larger."""
+NEW_CELL_COST, NEW_VARIABLE_COST, NEW_WRITE_COST = 2.5, 1.0, 2.0
+"""The costs of reading a map entry or a variable that the method does not access yet, and the extra cost of writing it.
+Such data may be on another machine."""
+GLOBAL_VIEW_COST = 4.0
+"""The cost of reading every node's entry, or calling a helper that only properties use. No real node has that view."""
+GHOST_READ_COST = 0.5
+"""The cost of reading a ghost variable, which steps write only for the properties to read."""
+COUNTER_COST = 4.0
+"""The cost of reading another action's step counter, or of comparing a clock with a literal. Such variables exist only
+to keep the model finite."""
+NEW_LITERAL_COST = 3.0
+"""The cost of comparing a name with a literal that the source never pairs with it, which may overfit a small model."""
+ENVIRONMENT_ACTION = re.compile(
     r"(?:(?:^|_)(?:crash|fail|lose|loss|lost|disconnect|die|tick|pass_time|(restart|time_?out|expire|drop))"
     r"|^(?:part|partition|delay|duplicate))(?:e?s|e?d|ing)?(?:_|$)"
 )
-"""How actions are called that nobody decides about, and in a group those that one may wait for."""
-ORDERED, COMMANDED = 12.0, 3.0
-"""What it costs to give orders to such an action, and to one that one may wait for."""
-WAITS = 2.0
-"""What it costs to leave a message on its way that can be received once: nobody may ever take it."""
+"""The names of environment actions, such as `crash`. Group 1 matches those that can be delayed, such as timeouts."""
+ENVIRONMENT_COST, DELAYABLE_COST = 12.0, 3.0
+"""The costs of editing an environment action that the system cannot control, and one that it can delay."""
+BLOCKED_RECEIVE_COST = 2.0
+"""The cost of guarding the handler of a message that is consumed on receipt, which may then never be received."""
 
 
-def forbids(one: Candidate) -> float:
-    """What a candidate costs for the good steps that it seems to forbid."""
-    return FORBIDS * (1 - one.keeps)
+def forbidden_steps_cost(candidate: Candidate) -> float:
+    """Estimate a candidate's cost for the good steps that its guards forbid in the samples."""
+    return FORBIDDEN_STEPS_COST * (1 - candidate.preserved)
 
 
-def _orders(method: str) -> float:
-    """What it costs to give orders to an action with some name."""
-    found = HAPPENS.search(method)
-    return 0.0 if found is None else ORDERED if found[1] is None else COMMANDED
+def _environment_cost(action: str) -> float:
+    """Return the cost of editing an action, which is nonzero if its name suggests an environment action."""
+    match = ENVIRONMENT_ACTION.search(action)
+    return 0.0 if match is None else ENVIRONMENT_COST if match[1] is None else DELAYABLE_COST
 
 
-def _numbers(tree: ast.AST) -> Iterator[tuple[str, int]]:
-    """What a text compares with numbers, and sets to them: the name of a variable, an argument or a field, each with
-    the number."""
+def _literal_pairs(tree: ast.AST) -> Iterator[tuple[str, int]]:
+    """Yield (name, value) for each variable, argument or field compared with or assigned an integer literal."""
     for node in ast.walk(tree):
         match node:
-            case ast.Compare(left=one, comparators=[other]) | ast.Assign(targets=[one], value=other):
-                for side, value in ((one, other), (other, one)):
+            case ast.Compare(left=left, comparators=[right]) | ast.Assign(targets=[left], value=right):
+                for side, value in ((left, right), (right, left)):
                     while isinstance(side, ast.Subscript):
                         side = side.value
                     name = (
@@ -78,91 +75,98 @@ def _numbers(tree: ast.AST) -> Iterator[tuple[str, int]]:
                         yield name, value.value
 
 
-class Prices:
-    """What candidates cost before anybody has searched: a search makes none cheaper."""
+class RepairCostModel:
+    """The static cost of candidates, computed before model checking and used as a lower bound on their final cost."""
 
-    def __init__(self, subject: Subject, model: Model) -> None:
-        self.methods, self.variables = subject.whole_methods, variables_of_text(model)
-        self.unseen = subject.only_promised
+    def __init__(self, target: RepairTarget, model: Model) -> None:
+        self.methods, self.variables = target.source_methods, user_variables(model)
+        self.property_helpers = target.property_helpers
         networks = [kind for kind in model.variables.values() if isinstance(kind, NetworkType) and kind.form != "set"]
-        once = {message for network in networks for message in network.messages}
-        self.read = {name for method in self.methods.values() for name in method.read}
+        consumed = {message for network in networks for message in network.messages}
+        self.read_names = {name for method in self.methods.values() for name in method.read_names}
         self.actions = {action.name for action in model.actions}
-        self.takers = {action.name for action in model.actions if action.message and once & {*action.message.options}}
-        texts = [*(method.source for method in self.methods.values()), *promises(model)]
-        self.numbers = {known for text in texts for known in _numbers(text.tree)}
-        # of what is promised it is plain how it begins: nobody has paid yet
-        promised = ((name, subject.cls.lookup(name)) for name in subject.spoken_of & set(self.variables))
-        self.numbers |= {(name, one.init) for name, one in promised if type(one.init) is int}
-        self.clocks = {name for name in set(self.variables) - subject.spoken_of if self._is_counted(name)}
-        alone = {name for name in self.clocks if len(self._users(name)) == 1}
-        self.counters = {name for name in alone if not isinstance(self.variables[name], MapType)}
+        self.consumers = {a.name for a in model.actions if a.message and consumed & {*a.message.options}}
+        sources = [*(method.source for method in self.methods.values()), *property_sources(model)]
+        self.literals = {pair for source in sources for pair in _literal_pairs(source.tree)}
+        # The initial value of a variable that a property reads is a natural literal, as in `payments == 0`.
+        observed = ((name, target.cls.lookup(name)) for name in target.property_names & set(self.variables))
+        self.literals |= {(name, var.init) for name, var in observed if type(var.init) is int}
+        self.clocks = {name for name in set(self.variables) - target.property_names if self._is_counter(name)}
+        single_use = {name for name in self.clocks if len(self._methods_using(name)) == 1}
+        self.counters = {name for name in single_use if not isinstance(self.variables[name], MapType)}
 
-    def _users(self, name: str) -> list[MethodText]:
-        return [one for one in self.methods.values() if name in one.mentioned]
+    def _methods_using(self, name: str) -> list[EditableMethod]:
+        return [method for method in self.methods.values() if name in method.accessed_names]
 
-    def _is_counted(self, name: str) -> bool:
-        """True for a variable that is only counted up or down; of several cells one may take over what another has."""
-        written = [
-            (node, method.me)
-            for method in self._users(name)
+    def _is_counter(self, name: str) -> bool:
+        """Return True if a variable is only incremented or decremented, apart from copies between its own entries."""
+        writes = [
+            (node, method.self_name)
+            for method in self._methods_using(name)
             for node in method.nodes
             if isinstance(node, ast.Assign | ast.AugAssign)
             for target in ([node.target] if isinstance(node, ast.AugAssign) else node.targets)
-            if name in {place for place, _ in places_in(target, method.me)}
+            if name in {attr for attr, _ in find_accesses(target, method.self_name)}
         ]
-        return any(counts(node) for node, _ in written) and all(
-            counts(node) or {place for place, _ in places_in(node.value, me)} == {name} for node, me in written
+        return any(is_increment(node) for node, _ in writes) and all(
+            is_increment(node) or {attr for attr, _ in find_accesses(node.value, self_name)} == {name}
+            for node, self_name in writes
         )
 
-    def of(self, one: Candidate) -> float:
-        """What a candidate costs."""
-        within = [(self.methods[edit.method], edit, ast.parse(edit.new)) for edit in one.edits if edit.how not in APART]
-        news = sum(self._news(*each) for each in within)
-        orders = max(_orders(edit.method) if edit.method in self.actions else 0.0 for edit in one.edits)
-        waits = WAITS * any(edit.method in self.takers and edit.new.startswith("require(") for edit in one.edits)
-        numbers = max((self._new_number(*each) for each in within), default=0.0)
-        return one.size + news + orders + waits + numbers + forbids(one)
+    def of(self, candidate: Candidate) -> float:
+        """Return the static cost of a candidate."""
+        body_edits = [
+            (self.methods[edit.method], edit, ast.parse(edit.code))
+            for edit in candidate.edits
+            if edit.kind not in STANDALONE_KINDS
+        ]
+        accesses = sum(self._access_cost(*args) for args in body_edits)
+        env_cost = max(_environment_cost(e.method) if e.method in self.actions else 0.0 for e in candidate.edits)
+        blocking = BLOCKED_RECEIVE_COST * any(
+            edit.method in self.consumers and edit.code.startswith("require(") for edit in candidate.edits
+        )
+        literals = max((self._literal_cost(*args) for args in body_edits), default=0.0)
+        return candidate.size + accesses + env_cost + blocking + literals + forbidden_steps_cost(candidate)
 
-    def _new_number(self, method: MethodText, edit: Edit, tree: ast.AST) -> float:
-        """What it costs that an edit compares something with a number."""
-        old = method.nodes[edit.part]
+    def _literal_cost(self, method: EditableMethod, edit: Edit, tree: ast.AST) -> float:
+        """Return the cost of the comparisons with integer literals that an edit introduces."""
+        old = method.nodes[edit.node_index]
         if isinstance(old, ast.Constant):
-            # of a number that is another it counts what it is compared with
-            tree, old = with_edits(method, [edit]), method.source.tree
-        new = {*_numbers(tree)} - ({*_numbers(old)} if edit.how == "instead" else set())
+            # A changed literal is priced by the name it is compared with, so compare the whole methods.
+            tree, old = apply_edits(method, [edit]), method.source.tree
+        new = {*_literal_pairs(tree)} - ({*_literal_pairs(old)} if edit.kind == "instead" else set())
         if any(name in self.clocks for name, _ in new):
-            return COUNTER
-        return NUMBER * any(pair not in self.numbers and not self._is_truth(pair[0]) for pair in new)
+            return COUNTER_COST
+        return NEW_LITERAL_COST * any(pair not in self.literals and not self._is_flag(pair[0]) for pair in new)
 
-    def _is_truth(self, name: str) -> bool:
-        """True for a variable that says yes or no by numbers."""
+    def _is_flag(self, name: str) -> bool:
+        """Return True for an integer variable, or a map of integers, with at most two values."""
         kind = self.variables.get(name)
         while isinstance(kind, MapType):
             kind = kind.value_type
         return isinstance(kind, IntType) and kind.hi - kind.lo <= 1
 
-    def _news(self, method: MethodText, edit: Edit, tree: ast.AST) -> float:
-        """What it costs that an edit has a method look at, or write, what it does not know yet."""
-        cost, everybody = 0.0, False
-        bound = bound_in(tree)
-        # what only says yes or no so far may look at all that it is asked about
-        keys = {key for _, key in method.places if key}
-        asked = set() if method.places else {*method.arguments}
-        for name, key in places_in(tree, method.me):
-            if name in self.unseen:
-                everybody = True
+    def _access_cost(self, method: EditableMethod, edit: Edit, tree: ast.AST) -> float:
+        """Return the cost of the state that an edit reads or writes and that the method did not access before."""
+        cost, is_global = 0.0, False
+        bound = loop_vars(tree)
+        # A method that accesses no state yet may index by any of its arguments at no cost.
+        keys = {key for _, key in method.accesses if key}
+        allowed_keys = set() if method.accesses else {*method.arguments}
+        for name, key in find_accesses(tree, method.self_name):
+            if name in self.property_helpers:
+                is_global = True
             elif name in self.variables:
                 if bound.intersection(re.findall(r"\w+", key)):
-                    everybody |= name not in method.known_of_all
-                elif key and key not in keys and key.partition(".")[0] not in asked:
-                    cost += CELL
-                elif method.places and name not in method.mentioned:
-                    cost += VARIABLE
-                cost += COUNTER * (name in self.counters and name not in method.mentioned)
-                cost += NOTED * (name not in self.read)
-        if edit.how == "after":
+                    is_global |= name not in method.scanned_variables
+                elif key and key not in keys and key.partition(".")[0] not in allowed_keys:
+                    cost += NEW_CELL_COST
+                elif method.accesses and name not in method.accessed_names:
+                    cost += NEW_VARIABLE_COST
+                cost += COUNTER_COST * (name in self.counters and name not in method.accessed_names)
+                cost += GHOST_READ_COST * (name not in self.read_names)
+        if edit.kind == "after":
             targets = [target for node in ast.walk(tree) if isinstance(node, ast.Assign) for target in node.targets]
-            written = {name for target in targets for name, _ in places_in(target, method.me)}
-            cost += WRITTEN * (not written <= method.mentioned)
-        return cost + EVERYBODY * everybody
+            written = {name for target in targets for name, _ in find_accesses(target, method.self_name)}
+            cost += NEW_WRITE_COST * (not written <= method.accessed_names)
+        return cost + GLOBAL_VIEW_COST * is_global

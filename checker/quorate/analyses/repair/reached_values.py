@@ -1,4 +1,4 @@
-"""What comes about in the states of a search: the values that each variable takes, and each kind of part of one."""
+"""The values that each variable, record field and map entry takes in the states of a search."""
 
 from __future__ import annotations
 
@@ -7,47 +7,47 @@ from typing import Any, TypeAlias
 
 import numpy as np
 
-from quorate.analyses.repair.terms_in_scope import variables_of_text
+from quorate.analyses.repair.terms_in_scope import user_variables
 from quorate.codegen.packing.codec import decode
-from quorate.codegen.packing.layout import WORD, cells, field_bit, own_bits
+from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits
 from quorate.language.model import Model
 from quorate.language.types import MapType, NetworkType, OptionType, RecordType, Type, VersionType
-from quorate.search.bfs import Search
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.graph import packed_states
 
-Outcomes: TypeAlias = frozenset[tuple[str, str]]
-"""A variable, or a part of it (`busy[…]`), and a value that it takes."""
-WIDEST = 12
-"""The bits of a part whose values are told apart."""
-MOST_PARTS = 300
+ReachedValues: TypeAlias = frozenset[tuple[str, str]]
+"""Pairs of a variable or component name, such as `busy[…]`, and a formatted value that it takes."""
+MAX_LEAF_BITS = 12
+"""The width of the widest component whose values are collected."""
+MAX_LEAVES = 300
 
 
-def outcomes(model: Model, search: Search) -> Outcomes:
-    """The values that come about, but for what Quorate keeps itself, and for networks: what is on its way is no end."""
-    rows, found = packed_states(search), set[tuple[str, str]]()
-    firsts = search.kernel.layout.firsts
-    for name, kind in variables_of_text(model).items():
+def find_reached_values(model: Model, search: BreadthFirstSearch) -> ReachedValues:
+    """Return the values that the variables take, ignoring internal variables and the transient contents of networks."""
+    rows, reached = packed_states(search), set[tuple[str, str]]()
+    offsets = search.kernel.layout.offsets
+    for name, kind in user_variables(model).items():
         if not (isinstance(kind, NetworkType) or name.startswith("_")):
-            for _, (part, text, bit) in zip(range(MOST_PARTS), _parts(kind, name, firsts[name]), strict=False):
-                mask = np.uint64((1 << own_bits(part)) - 1)
+            for _, (leaf, label, bit) in zip(range(MAX_LEAVES), _leaves(kind, name, offsets[name]), strict=False):
+                mask = np.uint64((1 << occupied_bits(leaf)) - 1)
                 values = np.unique(rows[:, bit // WORD] >> np.uint64(bit % WORD) & mask)
-                found |= {(text, _shown(part, decode(part, int(value)))) for value in values}
-    return frozenset(found)
+                reached |= {(label, _format_value(leaf, decode(leaf, int(value)))) for value in values}
+    return frozenset(reached)
 
 
-def _shown(kind: Type, value: Any) -> str:
-    """A value as text. Which of its kind a version is says nothing: they all come about in time."""
-    one = kind.of if isinstance(kind, OptionType) else kind
-    return f"a {one.describe()}" if isinstance(one, VersionType) and value is not None else kind.show(value)
+def _format_value(kind: Type, value: Any) -> str:
+    """Format a value. All values of a version type format alike, because each of them is reached eventually."""
+    inner = kind.of if isinstance(kind, OptionType) else kind
+    return f"a {inner.describe()}" if isinstance(inner, VersionType) and value is not None else kind.show(value)
 
 
-def _parts(kind: Type, text: str, bit: int) -> Iterator[tuple[Type, str, int]]:
-    """The parts of a variable whose values can be told apart, each with its name and its first bit."""
+def _leaves(kind: Type, label: str, bit: int) -> Iterator[tuple[Type, str, int]]:
+    """Yield the type, label and bit offset of each leaf component that is narrow enough and fits within one word."""
     if isinstance(kind, MapType):
         for index in range(kind.key_type.cardinality):
-            yield from _parts(kind.value_type, f"{text}[…]", bit + cells(kind).bit(index))
+            yield from _leaves(kind.value_type, f"{label}[…]", bit + cell_layout(kind).offset(index))
     elif isinstance(kind, RecordType):
         for name, field in kind.fields.items():
-            yield from _parts(field, f"{text}.{name}", bit + field_bit(kind, name))
-    elif own_bits(kind) <= WIDEST and bit % WORD + own_bits(kind) <= WORD:
-        yield kind, text, bit
+            yield from _leaves(field, f"{label}.{name}", bit + field_offset(kind, name))
+    elif occupied_bits(kind) <= MAX_LEAF_BITS and bit % WORD + occupied_bits(kind) <= WORD:
+        yield kind, label, bit

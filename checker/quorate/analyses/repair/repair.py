@@ -1,8 +1,8 @@
-"""`mend`: which small changes of a model's text keep every promise?
+"""Counterexample-guided, generate-and-validate repair: the implementation of `mend`.
 
-Candidates are made of the model's own words, and looked at in the order of what they cost their reader. Most are
-refused because a failure that is known would happen all the same; the others by a search of all states, which gives one
-more failure. What is left is compared by how much of what went well is still possible.
+Candidates are built from the model's own terms and tried in order of cost. Most are rejected cheaply because they do
+not block a known counterexample. The rest are model checked, and each failure adds a counterexample. The candidates
+that pass are ranked by how much of the model's good behavior they preserve.
 """
 
 from __future__ import annotations
@@ -14,298 +14,300 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.repair.call_samples import Calls, NotedCalls, Taken
-from quorate.analyses.repair.candidates import Candidate, Candidates
-from quorate.analyses.repair.declaration_edits import changed_declarations, full_network
-from quorate.analyses.repair.edit_pairs import pairs
+from quorate.analyses.repair.call_samples import CallLog, CallSampler, NativeStep
+from quorate.analyses.repair.candidates import Candidate, CandidateGenerator
+from quorate.analyses.repair.declaration_edits import declaration_repairs, find_full_network
+from quorate.analyses.repair.edit_pairs import best_pairs
 from quorate.analyses.repair.mutant_schema import (
-    Failure,
+    CandidateResult,
     GoodStep,
-    Judgement,
-    Switched,
-    Words,
-    in_force,
-    share_of,
-    steps_by_action,
+    MutantSchema,
+    PackedTrace,
+    PackedWords,
+    compile_candidates,
+    count_steps_by_action,
+    preservation_score,
 )
-from quorate.analyses.repair.preserved_behaviors import well_behaved
-from quorate.analyses.repair.proposals import ALIKE, KEPT, Found, Proposals
-from quorate.analyses.repair.ranking import CHANGES, Prices, forbids
-from quorate.analyses.repair.repair_target import Subject
+from quorate.analyses.repair.preserved_behaviors import restrict_to_good_steps
+from quorate.analyses.repair.proposals import MAX_COMPARED, MAX_EQUIVALENT, RepairSelector, VerifiedCandidate
+from quorate.analyses.repair.ranking import CHANGED_STEPS_COST, RepairCostModel, forbidden_steps_cost
+from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.analyses.repair.results import Mend, MendResult
 from quorate.codegen.kernel import build_kernel
 from quorate.data.errors import UsageError
-from quorate.execution.missing_guard_hints import FULL_NETWORK_CURE
-from quorate.execution.state_estimation import step_between
+from quorate.execution.missing_guard_hints import FULL_NETWORK_HINT
+from quorate.execution.state_estimation import find_step_between
 from quorate.host.cache import default_cache_dir
-from quorate.language.model import Model, instance
+from quorate.language.model import Model, as_model_instance
 from quorate.language.state import State
-from quorate.search.bfs import Search
-from quorate.search.exploration import why_stopped
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.exploration import run_until_stopped
 from quorate.search.limits import Limits
 
-SECONDS = 60.0
-INTERRUPTED = "it was interrupted"
-MOST_STATES = 50_000
-"""The states in which it is looked for what goes well."""
-SAMPLE, CLOSER = 40, 300
-"""The states from which native Python takes good steps, and those from which compiled steps are taken."""
-EACH = 60
-"""The good steps by one action that every change is tried on."""
-FIRST, LARGEST = 20, 150
-"""The candidates that are compiled together: few at first, since each failure that they give refuses others."""
-LATEST = 30
-"""The failures that a candidate is tried on before its search, the latest of those that are known."""
+DEFAULT_REPAIR_SECONDS = 60.0
+INTERRUPTED_REASON = "it was interrupted"
+MAX_GOOD_STATES = 50_000
+"""The state limit of the search for the model's good behavior."""
+NATIVE_SAMPLE_STATES, COMPILED_SAMPLE_STATES = 40, 300
+"""The numbers of states from which good steps are sampled in native Python and in compiled code."""
+GOOD_STEPS_PER_ACTION = 60
+"""The maximum number of good steps per action that are replayed on each verified candidate."""
+MIN_BATCH, MAX_BATCH = 20, 150
+"""The number of candidates compiled together. Batches start small, because each counterexample prunes later ones."""
+MAX_REPLAYS = 30
+"""The number of most recent counterexamples that are replayed on a candidate before it is model checked."""
 
 
 def mend(
     model: Model | type[Model],
     *,
     faults: Mapping[str, Any] | None = None,
-    max_time: float = SECONDS,
+    max_time: float = DEFAULT_REPAIR_SECONDS,
     cache_dir: Path | None = None,
     interrupted: Callable[[], bool] = lambda: False,
 ) -> MendResult:
-    """Look for small changes of a model's text after which it keeps every promise.
+    """Search for small edits to a model's source after which all of its properties hold.
 
-    With `faults`, as `with_faults` takes them, it is to keep them in an environment that fails. At the end of
-    `max_time`, in seconds, and when `interrupted`, the result has what was found so far.
+    `model` is a model class or instance. `faults` maps fault names to budgets, as in `with_faults`; the repaired model
+    must tolerate them. `cache_dir` overrides the directory for compiled code. After `max_time` seconds, or once
+    `interrupted()` returns True, the result contains the repairs found so far.
 
-    Raises UsageError for a model in which nothing is to be mended, LoadError for one that does not compile.
+    Raises UsageError if there is nothing to repair, and LoadError if the model does not compile.
     """
-    given = instance(model)
-    if "fault_actions" in vars(type(given)):
+    original = as_model_instance(model)
+    if "fault_actions" in vars(type(original)):
         hint = "give it the model itself, and the faults as mend(Model, faults={'crash': 1})"
         raise UsageError("a model with faults has no text to change", hint=hint)
-    subject = Subject(type(given), given.parameters_in_use, faults or {})
-    folder = cache_dir or default_cache_dir()
-    until = time.perf_counter() + max_time
-    with Switched(subject, [], folder, interrupted) as base:
+    target = RepairTarget(type(original), original.parameters_in_use, faults or {})
+    cache = cache_dir or default_cache_dir()
+    deadline = time.perf_counter() + max_time
+    with MutantSchema(target, [], cache, interrupted) as base:
         try:
-            first = base.judge(0, Limits(max_time=max_time))
+            first = base.check(0, Limits(max_time=max_time))
         except KeyboardInterrupt:
-            first = Judgement(unknown=INTERRUPTED)
+            first = CandidateResult(unknown=INTERRUPTED_REASON)
         if first.failure is None:
             if first.unknown is not None:
-                return MendResult(subject.cls.__name__, base.model.parameter_values, "", (), 0, first.unknown)
+                return MendResult(target.cls.__name__, base.model.parameter_values, "", (), 0, first.unknown)
             hint = "mend is for a model whose check fails"
-            raise UsageError(f"there is nothing to mend in {subject.cls.__name__}", hint=hint)
-        if full := full_network(first.failure.site, base.model):
-            message = f"{first.failure.broken} fails because self.{full} is full, which is a bound and no protocol bug"
-            raise UsageError(message, hint=FULL_NETWORK_CURE)
+            raise UsageError(f"there is nothing to mend in {target.cls.__name__}", hint=hint)
+        if net := find_full_network(first.failure.site, base.model):
+            message = f"{first.failure.violated} fails because self.{net} is full, which is a bound and no protocol bug"
+            raise UsageError(message, hint=FULL_NETWORK_HINT)
         tried = 0
-        if subject.cls._has_database:
-            # a lock, a level or a WHERE says what a transaction needs better than a condition of a step does
-            from quorate.analyses.repair.transaction_edits import mended_transactions
+        if target.cls._has_database:
+            # A lock, an isolation level or a WHERE clause repairs a transaction better than a guard does.
+            from quorate.analyses.repair.transaction_edits import repair_transactions
 
-            with closing(_good_part(base, folder)) as good:
-                needed = {name for name, taken in steps_by_action(good) if taken}
-            found = [*mended_transactions(subject, folder, interrupted, lambda: until - time.perf_counter(), needed)]
-            tried = len(found)
-            if changes := tuple(change for some in found for change in some):
-                names = type(base.model).__name__, base.model.parameter_values, first.failure.broken
-                return MendResult(*names, changes, tried)
-        return _Mending(subject, base, first.failure, folder, until, tried).result()
+            with closing(_search_good_states(base, cache)) as good:
+                needed = {name for name, taken in count_steps_by_action(good) if taken}
+            tries = [*repair_transactions(target, cache, interrupted, lambda: deadline - time.perf_counter(), needed)]
+            tried = len(tries)
+            if changes := tuple(change for repairs in tries for change in repairs):
+                header = type(base.model).__name__, base.model.parameter_values, first.failure.violated
+                return MendResult(*header, changes, tried)
+        return _RepairSearch(target, base, first.failure, cache, deadline, tried).run()
 
 
-def _good_part(base: Switched, folder: Path) -> Search:
-    """The states that are reached while every promise is kept."""
-    kernel = build_kernel(well_behaved(base.kernel.system), folder)
-    search = Search(kernel, base.starts.states, list(base.starts.dropped), Limits(max_states=MOST_STATES), threads=1)
+def _search_good_states(base: MutantSchema, cache_dir: Path) -> BreadthFirstSearch:
+    """Explore the states that are reachable without violating an invariant, up to `MAX_GOOD_STATES`."""
+    kernel = build_kernel(restrict_to_good_steps(base.kernel.system), cache_dir)
+    search = BreadthFirstSearch(
+        kernel, base.initial.states, list(base.initial.dropped), Limits(max_states=MAX_GOOD_STATES), threads=1
+    )
     search.interrupted = base.interrupted
-    why_stopped(search.run)
+    run_until_stopped(search.run)
     return search
 
 
-class _Mending:
-    """One search for changes."""
+class _RepairSearch:
+    """The state of one repair search: the known counterexamples, the call samples and the verified candidates."""
 
     def __init__(
-        self, subject: Subject, base: Switched, first: Failure, folder: Path, until: float, tried: int
+        self, target: RepairTarget, base: MutantSchema, trace: PackedTrace, cache_dir: Path, deadline: float, tried: int
     ) -> None:
-        self.subject, self.base, self.folder, self.until = subject, base, folder, until
-        self.failures: list[Failure] = []
-        self.calls: list[Calls] = []
-        self.found: dict[tuple[Judgement, tuple[bool, ...]], list[Found]] = {}
+        self.target, self.base, self.cache_dir, self.deadline = target, base, cache_dir, deadline
+        self.failures: list[PackedTrace] = []
+        self.failing_calls: list[CallLog] = []
+        self.verified: dict[tuple[CandidateResult, tuple[bool, ...]], list[VerifiedCandidate]] = {}
         self.tried = tried
-        self.shared: list[str] = []
-        self.situations = NotedCalls(base.model, subject.methods)
-        self._learn(first)
+        self.essential_actions: list[str] = []
+        self.sampler = CallSampler(base.model, target.methods)
+        self._add_counterexample(trace)
 
-    def result(self) -> MendResult:
-        """The answer."""
+    def run(self) -> MendResult:
         stopped, changes = "", tuple[Mend, ...]()
-        with closing(_good_part(self.base, self.folder)) as good:
+        with closing(_search_good_states(self.base, self.cache_dir)) as good:
             try:
-                self._see(good)
-                if not self._look():
+                self._sample_good_behavior(good)
+                if not self._search():
                     stopped = "the time was up"
             except KeyboardInterrupt:
-                stopped = INTERRUPTED
-            if self.found:
-                goes_on = self.failures[0].goes_on
-                compared = Proposals(self.subject, self.base, good, self.watched, self.folder, goes_on=goes_on)
-                changes = compared.best([*self.found.values()])
+                stopped = INTERRUPTED_REASON
+            if self.verified:
+                liveness = self.failures[0].is_liveness
+                selector = RepairSelector(self.target, self.base, good, self.watched, self.cache_dir, liveness=liveness)
+                changes = selector.select([*self.verified.values()])
         model = self.base.model
         return MendResult(
             type(model).__name__,
             model.parameter_values,
-            self.failures[0].broken,
+            self.failures[0].violated,
             changes,
             self.tried,
             stopped,
-            tuple(self.shared),
+            tuple(self.essential_actions),
         )
 
-    # -- what is known
+    # -- counterexamples and good behavior
 
-    def _state(self, packed: Words) -> State:
+    def _decode(self, packed: PackedWords) -> State:
         return self.base.kernel.codec.decode(packed, self.base.model.variables)
 
-    def _learn(self, failure: Failure) -> None:
-        """Keep a failure, and the calls in it if the model fails so as it is, too. A run that goes on can only be
-        compared with others of its kind."""
+    def _add_counterexample(self, failure: PackedTrace) -> None:
+        """Record a counterexample, and also its calls if the unedited model can take all of its steps. A liveness
+        counterexample is ignored unless the original failure is one too."""
         is_first = not self.failures
-        if failure.goes_on and not (is_first or self.failures[0].goes_on):
+        if failure.is_liveness and not (is_first or self.failures[0].is_liveness):
             return
         self.failures.append(failure)
-        steps = list(self._steps(failure))
-        # a run may go on only because a change keeps something from happening that is due
-        if None not in steps and (is_first or not failure.goes_on):
-            self.calls.append(self.situations.in_failure(step for step in steps if step is not None))
+        steps = list(self._native_steps(failure))
+        # A later liveness violation may exist only because a candidate blocks a required step.
+        if None not in steps and (is_first or not failure.is_liveness):
+            self.failing_calls.append(self.sampler.collect_failing_calls(step for step in steps if step is not None))
 
-    def _steps(self, failure: Failure) -> Iterator[Taken | None]:
-        """The steps of a failure as native Python takes them; None for one that only a changed model takes."""
+    def _native_steps(self, failure: PackedTrace) -> Iterator[NativeStep | None]:
+        """Yield the steps of a counterexample in native Python, with None for a step that the unedited model lacks."""
         model, names = self.base.model, [action.name for action in self.base.kernel.system.actions]
-        states = [self._state(packed) for packed in failure.states]
+        states = [self._decode(packed) for packed in failure.states]
         for action, old, new in zip(failure.actions, states, states[1:], strict=False):
-            taken = step_between(model, old, new, names[action])
+            taken = find_step_between(model, old, new, names[action])
             yield None if taken is None else (old, taken.action, taken.arguments)
         if len(failure.actions) == len(states):
             name = names[failure.actions[-1]]
             last = next((step for step in model.transitions(states[-1], only=name) if step.fault is not None), None)
             yield None if last is None else (states[-1], name, last.arguments)
 
-    def _see(self, good: Search) -> None:
-        """Learn from the states that are reached while every promise is kept."""
-        self.steps_taken = dict(steps_by_action(good))
-        self.good = list(self._good_steps(good))
-        for calls in self.calls[:1]:
-            self.situations.note(calls)
+    def _sample_good_behavior(self, good: BreadthFirstSearch) -> None:
+        self.step_counts = dict(count_steps_by_action(good))
+        self.steps = list(self._sample_good_steps(good))
+        for calls in self.failing_calls[:1]:
+            self.sampler.add_samples(calls)
         encode = self.base.kernel.codec.encode
-        for old in self._some_states(good, SAMPLE):
-            states = {old, *(new for _, new in good.expander.steps(old))}
-            self.situations.good(self._state(old), lambda new, states=states: encode(new) in states)  # type: ignore[misc]
-        self.watched = self.base.mask(lambda name: name in self.subject.spoken_of)
+        for old in self._sample_states(good, NATIVE_SAMPLE_STATES):
+            states = {old, *(new for _, new in good.expander.successors(old))}
+            self.sampler.sample_good_steps(self._decode(old), lambda new, states=states: encode(new) in states)  # type: ignore[misc]
+        self.watched = self.base.mask(lambda name: name in self.target.property_names)
 
     @staticmethod
-    def _some_states(good: Search, most: int) -> Iterator[Words]:
+    def _sample_states(good: BreadthFirstSearch, size: int) -> Iterator[PackedWords]:
         count = good.store.count
-        return map(good.store.state, range(0, count, max(1, count // most)))
+        return map(good.store.state, range(0, count, max(1, count // size)))
 
-    def _good_steps(self, good: Search) -> Iterator[GoodStep]:
-        """Some steps that break no promise. What happens seldom counts as much as what happens all the time."""
+    def _sample_good_steps(self, good: BreadthFirstSearch) -> Iterator[GoodStep]:
+        """Yield a sample of good steps, stratified by action so that rare actions weigh as much as frequent ones."""
         by_action: dict[int, list[GoodStep]] = {}
-        for old in self._some_states(good, CLOSER):
-            for action, new in good.expander.steps(old):
+        for old in self._sample_states(good, COMPILED_SAMPLE_STATES):
+            for action, new in good.expander.successors(old):
                 by_action.setdefault(action, []).append((old, action, new))
         for steps in by_action.values():
-            yield from steps[:: -(-len(steps) // EACH)]
+            yield from steps[:: -(-len(steps) // GOOD_STEPS_PER_ACTION)]
 
     # -- candidates
 
-    def _look(self) -> bool:
-        """Look at all candidates that can be among the best. False if the time is up before."""
-        methods = self.subject.methods
-        goes_on = self.failures[0].goes_on
-        known = len(self.calls)
-        self._look_without(Candidates(self.base.model, methods, self.situations, goes_on=goes_on).without())
-        for calls in self.calls[known:]:
-            # another way to fail may need a change elsewhere, too
-            self.situations.note(calls)
-        made = Candidates(self.base.model, methods, self.situations, goes_on=goes_on)
-        prices = Prices(self.subject, self.base.model)
-        priced = [(prices.of(one), one) for one in made.all()]
-        priced += [(one.size, one) for one in self._declared()]
-        if not self._look_at(priced):
+    def _search(self) -> bool:
+        """Try all candidates that could rank among the best, then pairs if none works. Return False on timeout."""
+        methods = self.target.methods
+        liveness = self.failures[0].is_liveness
+        old_count = len(self.failing_calls)
+        self._find_essential_actions(
+            CandidateGenerator(self.base.model, methods, self.sampler, liveness=liveness).disable_each_action()
+        )
+        for calls in self.failing_calls[old_count:]:
+            # Another counterexample may point to other methods that need an edit.
+            self.sampler.add_samples(calls)
+        generator = CandidateGenerator(self.base.model, methods, self.sampler, liveness=liveness)
+        costs = RepairCostModel(self.target, self.base.model)
+        priced = [(costs.of(candidate), candidate) for candidate in generator.generate()]
+        priced += [(candidate.size, candidate) for candidate in self._declaration_candidates()]
+        if not self._try_candidates(priced):
             return False
-        return bool(self.found) or self._look_at(pairs(priced, self.calls))
+        return bool(self.verified) or self._try_candidates(best_pairs(priced, self.failing_calls))
 
-    def _declared(self) -> Iterator[Candidate]:
-        return changed_declarations(self.subject.cls, self.subject.faults, self.subject.spoken_of)
+    def _declaration_candidates(self) -> Iterator[Candidate]:
+        return declaration_repairs(self.target.cls, self.target.faults, self.target.property_names)
 
-    def _look_at(self, priced: list[tuple[float, Candidate]]) -> bool:
-        """Look at some candidates, the cheapest first. False if the time is up before."""
-        waiting, size = sorted(priced, key=itemgetter(0), reverse=True), FIRST
-        while waiting and not self._is_enough(waiting[-1][0]):
-            chunk: list[tuple[float, Candidate]] = []
-            while waiting and len(chunk) < size:
-                cost, one = waiting.pop()
+    def _try_candidates(self, priced: list[tuple[float, Candidate]]) -> bool:
+        """Try candidates in growing batches, cheapest first. Return False on timeout."""
+        pending, size = sorted(priced, key=itemgetter(0), reverse=True), MIN_BATCH
+        while pending and not self._is_too_costly(pending[-1][0]):
+            batch: list[tuple[float, Candidate]] = []
+            while pending and len(batch) < size:
+                cost, candidate = pending.pop()
                 self.tried += 1
-                if not self._fails_anyway(one):
-                    chunk.append((cost, one))
-            size = min(LARGEST, 2 * size)
-            if not self._judge(chunk):
+                if not self._misses_counterexample(candidate):
+                    batch.append((cost, candidate))
+            size = min(MAX_BATCH, 2 * size)
+            if not self._check_batch(batch):
                 return False
         return True
 
-    def _look_without(self, steps: Mapping[str, Candidate]) -> None:
-        """Find out which steps every failure needs. One that does without a step refuses all that is done about it."""
+    def _find_essential_actions(self, steps: Mapping[str, Candidate]) -> None:
+        """Disable each action in turn. A counterexample that avoids an action rules out all repairs confined to it."""
         names = list(steps)
-        changes = [one.edits for one in steps.values()]
-        for index, switched, number in in_force(self.subject, changes, self.folder, self.base.interrupted):
-            left = self.until - time.perf_counter()
-            judgement = Judgement(unknown="no time")
-            if left > 0:
-                judgement = switched.judge(number, Limits(max_time=left), runs=self.failures[0].goes_on or None)
-            if judgement.failure is not None:
-                self._learn(judgement.failure)
-            elif judgement.unknown is None:
-                self.shared.append(names[index])
+        changes = [candidate.edits for candidate in steps.values()]
+        for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, self.base.interrupted):
+            time_left = self.deadline - time.perf_counter()
+            result = CandidateResult(unknown="no time")
+            if time_left > 0:
+                result = schema.check(number, Limits(max_time=time_left), liveness=self.failures[0].is_liveness or None)
+            if result.failure is not None:
+                self._add_counterexample(result.failure)
+            elif result.unknown is None:
+                self.essential_actions.append(names[index])
 
-    def _fails_anyway(self, one: Candidate) -> bool:
-        """True if a change makes no difference to some known failure."""
-        return bool(one.conditions) and not all(
-            any(condition.changes(calls) for condition in one.conditions) for calls in self.calls
+    def _misses_counterexample(self, candidate: Candidate) -> bool:
+        """Return True if the candidate's guards hold throughout some known counterexample, so they cannot block it."""
+        return bool(candidate.conditions) and not all(
+            any(guard.blocks(calls) for guard in candidate.conditions) for calls in self.failing_calls
         )
 
-    def _is_enough(self, cost: float) -> bool:
-        """True if nothing that costs so much can be among the best: a search makes no candidate cheaper."""
-        known = sorted(alike[0].cost for alike in self.found.values())
-        return len(known) >= KEPT and cost >= known[KEPT - 1]
+    def _is_too_costly(self, cost: float) -> bool:
+        """Return True if no candidate with this static cost can rank among the best, given that it is a lower bound."""
+        costs = sorted(group[0].cost for group in self.verified.values())
+        return len(costs) >= MAX_COMPARED and cost >= costs[MAX_COMPARED - 1]
 
-    def _judge(self, chunk: list[tuple[float, Candidate]]) -> bool:
-        """Search all states with each of some candidates. False if the time is up."""
-        changes = [one.edits for _, one in chunk]
-        for index, switched, number in in_force(self.subject, changes, self.folder, self.base.interrupted):
-            left, (cost, one) = self.until - time.perf_counter(), chunk[index]
-            if left <= 0:
+    def _check_batch(self, batch: list[tuple[float, Candidate]]) -> bool:
+        """Model check the candidates that no known counterexample rules out. Return False on timeout."""
+        changes = [candidate.edits for _, candidate in batch]
+        for index, schema, number in compile_candidates(self.target, changes, self.cache_dir, self.base.interrupted):
+            time_left, (cost, candidate) = self.deadline - time.perf_counter(), batch[index]
+            if time_left <= 0:
                 return False
-            if self._is_enough(cost):
+            if self._is_too_costly(cost):
                 return True
-            # with another type of a variable, states are packed otherwise
-            is_alike = switched.kernel.system.variables == self.base.kernel.system.variables
-            if self._fails_anyway(one) or (
-                is_alike and any(switched.repeats(number, f) for f in self.failures[-LATEST:])
+            # An edit that changes a variable's type also changes the packed layout.
+            same_layout = schema.kernel.system.variables == self.base.kernel.system.variables
+            if self._misses_counterexample(candidate) or (
+                same_layout and any(schema.reproduces(number, f) for f in self.failures[-MAX_REPLAYS:])
             ):
                 continue
-            judgement = switched.judge(number, Limits(max_time=left), runs=self.failures[0].goes_on or None)
-            if judgement.failure is None and judgement.unknown is None:
-                # what is known now was an estimate before
-                kept = switched.kept(number, self.good, self.watched) if is_alike else (True,) * len(self.good)
-                keeps = share_of(kept, self.good)
-                cost += CHANGES * (1 - keeps) - forbids(one)
-                self._keep(Found(one, judgement, cost, kept, keeps))
-            elif judgement.failure is not None and is_alike:
-                self._learn(judgement.failure)
-        return time.perf_counter() < self.until
+            result = schema.check(number, Limits(max_time=time_left), liveness=self.failures[0].is_liveness or None)
+            if result.failure is None and result.unknown is None:
+                # Replace the estimated cost of forbidden steps with the measured one.
+                flags = schema.replay(number, self.steps, self.watched) if same_layout else (True,) * len(self.steps)
+                score = preservation_score(flags, self.steps)
+                cost += CHANGED_STEPS_COST * (1 - score) - forbidden_steps_cost(candidate)
+                self._add_verified(VerifiedCandidate(candidate, result, cost, flags, score))
+            elif result.failure is not None and same_layout:
+                self._add_counterexample(result.failure)
+        return time.perf_counter() < self.deadline
 
-    def _keep(self, one: Found) -> None:
-        """Keep a candidate that keeps every promise, beside those that do the same. One that forbids an action is
-        none."""
-        never = {name for name, taken in one.judgement.steps if self.steps_taken.get(name) and not taken}
-        if never <= one.candidate.joined:
-            # of what happens at last the states say nothing, but the steps do
-            does = one.judgement, one.kept if self.failures[0].goes_on else ()
-            alike = [*self.found.get(does, []), one]
-            self.found[does] = sorted(alike, key=lambda found: found.cost)[:ALIKE]
+    def _add_verified(self, verified: VerifiedCandidate) -> None:
+        """Add a verified candidate to its group of equivalent ones, unless it disables an action altogether."""
+        disabled = {name for name, taken in verified.result.steps if self.step_counts.get(name) and not taken}
+        if disabled <= verified.candidate.merged_actions:
+            # Equal state sets do not imply equal liveness behavior, so compare the preserved steps too.
+            behavior = verified.result, verified.preserved_steps if self.failures[0].is_liveness else ()
+            group = [*self.verified.get(behavior, []), verified]
+            self.verified[behavior] = sorted(group, key=lambda member: member.cost)[:MAX_EQUIVALENT]

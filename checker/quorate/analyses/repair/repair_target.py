@@ -1,4 +1,4 @@
-"""What is to be mended: a model under its faults and parameters, the text of its methods, and versions of it."""
+"""The model under repair: its editable methods and declarations, and the construction of edited variants."""
 
 from __future__ import annotations
 
@@ -9,129 +9,128 @@ from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.repair.declaration_edits import KEPT, redeclared
-from quorate.analyses.repair.edits import Choices, Edit, MethodText, VariableText, edited
-from quorate.analyses.repair.process_steps import step_texts
-from quorate.compiler.source import Sources
+from quorate.analyses.repair.declaration_edits import KEEP_MESSAGES, apply_keywords
+from quorate.analyses.repair.edits import Edit, EditableMethod, SwitchedEdits, VariableSource, build_edited_function
+from quorate.analyses.repair.process_steps import editable_steps
+from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration
 from quorate.language.faults.injection import with_faults
-from quorate.language.model import Model, version_of
+from quorate.language.model import Model, derive_model
 from quorate.language.processes.declarations import Process
-from quorate.language.referenced_names import names_of_steps
-from quorate.language.source.locations import declaration
-from quorate.language.source.parse_cache import names_in
-from quorate.language.transform.generated_functions import tree_of
+from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.source.locations import find_declaration
+from quorate.language.source.parse_cache import referenced_names
+from quorate.language.transform.generated_functions import generated_tree
 
 
-class Subject:
-    """A class of a model, as it is asked about: with some faults, at some parameters."""
+class RepairTarget:
+    """A model class under repair, with the parameters and injected faults at which it is checked."""
 
     def __init__(self, model: type[Model], parameters: Mapping[str, Any], faults: Mapping[str, Any]) -> None:
         self.cls, self.parameters, self.faults = model, dict(parameters), dict(faults)
 
-    def version(self, edits: Mapping[str, Choices], more: Mapping[str, Any] | None = None) -> Model:
-        """The model with other methods, and perhaps with more variables. Raises LoadError as every model does."""
-        body: dict[str, Any] = {name: self._edited(name, choices) for name, choices in edits.items()}
-        # where every message is kept, any may be lost or come twice anyway
-        is_kept = any(edit.new == KEPT for choices in edits.values() for _, edit in choices)
-        faults = {name: most for name, most in self.faults.items() if not (is_kept and name in ("loss", "duplication"))}
-        return with_faults(version_of(self.cls, {**body, **(more or {})}), **faults)(**self.parameters)
+    def build_variant(self, edits: Mapping[str, SwitchedEdits], extra: Mapping[str, Any] | None = None) -> Model:
+        """Instantiate the model with edits and `extra` class attributes. Raise LoadError if the result is invalid."""
+        body: dict[str, Any] = {name: self._edit_member(name, entries) for name, entries in edits.items()}
+        # A network that keeps every message already models loss and duplication.
+        retains = any(edit.code == KEEP_MESSAGES for entries in edits.values() for _, edit in entries)
+        faults = {name: n for name, n in self.faults.items() if not (retains and name in ("loss", "duplication"))}
+        return with_faults(derive_model(self.cls, {**body, **(extra or {})}), **faults)(**self.parameters)
 
-    def _edited(self, name: str, choices: Choices) -> Any:
-        """A method or a variable with some edits, and an action with the fairness that one of them gives it."""
+    def _edit_member(self, name: str, edits: SwitchedEdits) -> Any:
+        """Return the edited version of a variable, helper, action or process, including any change of fairness."""
         declared = self.cls.lookup(name)
         if isinstance(declared, Declaration) and name not in self.processes:
-            return redeclared(declared, choices[0][1].new)
-        function = edited(self.whole_methods[name], choices)
-        fair = [edit.new for _, edit in choices if edit.how == "fair"]
+            return apply_keywords(declared, edits[0][1].code)
+        function = build_edited_function(self.source_methods[name], edits)
+        fair = [edit.code for _, edit in edits if edit.kind == "fair"]
         if isinstance(declared, Process):
             return declared.overridden_by(function, **(eval(f"dict({fair[0]})") if fair else {}))
         return replace(declared, body=function, **eval(f"dict({fair[0]})")) if fair else function
 
     def with_edits(self, edits: Sequence[Edit]) -> Model:
-        """The model with some edits, all in force."""
+        """Instantiate the model with all edits applied unconditionally."""
         by_method: dict[str, list[tuple[int | None, Edit]]] = {}
         for edit in edits:
             by_method.setdefault(edit.method, []).append((None, edit))
-        return self.version(by_method)
+        return self.build_variant(by_method)
 
     @functools.cached_property
-    def spoken_of(self) -> frozenset[str]:
-        """All names that the promises mention, and the helpers that they call."""
-        found = set[str]()
-        todo = [name for prop in self.cls.model_properties() for one in prop.conditions for name in _read(one, 2)]
+    def property_names(self) -> frozenset[str]:
+        """The model attributes that the properties use, directly or through helper methods."""
+        names = set[str]()
+        todo = [name for prop in self.cls.model_properties() for fn in prop.conditions for name in _attrs_read(fn, 2)]
         while todo:
             name = todo.pop()
-            if name not in found:
-                found.add(name)
+            if name not in names:
+                names.add(name)
                 helper = self.cls.lookup(name)
                 if isinstance(helper, FunctionType):
-                    todo += _read(helper, 1)
-        return frozenset(found)
+                    todo += _attrs_read(helper, 1)
+        return frozenset(names)
 
     @functools.cached_property
-    def only_promised(self) -> frozenset[str]:
-        """The helpers that promises call, and no step."""
-        found = self.spoken_of - names_of_steps(self.cls)
-        return frozenset(name for name in found if isinstance(self.cls.lookup(name), FunctionType))
+    def property_helpers(self) -> frozenset[str]:
+        """The helper methods that are called by properties but by no action."""
+        names = self.property_names - names_used_by_actions(self.cls)
+        return frozenset(name for name in names if isinstance(self.cls.lookup(name), FunctionType))
 
     @functools.cached_property
-    def texts(self) -> dict[str, MethodText | VariableText]:
-        """The methods, and the variables that are declared in a text."""
-        found: dict[str, MethodText | VariableText] = dict(self.whole_methods)
+    def sources(self) -> dict[str, EditableMethod | VariableSource]:
+        """The source of each editable method and variable declaration, by name."""
+        sources: dict[str, EditableMethod | VariableSource] = dict(self.source_methods)
         for name in self.cls._declarations(Declaration):
-            statement = declaration(self.cls, name)
+            statement = find_declaration(self.cls, name)
             if statement is not None and isinstance(statement.value, ast.Call):
-                found[name] = VariableText(statement.path, statement.value)
-        return found
+                sources[name] = VariableSource(statement.path, statement.value)
+        return sources
 
     @functools.cached_property
-    def processes(self) -> dict[str, MethodText]:
-        """The processes that have a text in a file or a notebook."""
-        found, sources = {}, Sources()
+    def processes(self) -> dict[str, EditableMethod]:
+        processes, sources = {}, SourceCache()
         for name, process in self.cls._declarations(Process).items():
             owner = next(owner for owner in self.cls.__mro__ if name in vars(owner))
-            found[name] = MethodText(owner, sources.function(process.body))
-        return found
+            processes[name] = EditableMethod(owner, sources.function(process.body))
+        return processes
 
     @functools.cached_property
-    def whole_methods(self) -> dict[str, MethodText]:
-        """The methods as they are written: a process is one."""
-        return {**{name: one for name, one in self.methods.items() if one.whole is one}, **self.processes}
+    def source_methods(self) -> dict[str, EditableMethod]:
+        """The editable methods as they appear in the source, where a process is a single method."""
+        return {**{name: method for name, method in self.methods.items() if method.parent is method}, **self.processes}
 
     @functools.cached_property
-    def methods(self) -> dict[str, MethodText]:
-        """The methods that steps are made of and that have a text in a file or a notebook. What promises are made of is
-        none of them: to change that would mend nothing."""
-        found, sources = {}, Sources()
-        for name in sorted(names_of_steps(self.cls) - self.spoken_of):
+    def methods(self) -> dict[str, EditableMethod]:
+        """The actions, helpers and process steps whose source is in a file or notebook. Helpers that properties use are
+        excluded, because editing them would change the specification."""
+        methods, sources = {}, SourceCache()
+        for name in sorted(names_used_by_actions(self.cls) - self.property_names):
             owner = next((owner for owner in self.cls.__mro__ if name in vars(owner)), Model)
             value = vars(owner).get(name)
             function = value.body if isinstance(value, ActionDeclaration) else value
             if owner is Model or not isinstance(function, FunctionType) or name.startswith("__"):
                 continue
-            if tree_of(function) is not None:
-                # a step whose text is that of the whole
+            if generated_tree(function) is not None:
+                # This is a generated step of a process, which is added below.
                 continue
             try:
                 source = sources.function(function)
             except LoadError:
                 continue
-            # the text of faults and timers is not the model's own
+            # Generated code for faults and timers is not part of the user's model.
             if not source.path.startswith("<") or source.path.startswith("<ipython"):
-                found[name] = MethodText(owner, source)
-        for name, whole in self.processes.items():
-            found |= {step.name: step for step in step_texts(self.cls, self.cls.lookup(name), whole)}
-        return found
+                methods[name] = EditableMethod(owner, source)
+        for name, process in self.processes.items():
+            methods |= {step.name: step for step in editable_steps(self.cls, self.cls.lookup(name), process)}
+        return methods
 
 
-def _read(function: Callable[..., Any], models: int) -> set[str]:
-    """What a function reads from the models that are its first arguments; all names in it if it has no text."""
+def _attrs_read(function: Callable[..., Any], model_count: int) -> set[str]:
+    """Return the attributes read from a function's first `model_count` arguments, or all names if it has no source."""
     try:
-        source = Sources().function(function)
+        source = SourceCache().function(function)
     except LoadError:
-        return names_in(function.__code__)
-    read = (node for node in source.nodes if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name))
-    return {node.attr for node in read if node.value.id in source.parameters[:models]}  # type: ignore[attr-defined]
+        return referenced_names(function.__code__)
+    reads = (node for node in source.nodes if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name))
+    return {node.attr for node in reads if node.value.id in source.parameters[:model_count]}  # type: ignore[attr-defined]

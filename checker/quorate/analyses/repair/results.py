@@ -1,4 +1,4 @@
-"""What `mend` answers."""
+"""The result types of `mend`."""
 
 from __future__ import annotations
 
@@ -7,44 +7,44 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
-from quorate.data.renderer_hook import Shown
+from quorate.data.renderer_hook import Renderable
 from quorate.language.source.edits import FileText, TextEdit, short_diff
 
 if TYPE_CHECKING:
     from quorate.analyses.repair.edits import Edit
 
-Cost: TypeAlias = Literal[
+Tradeoff: TypeAlias = Literal[
     "", "happens", "waits", "misses", "fails", "keeps order", "is sent again", "is kept", "is stored"
 ]  # fmt: skip
-"""What a change asks of the world: a step that stays possible happens at last; whoever comes second waits for a lock,
-or finds no row to change; a transaction fails, and is tried again; messages arrive in the order in which they were
-sent; what is lost is sent again; a message is kept until it is answered, and may come twice; something is on the disk
-before the step ends."""
+"""The requirement that a repair places on the real system: fairness ("happens"); a competing transaction blocks on a
+lock ("waits"), updates no row ("misses") or must retry ("fails"); FIFO delivery ("keeps order"); retransmission ("is
+sent again"); messages are retained until answered and may arrive twice ("is kept"); a durable write before the step
+ends ("is stored")."""
 
 
 @dataclass(frozen=True)
 class FileChange:
-    """What a change does to one file."""
+    """The text `edits` that a repair makes to the file at `path`."""
 
     path: Path
     edits: tuple[TextEdit, ...]
 
     def after(self) -> str:
-        """The text of the file with the change."""
-        return FileText(self.path).changed(self.edits)
+        """Return the text of the file with the edits applied."""
+        return FileText(self.path).apply_edits(self.edits)
 
     def content(self) -> bytes:
-        """The file with the change."""
-        return FileText(self.path).content(self.after())
+        """Return the edited file as bytes, in its original encoding."""
+        return FileText(self.path).encode(self.after())
 
     def diff(self) -> str:
-        """The lines that change, as a unified diff without context."""
+        """Return the changed lines as a unified diff without context."""
         return short_diff(FileText(self.path).text, self.after())
 
 
 @dataclass(frozen=True)
 class MendPlace:
-    """Where a change is: in `method`, at `line` of its file, there is `text` then; or `without` the method."""
+    """The location of an edit in `method`: its `line`, and the new `text` or "without" plus the removed code."""
 
     method: str
     line: int
@@ -52,7 +52,7 @@ class MendPlace:
 
     @property
     def is_gone(self) -> bool:
-        """True if the whole method is taken away."""
+        """True if the edit removes the whole method."""
         return self.text == f"without {self.method}"
 
     def __str__(self) -> str:
@@ -61,12 +61,13 @@ class MendPlace:
 
 @dataclass(frozen=True)
 class Mend:
-    """A small change of a model after which it keeps every promise.
+    """A repair: a small change to a model's source after which all of its properties hold.
 
-    It is in one place or in two. Of the `runs` that went well before, in pairs of one action and a later one, those
-    that are `lost` are no more possible; `never` are the values that variables took in them, and take no more. `edits`
-    are the same change as one of syntax trees.
-    `cost` is what it asks of the world. It `is_whole` if nothing is known that went well and is lost.
+    `places` are its one or two locations, `files` its text edits, and `edits` the same change as AST edits. The
+    repaired model has `states` states. `runs` counts the pairs (action, later action) in the original model's
+    violation-free executions, and `lost` lists the pairs that are now impossible. `never` lists the (variable, value)
+    pairs that are no longer reached. `cost` is the requirement that the repair places on the real system, if any.
+    `is_whole` is True if no good behavior is known to be lost.
     """
 
     places: tuple[MendPlace, ...]
@@ -76,20 +77,20 @@ class Mend:
     runs: int = 0
     never: tuple[tuple[str, str], ...] = ()
     edits: tuple[Edit, ...] = ()
-    cost: Cost = ""
+    cost: Tradeoff = ""
     is_whole: bool = False
 
     @property
     def text(self) -> str:
-        """What stands there then, at each place."""
-        return "; ".join(place.text for place in self.places)
+        """The new source text at each location, joined by semicolons."""
+        return "; ".join(location.text for location in self.places)
 
 
 @dataclass(frozen=True, repr=False)
-class MendResult(Shown):
-    """The changes that mend a model, the best first. `broken` names the promise that it breaks, or what else is wrong;
-    `tried` counts the changes that were looked at, and `stopped` says why not all were, or is empty.
-    `shared` are the actions that every failure needs."""
+class MendResult(Renderable):
+    """The result of `mend` for `model` at `parameters`. `changes` lists the repairs, best first. `broken` names the
+    violated property or the error. `tried` counts the candidates considered, and `stopped` is the reason why the search
+    ended early, or "". `shared` lists the actions that every counterexample needs."""
 
     model: str
     parameters: Mapping[str, Any]

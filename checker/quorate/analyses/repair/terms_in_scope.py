@@ -1,4 +1,4 @@
-"""What can be said at a place of a model's text, in its own words: variables, arguments and names."""
+"""Enumeration of the typed terms, conditions and values that can be written inside a method of a model."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from quorate.analyses.repair.edits import SWITCH
-from quorate.data.trace import GIVEN
-from quorate.language.model import Model, own_classes
+from quorate.analyses.repair.edits import SWITCH_VARIABLE
+from quorate.data.trace import VERSION_COUNTER_PREFIX
+from quorate.language.model import Model, user_classes
 from quorate.language.params import Expression
 from quorate.language.types import (
     BoolType,
@@ -28,21 +28,21 @@ from quorate.language.types import (
     Type,
 )
 
-Sized: TypeAlias = Iterator[tuple[str, float]]
-"""Texts, each with what it costs its reader: about the number of things that it names."""
+SizedExpressions: TypeAlias = Iterator[tuple[str, float]]
+"""Source expressions, each with its syntactic cost, which is roughly the number of names in it."""
 
 
 @dataclass(frozen=True)
 class Term:
-    """Something that has a value at a place of the text. `size` is what it costs its reader."""
+    """A typed source expression that is in scope in a method. `size` is its syntactic cost."""
 
     text: str
     type: Type
     size: float
 
 
-def type_of(value: Any) -> Type | None:
-    """The type of a native value, as narrow as it can be; None for one that no variable can have."""
+def infer_type(value: Any) -> Type | None:
+    """Return the narrowest type of a native value, or None if no state variable can hold it."""
     match value:
         case bool():
             return BoolType()
@@ -54,173 +54,174 @@ def type_of(value: Any) -> Type | None:
             kind: Type = value._type
             return kind
         case set() | frozenset():
-            elements = {type_of(one) for one in value}
+            elements = {infer_type(item) for item in value}
             element = elements.pop() if len(elements) == 1 else None
             return None if element is None else SetType(element)
     return None
 
 
-def _is_fixed(kind: Type) -> bool:
-    """True for a number that is declared to be always the same: to speak of it says nothing."""
-    return isinstance(kind, IntType) and not isinstance(kind, MetIntType) and kind.lo == kind.hi
+def _is_constant(kind: Type) -> bool:
+    """Return True for a declared integer type with a single value, which is useless in a condition."""
+    return isinstance(kind, IntType) and not isinstance(kind, ObservedIntType) and kind.lo == kind.hi
 
 
-class MetIntType(IntType):
-    """The numbers that an argument was when its method was called; nobody has said which it may be."""
+class ObservedIntType(IntType):
+    """An integer range that was observed in sampled calls rather than declared."""
 
 
-def alike(one: Type, other: Type) -> bool:
-    """True if values of two types may mean the same thing: of numbers, those that count to the same end."""
-    for met, kind in ((one, other), (other, one)):
-        if isinstance(met, MetIntType) and isinstance(kind, IntType):
-            return kind.lo <= met.lo and met.hi <= kind.hi
-    if isinstance(one, IntType) and isinstance(other, IntType):
-        return (one.hi == other.hi and abs(one.lo - other.lo) <= 1) or one.lo == one.hi
-    return one == other
+def is_compatible(first: Type, second: Type) -> bool:
+    """Return True if two types may denote the same kind of quantity. Declared integer ranges need the same upper bound,
+    and an observed range must fit in the other range."""
+    for observed, kind in ((first, second), (second, first)):
+        if isinstance(observed, ObservedIntType) and isinstance(kind, IntType):
+            return kind.lo <= observed.lo and observed.hi <= kind.hi
+    if isinstance(first, IntType) and isinstance(second, IntType):
+        return (first.hi == second.hi and abs(first.lo - second.lo) <= 1) or first.lo == first.hi
+    return first == second
 
 
-def variables_of_text(model: Model) -> dict[str, Type]:
-    """The variables that a model's text declares. What `--faults` adds, or versions are counted with, is none."""
-    added = {name for owner in own_classes(type(model)) if "fault_actions" in vars(owner) for name in vars(owner)}
+def user_variables(model: Model) -> dict[str, Type]:
+    """Return the variables that the user declared, without those added for faults, version counters or the switch."""
+    injected = {name for owner in user_classes(type(model)) if "fault_actions" in vars(owner) for name in vars(owner)}
     return {
         name: kind
         for name, kind in model.variables.items()
-        if name not in {*added, SWITCH} and not name.startswith(GIVEN)
+        if name not in {*injected, SWITCH_VARIABLE} and not name.startswith(VERSION_COUNTER_PREFIX)
     }
 
 
-class Words:
-    """What can be said in a method that calls the model `me`, with arguments as in `scope` and these `names`."""
+class TermEnumerator:
+    """The terms available in a method, given its name for `self`, its argument types and its global namespace."""
 
-    def __init__(self, model: Model, me: str, scope: Mapping[str, Type], names: Mapping[str, Any]) -> None:
-        self.model, self.me = model, me
-        self.variables = variables_of_text(model)
-        self.enums = self._enums(names)
-        self.nodes: dict[Type, str] = {
+    def __init__(self, model: Model, self_name: str, scope: Mapping[str, Type], namespace: Mapping[str, Any]) -> None:
+        self.model, self.self_name = model, self_name
+        self.variables = user_variables(model)
+        self.enum_names = self._find_enum_names(namespace)
+        self.node_names: dict[Type, str] = {
             kind: name
             for name, kind in model.types.items()
             if isinstance(kind, NodeType) and name not in model.variables
         }
-        declared = dict.fromkeys(name for owner in own_classes(type(model)) for name in vars(owner))
-        numbers = [name for name in declared if isinstance(model.lookup(name), Expression)]
-        self.numbers = [name for name in numbers if type(getattr(model, name)) is int]
-        self.given = [term for term in self._given(scope) if not _is_fixed(term.type)]
-        self.state = [term for term in self._state() if not _is_fixed(term.type)]
+        declared = dict.fromkeys(name for owner in user_classes(type(model)) for name in vars(owner))
+        expressions = [name for name in declared if isinstance(model.lookup(name), Expression)]
+        self.constants = [name for name in expressions if type(getattr(model, name)) is int]
+        self.arguments = [term for term in self._argument_terms(scope) if not _is_constant(term.type)]
+        self.state = [term for term in self._state_terms() if not _is_constant(term.type)]
 
-    def _enums(self, names: Mapping[str, Any]) -> dict[type[enum.Enum], str]:
-        """How the enums are called here."""
-        found = {
-            value: name for name, value in names.items() if isinstance(value, type) and issubclass(value, enum.Enum)
+    def _find_enum_names(self, namespace: Mapping[str, Any]) -> dict[type[enum.Enum], str]:
+        """Return the expression by which the method can refer to each enum class."""
+        enums = {
+            value: name for name, value in namespace.items() if isinstance(value, type) and issubclass(value, enum.Enum)
         }
-        for owner in own_classes(type(self.model)):
+        for owner in user_classes(type(self.model)):
             for name, value in vars(owner).items():
                 if isinstance(value, type) and issubclass(value, enum.Enum):
-                    found.setdefault(value, f"{self.me}.{name}")
-        return found
+                    enums.setdefault(value, f"{self.self_name}.{name}")
+        return enums
 
-    def _given(self, scope: Mapping[str, Type]) -> Iterator[Term]:
-        """The arguments, and the fields of those that are records."""
+    def _argument_terms(self, scope: Mapping[str, Type]) -> Iterator[Term]:
+        """Yield the arguments and the fields of record arguments."""
         for name, kind in scope.items():
             yield Term(name, kind, 1)
             if isinstance(kind, RecordType):
                 yield from (Term(f"{name}.{key}", field, 1.5) for key, field in kind.fields.items())
 
-    def _state(self) -> Iterator[Term]:
+    def _state_terms(self) -> Iterator[Term]:
         for name, kind in self.variables.items():
             if not isinstance(kind, NetworkType):
-                yield from self._parts(Term(f"{self.me}.{name}", kind, 1), 2)
+                yield from self._subterms(Term(f"{self.self_name}.{name}", kind, 1), 2)
 
-    def _parts(self, term: Term, depth: int) -> Iterator[Term]:
-        """A term and the parts of it that arguments choose."""
+    def _subterms(self, term: Term, depth: int) -> Iterator[Term]:
+        """Yield a term, its record fields, and its map entries indexed by arguments, up to `depth` subscripts."""
         yield term
         if isinstance(term.type, MapType) and depth:
-            for key in self.given:
-                if alike(key.type, term.type.key_type):
+            for key in self.arguments:
+                if is_compatible(key.type, term.type.key_type):
                     size = term.size + key.size / 2
-                    yield from self._parts(Term(f"{term.text}[{key.text}]", term.type.value_type, size), depth - 1)
+                    yield from self._subterms(Term(f"{term.text}[{key.text}]", term.type.value_type, size), depth - 1)
         elif isinstance(term.type, RecordType):
             yield from (Term(f"{term.text}.{key}", kind, term.size + 0.5) for key, kind in term.type.fields.items())
 
     # -- conditions
 
-    def conditions(self) -> Sized:
-        """All short conditions."""
-        terms = [*self.given, *self.state]
+    def conditions(self) -> SizedExpressions:
+        """Yield all conditions over one or two terms."""
+        terms = [*self.arguments, *self.state]
         for term in terms:
-            yield from self._of_one(term)
-        for one, other in itertools.combinations(terms, 2):
-            for text, more in self._of_two(one, other):
-                yield text, one.size + other.size + more
+            yield from self._unary_conditions(term)
+        for left, right in itertools.combinations(terms, 2):
+            for text, extra in self._binary_conditions(left, right):
+                yield text, left.size + right.size + extra
 
-    def _of_two(self, one: Term, other: Term) -> Sized:
-        a, b = one.text, other.text
-        match one.type, other.type:
+    def _binary_conditions(self, left: Term, right: Term) -> SizedExpressions:
+        a, b = left.text, right.text
+        match left.type, right.type:
             case IntType(), IntType():
-                far = 0 if alike(one.type, other.type) else 4
-                # of signs that come to the same the plainest is taken
-                signs = {"==": 0, "!=": 0.02, "<": 0.04, "<=": 0.04, ">": 0.04, ">=": 0.04}
-                yield from ((f"{a} {sign} {b}", far + more) for sign, more in signs.items())
+                mismatch = 0 if is_compatible(left.type, right.type) else 4
+                # Break ties between equivalent operators in favor of the simplest.
+                operators = {"==": 0, "!=": 0.02, "<": 0.04, "<=": 0.04, ">": 0.04, ">=": 0.04}
+                yield from ((f"{a} {symbol} {b}", mismatch + extra) for symbol, extra in operators.items())
             case SetType(element=element), kind if element == kind:
                 yield from ((f"{b} in {a}", 0), (f"{b} not in {a}", 0))
             case kind, SetType(element=element) if element == kind:
                 yield from ((f"{a} in {b}", 0), (f"{a} not in {b}", 0))
-            case kind, OptionType(of=of) if alike(of, kind):
+            case kind, OptionType(of=inner) if is_compatible(inner, kind):
                 yield from ((f"{b} == {a}", 0), (f"{b} != {a}", 0), (f"{b} in (None, {a})", 0.5))
-            case OptionType(of=of), kind if alike(of, kind):
+            case OptionType(of=inner), kind if is_compatible(inner, kind):
                 yield from ((f"{a} == {b}", 0), (f"{a} != {b}", 0), (f"{a} in (None, {b})", 0.5))
-            case kind, same if kind == same and not isinstance(kind, MapType | BoolType):
+            case kind, right_kind if kind == right_kind and not isinstance(kind, MapType | BoolType):
                 yield from ((f"{a} == {b}", 0), (f"{a} != {b}", 0))
 
-    def _of_one(self, term: Term) -> Sized:
-        for text, more in self._about(term.text, term.type):
-            yield text, term.size + more
+    def _unary_conditions(self, term: Term) -> SizedExpressions:
+        for text, extra in self._conditions_for_type(term.text, term.type):
+            yield text, term.size + extra
 
-    def _about(self, text: str, kind: Type) -> Sized:
+    def _conditions_for_type(self, text: str, kind: Type) -> SizedExpressions:
         match kind:
             case BoolType():
                 yield from ((text, 0), (f"not {text}", 0.1))
-            case EnumType() if kind.enum in self.enums:
+            case EnumType() if kind.enum in self.enum_names:
                 for member in kind.members:
-                    value = f"{self.enums[kind.enum]}.{member.name}"
+                    value = f"{self.enum_names[kind.enum]}.{member.name}"
                     yield from ((f"{text} == {value}", 0.5), (f"{text} != {value}", 0.6))
             case IntType():
                 for number in sorted({0, 1, kind.lo, kind.hi}):
-                    # another number may be the size of something
-                    more = 1.5 if number in (0, 1) else 2.5
-                    yield from ((f"{text} == {number}", more), (f"{text} != {number}", more + 0.1))
-                    yield from ((f"{text} < {number}", more + 0.2), (f"{text} > {number}", more + 0.2))
-                for name in self.numbers:
-                    yield from ((f"{text} < {self.me}.{name}", 2), (f"{text} >= {self.me}.{name}", 2))
+                    # A literal other than 0 or 1 may depend on the size of the instance.
+                    cost = 1.5 if number in (0, 1) else 2.5
+                    yield from ((f"{text} == {number}", cost), (f"{text} != {number}", cost + 0.1))
+                    yield from ((f"{text} < {number}", cost + 0.2), (f"{text} > {number}", cost + 0.2))
+                for name in self.constants:
+                    yield from ((f"{text} < {self.self_name}.{name}", 2), (f"{text} >= {self.self_name}.{name}", 2))
             case OptionType():
                 yield from ((f"{text} is None", 0.3), (f"{text} is not None", 0.4))
             case SetType():
                 yield from ((f"len({text}) == 0", 1), (f"len({text}) > 0", 1))
-                yield from ((f"len({text}) >= {self.me}.{name}", 1.5) for name in self.numbers)
-                if kind.element in self.nodes:
-                    yield f"{text} == set({self.me}.{self.nodes[kind.element]})", 2
+                yield from ((f"len({text}) >= {self.self_name}.{name}", 1.5) for name in self.constants)
+                if kind.element in self.node_names:
+                    yield f"{text} == set({self.self_name}.{self.node_names[kind.element]})", 2
             case SeqType():
                 yield from ((f"len({text}) == 0", 1), (f"len({text}) > 0", 1))
-            case MapType(key_type=key, value_type=BoolType()) if key in self.nodes:
-                # what one node knows of all others is dear in a real system
-                nodes = f"{self.me}.{self.nodes[key]}"
+            case MapType(key_type=key, value_type=BoolType()) if key in self.node_names:
+                # Knowing the state of all other nodes is expensive in a real system.
+                nodes = f"{self.self_name}.{self.node_names[key]}"
                 yield from ((f"not any({text}[k] for k in {nodes})", 3), (f"all({text}[k] for k in {nodes})", 3))
 
     # -- values
 
-    def values(self, kind: Type) -> Sized:
-        """What can be assigned to a place of some type."""
+    def values(self, kind: Type) -> SizedExpressions:
+        """Yield the expressions that can be assigned to an lvalue of the given type."""
         match kind:
             case BoolType():
                 yield from (("True", 0.9), ("False", 0.9))
-            case EnumType() if kind.enum in self.enums:
-                yield from ((f"{self.enums[kind.enum]}.{member.name}", 1) for member in kind.members)
+            case EnumType() if kind.enum in self.enum_names:
+                yield from ((f"{self.enum_names[kind.enum]}.{member.name}", 1) for member in kind.members)
             case IntType():
                 yield "0", 1
             case OptionType():
                 yield "None", 1
-                yield from ((term.text, term.size) for term in self.given if alike(term.type, kind.of))
+                yield from ((term.text, term.size) for term in self.arguments if is_compatible(term.type, kind.of))
             case SetType():
                 yield "set()", 1
-                if kind.element in self.nodes:
-                    yield f"set({self.me}.{self.nodes[kind.element]})", 1
-        yield from ((term.text, term.size) for term in [*self.given, *self.state] if alike(term.type, kind))
+                if kind.element in self.node_names:
+                    yield f"set({self.self_name}.{self.node_names[kind.element]})", 1
+        yield from ((term.text, term.size) for term in [*self.arguments, *self.state] if is_compatible(term.type, kind))

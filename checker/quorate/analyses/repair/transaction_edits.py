@@ -1,4 +1,4 @@
-"""What mends a transaction: to lock the rows that it reads, to ask again when it writes, or a stricter isolation."""
+"""Repairs for database transactions: row locks, conditional updates and stricter isolation levels."""
 
 from __future__ import annotations
 
@@ -9,98 +9,100 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.repair.conditional_update_edits import asking_again
-from quorate.analyses.repair.edits import Edit, MethodText, edited
-from quorate.analyses.repair.mutant_schema import Switched
-from quorate.analyses.repair.repair_target import Subject
-from quorate.analyses.repair.results import Cost, Mend
-from quorate.analyses.repair.source_patches import Unwritten, places, written
-from quorate.compiler.source import Sources
+from quorate.analyses.repair.conditional_update_edits import conditional_update_edits
+from quorate.analyses.repair.edits import Edit, EditableMethod, build_edited_function
+from quorate.analyses.repair.mutant_schema import MutantSchema
+from quorate.analyses.repair.repair_target import RepairTarget
+from quorate.analyses.repair.results import Mend, Tradeoff
+from quorate.analyses.repair.source_patches import UnpatchableError, locate_edits, patch_files
+from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
 from quorate.language.database.build import DeclaredDatabase
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
-from quorate.language.database.query_parser import QueryReader
-from quorate.language.model import version_of
-from quorate.language.transform.errors import StatementMistake
+from quorate.language.database.query_parser import QueryParser
+from quorate.language.model import derive_model
+from quorate.language.transform.errors import TransformError
 from quorate.search.limits import Limits
 
 
 @dataclass(frozen=True)
-class SaferTransaction:
-    """A transaction with some edits, and what it is in the class then. `cost` is as in `Mend`."""
+class TransactionRepair:
+    """A candidate repair of a transaction. `member` is the class attribute that results from the `edits`."""
 
     edits: tuple[Edit, ...]
-    changed: Any
-    cost: Cost
+    member: Any
+    tradeoff: Tradeoff
 
 
-def mended_transactions(
-    subject: Subject,
-    folder: Path | None,
+def repair_transactions(
+    target: RepairTarget,
+    cache_dir: Path | None,
     interrupted: Callable[[], bool],
-    left: Callable[[], float],
+    time_left: Callable[[], float],
     needed: Container[str],
 ) -> Iterator[tuple[Mend, ...]]:
-    """For each change of one transaction that is looked at, the cheapest first and while there is time `left`: itself,
-    if it keeps every promise and can be written. The `needed` steps are taken while all goes well."""
-    found = DeclaredDatabase(subject.cls)
-    for name, transaction in found.transactions.items():
-        source = Sources().function(transaction.body)
-        owner = next(owner for owner in subject.cls.__mro__ if name in vars(owner))
-        method = MethodText(owner, source)
-        reader = QueryReader(source.path, found.tables, {})
-        level = transaction.isolation or found.db.isolation
-        done = set[str]()
-        for one in itertools.chain(
-            _with_locks(method, reader),
-            _asking_again(method, found.tables),
-            _stricter(method, transaction, found.db, level),
+    """Try the repairs of each transaction, cheapest first, and yield one tuple per attempt: the repair if it is
+    verified and patchable, or else nothing. A conditional update must leave the `needed` actions reachable."""
+    database = DeclaredDatabase(target.cls)
+    for name, transaction in database.transactions.items():
+        source = SourceCache().function(transaction.body)
+        owner = next(owner for owner in target.cls.__mro__ if name in vars(owner))
+        method = EditableMethod(owner, source)
+        reader = QueryParser(source.path, database.tables, {})
+        level = transaction.isolation or database.db.isolation
+        solved = set[str]()
+        for repair in itertools.chain(
+            _lock_candidates(method, reader),
+            _conditional_updates(method, database.tables),
+            _isolation_candidates(method, transaction, database.db, level),
         ):
-            # no more locks, and no stricter level, than it takes
-            if left() <= 0 or (one.cost in done and (len(one.edits) > 1 or one.cost in ("misses", "fails"))):
+            # Propose no more locks and no stricter isolation than necessary.
+            if time_left() <= 0 or (
+                repair.tradeoff in solved and (len(repair.edits) > 1 or repair.tradeoff in ("misses", "fails"))
+            ):
                 continue
-            changed = Subject(version_of(subject.cls, {name: one.changed}), subject.parameters, subject.faults)
+            variant = RepairTarget(derive_model(target.cls, {name: repair.member}), target.parameters, target.faults)
             try:
-                with Switched(changed, [], folder, interrupted) as model:
-                    judgement = model.judge(0, Limits(max_time=left()))
+                with MutantSchema(variant, [], cache_dir, interrupted) as schema:
+                    result = schema.check(0, Limits(max_time=time_left()))
             except LoadError:
-                # such as what a transaction has read that is over
+                # For example, the edit uses a row that was read in a transaction that has ended.
                 continue
-            keeps_all = judgement.failure is None and judgement.unknown is None
-            if one.cost == "misses":
-                # a condition that is never true changes no row at all
-                keeps_all &= all(taken or step not in needed for step, taken in judgement.steps)
-            if keeps_all:
-                done.add(one.cost)
-            yield tuple(_written(one, {name: method}, judgement.states)) if keeps_all else ()
+            holds = result.failure is None and result.unknown is None
+            if repair.tradeoff == "misses":
+                # Reject a condition that is never true, because the update would change no row.
+                holds &= all(taken or step not in needed for step, taken in result.steps)
+            if holds:
+                solved.add(repair.tradeoff)
+            yield tuple(_to_patch(repair, {name: method}, result.states)) if holds else ()
 
 
-def _written(one: SaferTransaction, methods: Mapping[str, MethodText], states: int) -> Iterator[Mend]:
-    """A change in the text that people wrote, if it can be written there."""
+def _to_patch(repair: TransactionRepair, methods: Mapping[str, EditableMethod], states: int) -> Iterator[Mend]:
+    """Yield the candidate as a source patch, or nothing if it cannot be patched."""
     try:
-        files, where = written(one.edits, methods), places(one.edits, methods)
-    except Unwritten:
+        files, locations = patch_files(repair.edits, methods), locate_edits(repair.edits, methods)
+    except UnpatchableError:
         return
-    yield Mend(where, files, states, edits=one.edits, cost=one.cost)
+    yield Mend(locations, files, states, edits=repair.edits, cost=repair.tradeoff)
 
 
-def _with_locks(method: MethodText, reader: QueryReader) -> Iterator[SaferTransaction]:
-    """A lock for each SELECT by itself, then for all of them."""
-    edits = [method.edit(node, "instead", f"{ast.unparse(node)}.select_for_update()") for node in _read(method, reader)]
-    for some in (*((edit,) for edit in edits), *([tuple(edits)] if len(edits) > 1 else [])):
-        yield SaferTransaction(some, edited(method, [(None, edit) for edit in some]), "waits")
+def _lock_candidates(method: EditableMethod, reader: QueryParser) -> Iterator[TransactionRepair]:
+    """Yield candidates that add `select_for_update()` to each SELECT separately, then to all of them."""
+    edits = [method.edit(n, "instead", f"{ast.unparse(n)}.select_for_update()") for n in _tables_read(method, reader)]
+    for subset in (*((edit,) for edit in edits), *([tuple(edits)] if len(edits) > 1 else [])):
+        yield TransactionRepair(subset, build_edited_function(method, [(None, edit) for edit in subset]), "waits")
 
 
-def _read(method: MethodText, reader: QueryReader) -> Iterator[ast.expr]:
-    """The tables that a method reads without a lock, where it names them."""
+def _tables_read(method: EditableMethod, reader: QueryParser) -> Iterator[ast.expr]:
+    """Yield the table expression of each query that reads without a lock."""
     seen = set[int]()
     for node in method.nodes:
         try:
-            query = reader.query(node) if isinstance(node, ast.Call) else None
-        except StatementMistake:
-            # it is a part of a query
+            query = reader.parse(node) if isinstance(node, ast.Call) else None
+        except TransformError:
+            # The call is only a fragment of a query.
             continue
-        if query is not None and query.only_reads:
+        if query is not None and query.is_read_only:
             inner: ast.AST = node
             while isinstance(inner, ast.Call):
                 inner = inner.args[0] if isinstance(inner.func, ast.Name) else inner.func.value  # type: ignore[attr-defined]
@@ -109,18 +111,19 @@ def _read(method: MethodText, reader: QueryReader) -> Iterator[ast.expr]:
                 yield inner
 
 
-def _asking_again(method: MethodText, tables: Mapping[str, DatabaseTable]) -> Iterator[SaferTransaction]:
-    """One condition more for a row that is written."""
-    for edit in asking_again(method, tables):
-        yield SaferTransaction((edit,), edited(method, [(None, edit)]), "misses")
+def _conditional_updates(method: EditableMethod, tables: Mapping[str, DatabaseTable]) -> Iterator[TransactionRepair]:
+    for edit in conditional_update_edits(method, tables):
+        yield TransactionRepair((edit,), build_edited_function(method, [(None, edit)]), "misses")
 
 
-def _stricter(method: MethodText, transaction: Transaction, system: Database, level: str) -> Iterator[SaferTransaction]:
-    """The levels above its own."""
-    levels = list(system.levels)
-    for above in levels[levels.index(level) + 1 :]:
+def _isolation_candidates(
+    method: EditableMethod, transaction: Transaction, database: Database, level: str
+) -> Iterator[TransactionRepair]:
+    """Yield a candidate for each isolation level that is stricter than `level`."""
+    levels = list(database.levels)
+    for stricter in levels[levels.index(level) + 1 :]:
         arguments = dict(transaction.arguments)
-        changed = Transaction(transaction.body, arguments, above, transaction.fair, is_atomic=transaction.is_atomic)
-        edit = Edit(method.name, 0, "fair", f'isolation="{above}"')
-        # an SQLite that is locked from the start is waited for
-        yield SaferTransaction((edit,), changed, "waits" if system.levels[above].begins_locked else "fails")
+        changed = Transaction(transaction.body, arguments, stricter, transaction.fair, is_atomic=transaction.is_atomic)
+        edit = Edit(method.name, 0, "fair", f'isolation="{stricter}"')
+        # If the level takes its lock at BEGIN, as in SQLite, competing transactions wait instead of failing.
+        yield TransactionRepair((edit,), changed, "waits" if database.levels[stricter].begins_locked else "fails")

@@ -1,4 +1,4 @@
-"""The text of a syntax tree as people write it. What was there before keeps its own words, lines and comments."""
+"""Unparsing of ASTs into idiomatic source, reusing the original text and comments of unchanged subexpressions."""
 
 from __future__ import annotations
 
@@ -8,88 +8,86 @@ from collections.abc import Mapping, Sequence
 
 from quorate.language.source.edits import FileText
 
-MARK = "kept_{}_"
+PLACEHOLDER = "kept_{}_"
 
 
-def plain(text: str, quote: str = '"') -> str:
-    """A text that `ast.unparse` has made, without the second brackets around `any((... for ...))`, and with the quotes
-    of the file that it comes into."""
+def tidy_source(text: str, quote: str = '"') -> str:
+    """Tidy `ast.unparse` output: remove the doubled parentheses in `any((... for ...))` and use `quote` for strings."""
     data = text.encode()
-    starts = [*itertools.accumulate(map(len, data.splitlines(keepends=True)), initial=0)]
-    changed: dict[int, bytes] = {}
+    line_starts = [*itertools.accumulate(map(len, data.splitlines(keepends=True)), initial=0)]
+    replacements: dict[int, bytes] = {}
     nodes = [*ast.walk(ast.parse(text))]
-    in_words = {id(part) for node in nodes if isinstance(node, ast.JoinedStr) for part in ast.walk(node)}
+    in_fstring = {id(part) for node in nodes if isinstance(node, ast.JoinedStr) for part in ast.walk(node)}
     for node in nodes:
-        one = node.args[0] if isinstance(node, ast.Call) and len(node.args) == 1 and not node.keywords else node
-        if not isinstance(one, ast.expr) or id(one) in in_words or one.end_lineno is None:
+        expr = node.args[0] if isinstance(node, ast.Call) and len(node.args) == 1 and not node.keywords else node
+        if not isinstance(expr, ast.expr) or id(expr) in in_fstring or expr.end_lineno is None:
             continue
-        first = starts[one.lineno - 1] + one.col_offset
-        last = starts[one.end_lineno - 1] + (one.end_col_offset or 0) - 1
-        match one:
-            case ast.GeneratorExp() if one is not node and data[first - 1 : first] == b"(":
-                changed |= {first: b"", last: b""}
+        first = line_starts[expr.lineno - 1] + expr.col_offset
+        last = line_starts[expr.end_lineno - 1] + (expr.end_col_offset or 0) - 1
+        match expr:
+            case ast.GeneratorExp() if expr is not node and data[first - 1 : first] == b"(":
+                replacements |= {first: b"", last: b""}
             case ast.Constant(value=str(value)) if data[first:last] == f"'{value}".encode() and quote not in value:
-                changed |= {first: quote.encode(), last: quote.encode()}
-    for at in sorted(changed, reverse=True):
-        data = data[:at] + changed[at] + data[at + 1 :]
+                replacements |= {first: quote.encode(), last: quote.encode()}
+    for offset in sorted(replacements, reverse=True):
+        data = data[:offset] + replacements[offset] + data[offset + 1 :]
     return data.decode()
 
 
-def quote_of(file: FileText) -> str:
-    """The quotes that a file has most."""
+def most_common_quote(file: FileText) -> str:
     return "'" if file.text.count("'") > file.text.count('"') else '"'
 
 
-def with_old_words(new: str, old: ast.expr, file: FileText) -> str:
-    """The text of an expression in which all parts that `old` has, too, are as they stand in the file."""
-    keeper = _Keeper(old)
-    made = ast.unparse(keeper.visit(ast.parse(new, mode="eval").body))
-    made = plain(made, quote_of(file))
-    for number, node in enumerate(keeper.kept):
+def unparse_reusing(new: str, old: ast.expr, file: FileText) -> str:
+    """Format the expression `new`, copying from the file the text of each subexpression that it shares with `old`."""
+    marker = _SubtreeMarker(old)
+    source = ast.unparse(marker.visit(ast.parse(new, mode="eval").body))
+    source = tidy_source(source, most_common_quote(file))
+    for index, node in enumerate(marker.marked):
         assert node.end_lineno is not None
         start, end = (
-            file.at(node.lineno, node.col_offset),
-            file.at(node.end_lineno, node.end_col_offset or 0),
+            file.offset(node.lineno, node.col_offset),
+            file.offset(node.end_lineno, node.end_col_offset or 0),
         )
-        words = file.text.encode()[start:end].decode()
+        original = file.text.encode()[start:end].decode()
         is_loose = isinstance(node, ast.IfExp | ast.Lambda) or (
             isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or)
         )
-        made = made.replace(MARK.format(number), f"({words})" if is_loose and made != MARK.format(number) else words)
-    return made
+        source = source.replace(
+            PLACEHOLDER.format(index), f"({original})" if is_loose and source != PLACEHOLDER.format(index) else original
+        )
+    return source
 
 
-class _Keeper(ast.NodeTransformer):
-    """Puts marks in the place of what an expression had before."""
+class _SubtreeMarker(ast.NodeTransformer):
+    """A transformer that replaces the subexpressions shared with an old expression by numbered placeholders."""
 
     def __init__(self, old: ast.expr) -> None:
-        self.known: Mapping[str, ast.expr] = {
+        self.old_by_dump: Mapping[str, ast.expr] = {
             ast.dump(part): part for part in ast.walk(old) if isinstance(part, ast.expr)
         }
-        self.kept: list[ast.expr] = []
+        self.marked: list[ast.expr] = []
 
     def visit(self, node: ast.AST) -> ast.AST:
-        """A part, or its mark."""
-        before = self.known.get(ast.dump(node)) if isinstance(node, ast.expr) else None
-        if before is not None:
-            return self._mark(before)
+        original = self.old_by_dump.get(ast.dump(node)) if isinstance(node, ast.expr) else None
+        if original is not None:
+            return self._mark(original)
         if isinstance(node, ast.BoolOp):
             for count in range(len(node.values) - 1, 1, -1):
-                # one more condition comes behind those that there are
-                first = self.known.get(ast.dump(ast.BoolOp(node.op, node.values[:count])))
-                if first is not None:
-                    node.values[:count] = [self._mark(first)]
+                # A new operand is appended to the old ones, so look for the old expression as a prefix.
+                prefix = self.old_by_dump.get(ast.dump(ast.BoolOp(node.op, node.values[:count])))
+                if prefix is not None:
+                    node.values[:count] = [self._mark(prefix)]
                     break
         return self.generic_visit(node)
 
-    def _mark(self, before: ast.expr) -> ast.expr:
-        self.kept.append(before)
-        return ast.Name(MARK.format(len(self.kept) - 1), ast.Load())
+    def _mark(self, original: ast.expr) -> ast.expr:
+        self.marked.append(original)
+        return ast.Name(PLACEHOLDER.format(len(self.marked) - 1), ast.Load())
 
 
-def in_a_line(statements: Sequence[ast.stmt]) -> str:
-    """Some statements as one line to read."""
-    said = ""
-    for line in plain("\n".join(map(ast.unparse, statements))).splitlines():
-        said += ("" if not said else " " if said.endswith(":") or said.startswith("@") else "; ") + line.strip()
-    return said
+def unparse_one_line(statements: Sequence[ast.stmt]) -> str:
+    result = ""
+    for line in tidy_source("\n".join(map(ast.unparse, statements))).splitlines():
+        result += ("" if not result else " " if result.endswith(":") or result.startswith("@") else "; ") + line.strip()
+    return result

@@ -1,1 +1,2 @@
-"""What do the states of a model look like, as a graph?"""
+"""State graphs for visualization: all reachable states, the neighborhood of a trace, or groups of states. Read
+`state_graph.py` first."""

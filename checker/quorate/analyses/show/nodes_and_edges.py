@@ -1,4 +1,4 @@
-"""The nodes and edges of a state graph: one for each state and step, or merged by the values of expressions."""
+"""Construction of the nodes and edges of a state graph: one per state and step, or grouped by expression values."""
 
 from __future__ import annotations
 
@@ -7,52 +7,52 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from quorate.analyses.show.graph_annotations import Marks, arguments_of
+from quorate.analyses.show.graph_annotations import GraphAnnotations, step_arguments
 from quorate.analyses.show.results import FLAGS, StateEdge, StateNode
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, Fault
 from quorate.execution.state_expression import StateExpression
 from quorate.language.state import State
 
-Parts = tuple[tuple[StateNode, ...], tuple[StateEdge, ...]]
+NodesAndEdges = tuple[tuple[StateNode, ...], tuple[StateEdge, ...]]
 
 
-def single(marks: Marks) -> Parts:
-    """A node for each state and an edge for each step, in the order in which they were met."""
-    space, depths = marks.space, marks.depths()
+def build_ungrouped(annotations: GraphAnnotations) -> NodesAndEdges:
+    """Return a node for each state and an edge for each step, in discovery order."""
+    space, depths = annotations.space, annotations.compute_depths()
     nodes = [
         StateNode(
             f"s{number + 1}",
             depths.get(number),
-            _flags(Counter(marks.states[number])),
+            _ordered_flags(Counter(annotations.state_flags[number])),
             state=state.to_data(),
-            violates=tuple(marks.violates.get(number, ())),
-            step=marks.places.get(number),
+            violates=tuple(annotations.violates.get(number, ())),
+            step=annotations.trace_positions.get(number),
             others=dict(space.hidden.get(number, ())),
         )
         for number, state in enumerate(space.states)
     ]
     edges = [
         StateEdge(
-            f"s{taken.source + 1}",
-            f"s{taken.target + 1}",
-            taken.step.action,
-            arguments_of(taken),
+            f"s{edge.source + 1}",
+            f"s{edge.target + 1}",
+            edge.step.action,
+            step_arguments(edge),
             flags=frozenset(flags),
-            violates=taken.violates,
+            violates=edge.violates,
         )
-        for taken, flags in zip(space.steps, marks.steps, strict=True)
+        for edge, flags in zip(space.edges, annotations.step_flags, strict=True)
     ]
-    failing = _failing(marks)
+    error_nodes = _error_nodes(annotations)
     for number, fault in space.faults:
-        node = failing[fault.kind, fault.message]
+        node = error_nodes[fault.kind, fault.message]
         edges.append(StateEdge(f"s{number + 1}", node.id, fault.action, fault.arguments, flags=frozenset({"fault"})))
-    return (*nodes, *failing.values()), tuple(edges)
+    return (*nodes, *error_nodes.values()), tuple(edges)
 
 
 @dataclass
-class _Group:
-    """States with the same values of all expressions."""
+class _StateGroup:
+    """The states that agree on the values of all grouping expressions."""
 
     id: str
     values: tuple[Data, ...]
@@ -61,11 +61,11 @@ class _Group:
     flags: Counter[str] = field(default_factory=Counter)
     violates: dict[str, None] = field(default_factory=dict)
 
-    def node(self) -> StateNode:
+    def to_node(self) -> StateNode:
         return StateNode(
             self.id,
             self.depth,
-            _flags(self.flags),
+            _ordered_flags(self.flags),
             group=self.values,
             states=self.states,
             violates=tuple(self.violates),
@@ -73,69 +73,68 @@ class _Group:
 
 
 @dataclass
-class _Bundle:
-    """Steps by one action between two groups."""
+class _EdgeBundle:
+    """The steps of one action between two state groups."""
 
     steps: int = 0
     flags: set[str] = field(default_factory=set)
     violates: dict[str, None] = field(default_factory=dict)
 
 
-def merged(marks: Marks, keys: Sequence[StateExpression]) -> Parts:
-    """A node for each group of states in which all expressions have the same values; edges by action, counted.
-
-    Raises UsageError for an expression that has no value in some state.
-    """
-    space, depths = marks.space, marks.depths()
-    groups: dict[str, _Group] = {}
-    home: list[_Group] = []
+def build_grouped(annotations: GraphAnnotations, keys: Sequence[StateExpression]) -> NodesAndEdges:
+    """Return a node per group of states that agree on all `keys`, and an edge per action between two groups. Raises
+    UsageError if an expression fails in some state."""
+    space, depths = annotations.space, annotations.compute_depths()
+    groups: dict[str, _StateGroup] = {}
+    group_of: list[_StateGroup] = []
     for number, state in enumerate(space.states):
-        values = tuple(_value(key, state) for key in keys)
+        values = tuple(_evaluate_key(key, state) for key in keys)
         depth = depths.get(number)
-        group = groups.setdefault(json.dumps(values), _Group(f"g{len(groups) + 1}", values, depth))
+        group = groups.setdefault(json.dumps(values), _StateGroup(f"g{len(groups) + 1}", values, depth))
         group.states += 1
-        group.flags.update(marks.states[number])
-        group.violates |= dict.fromkeys(marks.violates.get(number, ()))
+        group.flags.update(annotations.state_flags[number])
+        group.violates |= dict.fromkeys(annotations.violates.get(number, ()))
         if depth is not None:
             group.depth = depth if group.depth is None else min(depth, group.depth)
-        home.append(group)
-    failing = _failing(marks)
-    bundles: dict[tuple[str, str, str], _Bundle] = {}
-    for taken, flags in zip(space.steps, marks.steps, strict=True):
-        ends = home[taken.source].id, home[taken.target].id, taken.step.action
-        bundle = bundles.setdefault(ends, _Bundle())
+        group_of.append(group)
+    errors = _error_nodes(annotations)
+    bundles: dict[tuple[str, str, str], _EdgeBundle] = {}
+    for edge, flags in zip(space.edges, annotations.step_flags, strict=True):
+        ends = group_of[edge.source].id, group_of[edge.target].id, edge.step.action
+        bundle = bundles.setdefault(ends, _EdgeBundle())
         bundle.steps += 1
         bundle.flags |= flags
-        bundle.violates |= dict.fromkeys(taken.violates)
+        bundle.violates |= dict.fromkeys(edge.violates)
     for number, fault in space.faults:
-        bundle = bundles.setdefault((home[number].id, failing[fault.kind, fault.message].id, fault.action), _Bundle())
+        bundle = bundles.setdefault(
+            (group_of[number].id, errors[fault.kind, fault.message].id, fault.action), _EdgeBundle()
+        )
         bundle.steps += 1
         bundle.flags.add("fault")
     edges = (
         StateEdge(*ends, None, bundle.steps, frozenset(bundle.flags), tuple(bundle.violates))
         for ends, bundle in bundles.items()
     )
-    return (*(group.node() for group in groups.values()), *failing.values()), tuple(edges)
+    return (*(group.to_node() for group in groups.values()), *errors.values()), tuple(edges)
 
 
-def _value(key: StateExpression, state: State) -> Data:
-    """The value of an expression in a state. Raises UsageError if it has none there."""
-    value = key.value(state)
+def _evaluate_key(key: StateExpression, state: State) -> Data:
+    """Evaluate a grouping expression in a state. Raises UsageError if it fails."""
+    value = key.evaluate(state)
     if isinstance(value, Fault):
-        cure = "add a condition for such states: ... if ... else None"
-        raise UsageError(f"{key.text} has no value in some state: {value.message}", hint=cure)
+        hint = "add a condition for such states: ... if ... else None"
+        raise UsageError(f"{key.text} has no value in some state: {value.message}", hint=hint)
     return value
 
 
-def _failing(marks: Marks) -> dict[tuple[str, str], StateNode]:
-    """A node for each way in which a step fails."""
-    found: dict[tuple[str, str], StateNode] = {}
-    for _, fault in marks.space.faults:
-        node = StateNode(f"f{len(found) + 1}", None, {"fault": 1}, fault=fault, states=0)
-        found.setdefault((fault.kind, fault.message), node)
-    return found
+def _error_nodes(annotations: GraphAnnotations) -> dict[tuple[str, str], StateNode]:
+    """Return a node for each distinct runtime error, keyed by its kind and message."""
+    nodes: dict[tuple[str, str], StateNode] = {}
+    for _, fault in annotations.space.faults:
+        node = StateNode(f"f{len(nodes) + 1}", None, {"fault": 1}, fault=fault, states=0)
+        nodes.setdefault((fault.kind, fault.message), node)
+    return nodes
 
 
-def _flags(counts: Counter[str]) -> dict[str, int]:
-    """The flags in their order."""
+def _ordered_flags(counts: Counter[str]) -> dict[str, int]:
     return {flag: counts[flag] for flag in FLAGS if counts[flag]}

@@ -1,28 +1,28 @@
-"""State graphs as plain data: no engine, no model class. Values are in data form (see `quorate.data.trace`)."""
+"""State graphs as plain data, independent of engines and models. Values are encoded as in `quorate.data.trace`."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from quorate.data.renderer_hook import Shown
+from quorate.data.renderer_hook import Renderable
 from quorate.data.trace import Data, Fault
 
 FLAGS = ("initial", "terminal", "still", "violating", "loop", "stays", "trace", "cut", "hidden", "fault")
-"""What may be said of a state. It is initial. It is terminal: no step is possible; or still: none changes anything. It
-is violating: an invariant is false in it, or a property can no longer become true. It is in the loop of a lasso; it is
-where a lasso stays for ever. It is in the given trace. A bound cuts steps from it; steps from it lead to states that
-are hidden, for they are not shown. It is no state, but stands for a step that fails."""
+"""The flags of a node. terminal: no step is enabled. still: no step changes the state. violating: an invariant is
+false, or a property can no longer become true. loop: on the cycle of a lasso. stays: a lasso stutters here forever.
+trace: on the given trace. cut: a bound prunes steps from here. hidden: some successors are not shown. fault: the node
+represents a failing step, not a state."""
 
 
 @dataclass(frozen=True)
 class StateNode:
-    """A state, or several that are merged. `flags` says of how many each flag of `FLAGS` is true.
+    """A node for one state or a group of states. `flags` counts the states that have each flag in `FLAGS`.
 
-    A single state has its `state`; merged ones have the values of the expressions in `group`; a step that fails has
-    its `fault`. `depth` is the least number of steps from an initial state (around a trace: from its first state), as
-    far as what is shown tells. `violates` names the properties. `step` is the number of the step of the given trace
-    that leads here, 0 where that starts. `others` counts by action the steps to states that are not shown.
+    A single state has its variables in `state`, a group has the values of the grouping expressions in `group`, and a
+    failing step has its `fault`. `depth` is the distance within the shown graph from an initial state, or from the
+    first state of the given trace. `violates` names the violated properties. `step` is the node's position in the given
+    trace, starting at 0. `others` counts, by action, the steps to states that are not shown.
     """
 
     id: str
@@ -39,9 +39,9 @@ class StateNode:
 
 @dataclass(frozen=True)
 class StateEdge:
-    """A step between two nodes, by their ids; between merged ones `steps` steps by one action, without `arguments`.
+    """A step between two node ids. Between groups, it represents `steps` steps of one action and has no `arguments`.
 
-    Its flags are "loop", "trace", "violating" (a step invariant is false of it, one of `violates`) and "fault".
+    Its flags are "loop", "trace", "violating" (it violates the step invariants in `violates`) and "fault".
     """
 
     source: str
@@ -54,12 +54,12 @@ class StateEdge:
 
 
 @dataclass(frozen=True, repr=False)
-class StateGraph(Shown):
-    """The graph of a model at its parameters. `group_by` are the expressions that states are merged by.
+class StateGraph(Renderable):
+    """The state graph of a model for given parameters. `group_by` lists the expressions that group its states.
 
-    `lassos` names the properties of runs whose counterexamples are marked as loops. `around` is what a trace shows, if
-    only the states within `radius` steps of that trace are there. `notes` say what could not be found out.
-    The variables that are `hidden` are not drawn.
+    `lassos` names the temporal properties whose counterexample cycles are marked. If the graph has only the states
+    within `radius` steps of a trace, `around` is that trace's property or kind. `notes` describe what could not be
+    decided. The variables in `hidden` are not drawn.
     """
 
     model: str
@@ -75,10 +75,10 @@ class StateGraph(Shown):
 
     @property
     def states(self) -> int:
-        """The number of states."""
+        """The number of states, counting every member of a group."""
         return sum(node.states for node in self.nodes)
 
     @property
     def steps(self) -> int:
-        """How many steps there are, without those that fail."""
+        """The number of steps, excluding those that fail."""
         return sum(edge.steps for edge in self.edges if "fault" not in edge.flags)

@@ -1,1 +1,2 @@
-"""Do random walks find one, where there are too many states?"""
+"""Random simulation: bug finding by random walks, for state spaces too large to explore exhaustively. Read
+`simulate.py` first."""

@@ -1,4 +1,4 @@
-"""Shortening a failure that a random walk has found: most of its steps have nothing to do with it."""
+"""Shrinking of counterexamples found by random walks, most of whose steps are irrelevant to the failure."""
 
 from __future__ import annotations
 
@@ -10,108 +10,106 @@ from itertools import pairwise
 from operator import eq
 
 from quorate.codegen.kernel import Kernel
-from quorate.execution.state_estimation import StepPattern, step_between, steps_like
+from quorate.execution.state_estimation import StepPattern, find_step_between, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
-from quorate.search.bfs import Search, Violation
+from quorate.search.bfs import BreadthFirstSearch, Violation
 from quorate.search.limits import Limits, StopAtLimit
 
-Packed = tuple[int, ...]
-NEAR = 20_000
-"""How many states are searched from each place on the way."""
-MOST_STEPS = 3_000
-"""How many steps native Python takes to find out which are needed."""
+PackedState = tuple[int, ...]
+MAX_SHORTCUT_STATES = 20_000
+"""The state limit of each local search for a shortcut."""
+MAX_REPLAY_STEPS = 3_000
+"""The budget of steps replayed in native Python to find out which steps are needed."""
 
 
 @dataclass(frozen=True)
 class WalkFailure:
-    """The packed states up to a violation, whose own `state` is without meaning."""
+    """A path of packed states and the violation at its end. `violation.state` is not meaningful."""
 
-    path: Sequence[Packed]
+    path: Sequence[PackedState]
     violation: Violation
 
 
-def shortened(
-    model: Model, kernel: Kernel, safety: Sequence[Property], found: WalkFailure, *, deadlock: bool
+def shrink_failure(
+    model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure, *, deadlock: bool
 ) -> WalkFailure:
-    """A failure that is as long or shorter. `safety` are the properties of states that the kernel knows."""
-    found = _by_shortcuts(kernel, found, deadlock)
-    if found.violation.kind in ("invariant", "step_invariant"):
-        less = _Needed(model, kernel, safety, found).failure()
-        if len(less.path) < len(found.path):
-            return _by_shortcuts(kernel, less, deadlock)
-    return found
+    """Return a failure that is no longer than the given one. `safety` lists the properties in the kernel."""
+    failure = _shrink_by_shortcuts(kernel, failure, deadlock)
+    if failure.violation.kind in ("invariant", "step_invariant"):
+        shorter = _StepRemover(model, kernel, safety, failure).shrink()
+        if len(shorter.path) < len(failure.path):
+            return _shrink_by_shortcuts(kernel, shorter, deadlock)
+    return failure
 
 
-def _by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -> WalkFailure:
-    """A small search from the beginning either finds a failure, or a shorter way to a state further on; from there the
-    next search begins."""
-    done: list[Packed] = []
-    left = failure.path
+def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -> WalkFailure:
+    """Shorten a failure with repeated bounded breadth-first searches. Each search finds either a violation or a
+    shortest path to a later state of the failure, where the next one starts."""
+    prefix: list[PackedState] = []
+    rest = failure.path
     while True:
-        limits = Limits(max_states=NEAR, max_depth=len(left) + 1)
-        with closing(Search(kernel, [left[0]], [], limits, deadlock=deadlock)) as search:
+        limits = Limits(max_states=MAX_SHORTCUT_STATES, max_depth=len(rest) + 1)
+        with closing(BreadthFirstSearch(kernel, [rest[0]], [], limits, deadlock=deadlock)) as search:
             with suppress(StopAtLimit):
                 search.run()
-            if search.tally.violations:
-                found = search.tally.violations[0]
-                return WalkFailure((*done, *search.path(found.state)), found)
-            # the farthest state of the failure that it has met
-            met = ((at, search.store.find(state)) for at, state in reversed([*enumerate(left)]))
-            at, number = next((at, number) for at, number in met if number >= 0)
-            if at in (0, len(left) - 1):
-                return WalkFailure((*done, *(search.path(number) if at else left)), failure.violation)
-            done += search.path(number)[:-1]
-            left = left[at:]
+            if search.stats.violations:
+                violation = search.stats.violations[0]
+                return WalkFailure((*prefix, *search.path_to(violation.state)), violation)
+            # Find the latest state of the path that this search visited.
+            lookups = ((index, search.store.find(state)) for index, state in reversed([*enumerate(rest)]))
+            index, state_id = next((index, state_id) for index, state_id in lookups if state_id >= 0)
+            if index in (0, len(rest) - 1):
+                return WalkFailure((*prefix, *(search.path_to(state_id) if index else rest)), failure.violation)
+            prefix += search.path_to(state_id)[:-1]
+            rest = rest[index:]
 
 
-class _Needed:
-    """Takes the steps of a failure again without some of them, natively, to find out which it needs."""
+class _StepRemover:
+    """A shrinker that replays a failure in native Python, omitting one step at a time."""
 
-    def __init__(self, model: Model, kernel: Kernel, safety: Sequence[Property], found: WalkFailure) -> None:
-        assert found.violation.property is not None
-        self.model, self.kernel, self.found = model, kernel, found
-        self.prop = safety[found.violation.property]
+    def __init__(self, model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure) -> None:
+        assert failure.violation.property is not None
+        self.model, self.kernel, self.failure = model, kernel, failure
+        self.prop = safety[failure.violation.property]
         self.constraints = model.constraints()
-        self.left = MOST_STEPS
+        self.budget = MAX_REPLAY_STEPS
 
-    def failure(self) -> WalkFailure:
-        """The failure without the steps that it does not need."""
-        packed = [*self.found.path, *([self.found.violation.successor] if self.found.violation.successor else [])]
-        states = [self.kernel.codec.decode(one, self.model.variables) for one in packed]
-        steps = list(self._taken(packed, states))
-        number = len(steps) - 1
-        while number >= 0 and self.left > 0:
-            fewer = self._again(states[0], steps[:number] + steps[number + 1 :])
+    def shrink(self) -> WalkFailure:
+        packed = [*self.failure.path, *([self.failure.violation.successor] if self.failure.violation.successor else [])]
+        states = [self.kernel.codec.decode(words, self.model.variables) for words in packed]
+        steps = list(self._recover_transitions(packed, states))
+        index = len(steps) - 1
+        while index >= 0 and self.budget > 0:
+            fewer = self._replay_steps(states[0], steps[:index] + steps[index + 1 :])
             if fewer is not None:
                 steps = fewer
-            number = min(number, len(steps)) - 1
-        return self._packed(states[0], steps)
+            index = min(index, len(steps)) - 1
+        return self._pack_failure(states[0], steps)
 
-    def _taken(self, packed: list[Packed], states: list[State]) -> Iterator[Transition]:
-        """The native steps from each state to the next."""
-        with closing(Search(self.kernel, packed, [], Limits())) as search:
-            search.keep_initial()
+    def _recover_transitions(self, packed: list[PackedState], states: list[State]) -> Iterator[Transition]:
+        with closing(BreadthFirstSearch(self.kernel, packed, [], Limits())) as search:
+            search.insert_initial_states()
             old = states[0]
             for words, new in zip(pairwise(packed), states[1:], strict=True):
-                number = search.expander.action(*words)
+                number = search.expander.action_between(*words)
                 assert number is not None
                 name = self.kernel.system.actions[number].name
-                step = step_between(self.model, old, new, name)
+                step = find_step_between(self.model, old, new, name)
                 assert step is not None
                 assert step.state is not None
                 yield step
                 old = step.state
 
-    def _again(self, state: State, steps: Sequence[Transition]) -> list[Transition] | None:
-        """The steps that can still be taken, in order, up to the violation; None if there is none any more."""
+    def _replay_steps(self, state: State, steps: Sequence[Transition]) -> list[Transition] | None:
+        """Replay the steps that are still enabled and return them up to the violation, or None if none occurs."""
         taken = []
-        for wanted in steps:
-            known = StepPattern(wanted.action, partial(eq, wanted.arguments))
-            self.left -= 1
-            step = next(steps_like(self.model, state, known), None)
-            if step is None or step.state is None or step.state._is_same(state) or self._is_dropped(step.state):
+        for original in steps:
+            pattern = StepPattern(original.action, partial(eq, original.arguments))
+            self.budget -= 1
+            step = next(matching_steps(self.model, state, pattern), None)
+            if step is None or step.state is None or step.state._is_identical(state) or self._is_pruned(step.state):
                 continue
             taken.append(step)
             if self._is_violated(state, step.state):
@@ -119,16 +117,16 @@ class _Needed:
             state = step.state
         return None
 
-    def _is_dropped(self, state: State) -> bool:
+    def _is_pruned(self, state: State) -> bool:
         return not all(constraint(self.model.at(state)) for constraint in self.constraints)
 
     def _is_violated(self, old: State, new: State) -> bool:
         views = (old, new) if self.prop.kind == "step_invariant" else (new,)
         return not self.prop(*(self.model.at(state) for state in views))
 
-    def _packed(self, state: State, steps: Sequence[Transition]) -> WalkFailure:
-        path = [self.kernel.codec.encode(one) for one in (state, *(step.state for step in steps)) if one is not None]
-        violation = self.found.violation
+    def _pack_failure(self, state: State, steps: Sequence[Transition]) -> WalkFailure:
+        path = [self.kernel.codec.encode(s) for s in (state, *(step.state for step in steps)) if s is not None]
+        violation = self.failure.violation
         if violation.successor is None:
             return WalkFailure(path, violation)
         return WalkFailure(path[:-1], replace(violation, successor=path[-1]))

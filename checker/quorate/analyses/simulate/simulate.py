@@ -1,4 +1,4 @@
-"""`simulate`: random walks through a model with too many states to visit them all."""
+"""`simulate`: property checking on random walks, for models too large to explore exhaustively."""
 
 from __future__ import annotations
 
@@ -12,34 +12,34 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 
-from quorate.analyses.simulate.random_search import Simulation
-from quorate.analyses.simulate.shrink import shortened
-from quorate.codegen.kernel import kernel_of
-from quorate.compiler.build import Build, build_of
-from quorate.data.reasons.inconclusive import NotByWalks, OnlyWalks
+from quorate.analyses.simulate.random_search import RandomWalkSearch
+from quorate.analyses.simulate.shrink import shrink_failure
+from quorate.codegen.kernel import kernel_for_build
+from quorate.compiler.build import ModelBuild, as_build
+from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
 from quorate.data.verdict import Inconclusive
-from quorate.host.interrupt import Interrupt
+from quorate.host.interrupt import DeferredInterrupt
 from quorate.host.processes import default_workers
-from quorate.language.loading.property_selection import chosen_properties
+from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.state import Transition
-from quorate.search.initial_states import initial
+from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
-from quorate.search.scenario_search import Along
-from quorate.search.verdicts import Summary
+from quorate.search.scenario_search import ScenarioRestriction
+from quorate.search.verdicts import CheckResultBuilder
 
-MOST_SEEDS = 1_000_000
-MOST_STARTS = 5_000
-"""If the initial states may be more than so many, so many are drawn."""
-DEPTH, DEPTH_ALONG = 100, 25
-"""How many steps a walk has at most; and where walks begin behind each step of a sequence."""
-SECONDS = 10.0
-"""How long walks are taken if nothing else is said."""
+SEED_RANGE = 1_000_000
+MAX_INITIAL_STATES = 5_000
+"""If a model may have more initial states than this, a random sample of this size is used."""
+DEFAULT_DEPTH, SCENARIO_DEPTH = 100, 25
+"""The default walk length: for plain walks, and for walks that start from each step of an `along` scenario."""
+DEFAULT_SECONDS = 10.0
+"""The time limit when neither `walks` nor `max_time` is given."""
 
 
 def simulate(
-    model: Model | type[Model] | Build,
+    model: Model | type[Model] | ModelBuild,
     *,
     properties: Sequence[str] | None = None,
     seed: int | None = None,
@@ -53,86 +53,84 @@ def simulate(
     threads: int | None = None,
     along: str | None = None,
 ) -> CheckResult:
-    """Take random walks through a model, and check its properties on the way.
+    """Check a model's safety properties on random walks.
 
         from quorate import simulate
 
         assert simulate(JobQueue, seed=1, walks=10_000).trace is None
 
-    This finds deep bugs in models that are too large for `check`, and never shows that there is none: without a
-    violation the verdict is inconclusive.
+    This finds deep bugs in models that are too large for `check`, but cannot prove their absence: without a violation,
+    the verdict is inconclusive. Temporal properties are not checked.
 
-    `walks` are taken, of `depth` steps at most each (by default 100), or as many as there are in `max_time` seconds; if
-    neither is said, in 10 seconds. The same `seed` gives the same walks, whatever the number of `threads`; without one
-    another is drawn each time, and `result.walks.seed` is that. Properties of runs are not looked at.
+    The simulation stops after `walks` walks or `max_time` seconds, or after 10 seconds if neither is given. Each walk
+    has at most `depth` steps (default 100). The same `seed` gives the same walks for any number of `threads`. By
+    default the seed is random, and `result.walks.seed` reports it.
 
-    `along="time_out(s1), ..., become_leader(s1), ..."` looks for runs that take these steps in this order, and for
-    what is wrong once they have. New walks then begin behind each step that earlier ones have come to, so that a
-    failure may be many steps deep. The rest is as in `check`.
+    `along="time_out(s1), ..., become_leader(s1), ..."` looks for executions that take these steps in this order, and
+    for violations after them. New walks start from each step that earlier walks have reached, so a failure can be many
+    steps deep. The other arguments are as in `check`.
     """
-    build, began = build_of(model, cache_dir), time.perf_counter()
+    build, started = as_build(model, cache_dir), time.perf_counter()
     model = build.model
     if walks is None and max_time is None:
-        max_time = SECONDS
+        max_time = DEFAULT_SECONDS
     limits = Limits(max_time=max_time)
-    chosen = chosen_properties(model, properties, temporal=False)
-    passed_over = (
-        [prop for prop in model.model_properties() if prop.is_temporal] if chosen and properties is None else []
-    )
-    kept = None if along is None else Along(model, along, asked=chosen)
-    if kept is not None:
-        build, chosen = Build(kept.model, cache_dir), (*kept.behind, *kept.taken)
+    chosen = select_properties(model, properties, temporal=False)
+    skipped = [prop for prop in model.model_properties() if prop.is_temporal] if chosen and properties is None else []
+    scenario = None if along is None else ScenarioRestriction(model, along, at_end=chosen)
+    if scenario is not None:
+        build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
         model = build.model
-    with Interrupt() if interrupted is None else nullcontext(interrupted) as asked:
-        kernel = build.once(kernel_of, chosen)
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop:
+        kernel = build.cached(kernel_for_build, chosen)
         compiled = time.perf_counter()
-        seed = random.randrange(MOST_SEEDS) if seed is None else seed
-        first = initial(model, kernel, limits, asked, _drawn(model, seed))
-        run = Simulation(
+        seed = random.randrange(SEED_RANGE) if seed is None else seed
+        starts = enumerate_initial_states(model, kernel, limits, stop, _sample_initial_transitions(model, seed))
+        search = RandomWalkSearch(
             kernel,
-            first.states,
-            first.dropped,
+            starts.states,
+            starts.dropped,
             limits,
             seed=seed,
-            depth=depth if depth is not None else DEPTH if kept is None else DEPTH_ALONG,
+            depth=depth if depth is not None else DEFAULT_DEPTH if scenario is None else SCENARIO_DEPTH,
             walks=walks,
             deadlock=deadlock,
             threads=default_workers() if threads is None else threads,
-            stages=[] if kept is None else [number for number, prop in enumerate(chosen) if prop in kept.taken],
-            named=[] if kept is None else [call.name for call in kept.steps.calls],
+            stages=[] if scenario is None else [number for number, prop in enumerate(chosen) if prop in scenario.goals],
+            stage_actions=[] if scenario is None else [call.name for call in scenario.pattern.calls],
         )
-        run.interrupted = asked
-        run.shorten = partial(shortened, model, kernel, chosen, deadlock=deadlock)
+        search.interrupted = stop
+        search.shrink = partial(shrink_failure, model, kernel, chosen, deadlock=deadlock)
         if on_progress is not None:
-            run.on_walks = on_progress
-        with closing(run):
-            run.run()
-            taken = run.taken(time.perf_counter() - run.began)
+            search.on_walks = on_progress
+        with closing(search):
+            search.run()
+            stats = search.walk_statistics(time.perf_counter() - search.start_time)
             stopped = None
-            if not run.finished:
-                stopped = Inconclusive(OnlyWalks(taken.count, taken.longest, is_interrupted=asked()))
-            result = Summary(model, kernel, run, chosen, stopped, first.cuts, build.cache_dir).result(
-                Seconds(0.0, 0.0, compiled - began + run.compiling, taken.seconds), deadlock=deadlock
+            if not search.finished:
+                stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=stop()))
+            result = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir).build(
+                Seconds(0.0, 0.0, compiled - started + search.compile_seconds, stats.seconds), deadlock=deadlock
             )
-            states = States(run.generated, 0, 0, taken.longest + 1, run.tally.terminal, result.states.cut)
-            seconds = replace(result.seconds, total=time.perf_counter() - began)
-            unseen = [PropertyResult(p.name, p.kind, Inconclusive(NotByWalks()), p.doc) for p in passed_over]
+            states = States(search.generated, 0, 0, stats.longest + 1, search.stats.terminal, result.states.cut)
+            seconds = replace(result.seconds, total=time.perf_counter() - started)
+            unchecked = [PropertyResult(p.name, p.kind, Inconclusive(NeedsExhaustiveSearch()), p.doc) for p in skipped]
             result = replace(
                 result,
-                properties=PropertyResults([*result.properties, *unseen]),
+                properties=PropertyResults([*result.properties, *unchecked]),
                 states=states,
                 seconds=seconds,
-                walks=taken,
-                unchanged=run.unchanged(model),
+                walks=stats,
+                unchanged=search.unchanged_variables(model),
                 growth=(),
                 levels=(),
             )
-            return result if kept is None else kept.told(result)
+            return result if scenario is None else scenario.translate_result(result)
 
 
-def _drawn(model: Model, seed: int) -> Iterable[Transition] | None:
-    """Some random beginnings, where there are too many to make them all."""
+def _sample_initial_transitions(model: Model, seed: int) -> Iterable[Transition] | None:
+    """Return a random sample of the initial transitions, or None if there are few enough to enumerate."""
     inits = [action.arguments.values() for action in model.actions if action.kind == "init"]
-    if sum(math.prod(kind.cardinality for kind in kinds) for kinds in inits) <= MOST_STARTS:
+    if sum(math.prod(kind.cardinality for kind in kinds) for kinds in inits) <= MAX_INITIAL_STATES:
         return None
-    return islice(model.initial_transitions(random.Random(seed)), MOST_STARTS)
+    return islice(model.initial_transitions(random.Random(seed)), MAX_INITIAL_STATES)

@@ -1,7 +1,7 @@
-"""Random walks through a model, thousands side by side.
+"""Batched execution of random walks, thousands in lockstep.
 
-Walks are taken in blocks, and each block is alike whichever thread takes it and whenever. So the same seed gives the
-same walks, and the same failure, with any number of threads.
+Walks run in blocks whose results do not depend on the thread or on timing. The same seed therefore gives the same
+walks, and the same failure, with any number of threads.
 """
 
 from __future__ import annotations
@@ -15,23 +15,22 @@ from operator import add, or_
 from queue import SimpleQueue
 from typing import Any
 
-from quorate.analyses.simulate.walks_codegen import WalkCell, build_walks
-from quorate.codegen.fan_out import fan_out
+from quorate.analyses.simulate.walks_codegen import WalkCell, compile_walk_kernel
+from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
-from quorate.codegen.kernel_abi import STRIP, Finding, Job
+from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
 from quorate.search.bfs import Violation
 
-BLOCK = 1024
-"""How many walks go side by side at most."""
-ROOM = 1 << 14
-"""For how many successors there is room."""
-WORD = ctypes.c_int64
+WALKS_PER_BLOCK = 1024
+BUFFER_CAPACITY = 1 << 14
+"""The capacity of the successor buffer, in states."""
+INT64 = ctypes.c_int64
 
 
 @dataclass(frozen=True)
-class Sight:
-    """What was seen in a walk after so many steps: a violation, or a state that a `@reachable` property asks for. The
-    `state` of the violation is without meaning."""
+class WalkEvent:
+    """A violation, or a witness of a `@reachable` property, that a walk reached after `steps` steps. `violation.state`
+    is not meaningful."""
 
     walk: int
     steps: int
@@ -40,16 +39,16 @@ class Sight:
 
 @dataclass(frozen=True)
 class WalkResults:
-    """What a block of walks saw. `found` is the first failure, if there was one; `witnesses` are by property.
+    """The results of a block of walks: the first violation (`found`), `witnesses` by property, and statistics.
 
-    `counts`, `cuts`, `dropped` and `coverage` are as in `quorate.codegen.kernel_abi`. `taken` are the steps by action,
-    `changed` has the bits of a state that ever changed, `longest` the steps of the longest walk; `ended` walks came to
-    a state without any step.
+    `counts`, `cuts`, `dropped` and `coverage` are as in `quorate.codegen.kernel_abi`. `taken` counts steps by action,
+    `changed` has the state bits that ever changed, `longest` is the length of the longest walk, and `ended` counts the
+    walks that reached a terminal state.
     """
 
     walks: int
-    found: Sight | None
-    witnesses: dict[int, Sight]
+    found: WalkEvent | None
+    witnesses: dict[int, WalkEvent]
     longest: int
     ended: int
     counts: tuple[int, ...]
@@ -60,15 +59,14 @@ class WalkResults:
     changed: tuple[int, ...]
 
     @staticmethod
-    def nothing(kernel: Kernel) -> WalkResults:
-        """What no walk at all saw."""
-        return WalkResults(0, None, {}, 0, 0, *((0,) * size for size in _sizes(kernel)))
+    def empty(kernel: Kernel) -> WalkResults:
+        return WalkResults(0, None, {}, 0, 0, *((0,) * size for size in _counter_sizes(kernel)))
 
     def __add__(self, other: WalkResults) -> WalkResults:
-        """Both together, this one first."""
-        together = {
+        """Merge two results, preferring this one's violation and witnesses."""
+        counters = {
             name: tuple(map(operator, getattr(self, name), getattr(other, name)))
-            for name, operator in _TOGETHER.items()
+            for name, operator in _MERGE_OPERATORS.items()
         }
         return WalkResults(
             walks=self.walks + other.walks,
@@ -76,24 +74,24 @@ class WalkResults:
             witnesses=other.witnesses | self.witnesses,
             longest=max(self.longest, other.longest),
             ended=self.ended + other.ended,
-            **together,
+            **counters,
         )
 
 
-_TOGETHER = {"counts": add, "cuts": add, "dropped": add, "coverage": or_, "taken": add, "changed": or_}
+_MERGE_OPERATORS = {"counts": add, "cuts": add, "dropped": add, "coverage": or_, "taken": add, "changed": or_}
 
 
-def _sizes(kernel: Kernel) -> tuple[int, ...]:
-    """How many numbers each of the counters has."""
+def _counter_sizes(kernel: Kernel) -> tuple[int, ...]:
+    """Return the length of each counter array, in the order of `_MERGE_OPERATORS`."""
     system, actions = kernel.system, len(kernel.system.actions)
-    observed = sum(plan.words for plan in kernel.plans)
+    observed = sum(plan.words for plan in kernel.coverage_plans)
     return 2 * actions, len(system.sites), len(system.constraints), observed, actions, kernel.layout.words
 
 
 @dataclass(frozen=True)
 class WalkBlock:
-    """Walks that are taken side by side: `count` of them, from number `first` on. Each begins in any one of the packed
-    states `starts`, which lie behind a `stage`. The actions with the numbers `rare` are taken seldom."""
+    """A block of `count` walks, numbered from `first`, that advance in lockstep. Each begins in a random state of
+    `starts`, which belong to `stage`. The actions in `rare` get the lowest weight."""
 
     first: int
     count: int
@@ -103,181 +101,180 @@ class WalkBlock:
 
 
 class Walker:
-    """Takes walks on one thread."""
-
     def __init__(self, kernel: Kernel, seed: int, depth: int, *, deadlock: bool = False) -> None:
-        """`depth` is how many steps a walk has at most; `deadlock` asks for states without any step, too."""
+        """`depth` limits the length of a walk. With `deadlock`, a state without successors is a violation."""
         self.kernel, self.seed, self.depth, self.deadlock = kernel, seed, depth, deadlock
         system, self.words = kernel.system, kernel.layout.words
         self.actions = len(system.actions)
-        self.states, self.following = ((ctypes.c_uint64 * (BLOCK * self.words))() for _ in range(2))
-        self.walks = (ctypes.c_uint64 * (BLOCK * WalkCell.CELLS))()
-        self.weights = (ctypes.c_uint8 * (BLOCK * self.actions))()
-        room = ROOM + max(map(fan_out, system.actions), default=1)
-        self.buffer = (ctypes.c_uint64 * ((room + 1) * self.words))()
-        self.origins = (ctypes.c_uint64 * (room + 1))()
-        self.live = (ctypes.c_uint8 * BLOCK)()
+        self.states, self.next_states = ((ctypes.c_uint64 * (WALKS_PER_BLOCK * self.words))() for _ in range(2))
+        self.walks = (ctypes.c_uint64 * (WALKS_PER_BLOCK * WalkCell.CELLS))()
+        self.weights = (ctypes.c_uint8 * (WALKS_PER_BLOCK * self.actions))()
+        capacity = BUFFER_CAPACITY + max(map(max_fan_out, system.actions), default=1)
+        self.buffer = (ctypes.c_uint64 * ((capacity + 1) * self.words))()
+        self.origins = (ctypes.c_uint64 * (capacity + 1))()
+        self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()
         invariants = sum(prop.kind == "step_invariant" for prop in system.properties)
         self.still = (ctypes.c_uint8 * (STRIP * invariants))()
-        self.counters = tuple((ctypes.c_uint64 * size)() for size in _sizes(kernel))
+        self.counters = tuple((ctypes.c_uint64 * size)() for size in _counter_sizes(kernel))
         self.job = (ctypes.c_uint64 * Job.CELLS)()
         arrays: dict[Job, Any] = {
             Job.STORE: self.states, Job.LIVE: self.live, Job.BUFFER: self.buffer, Job.ORIGINS: self.origins,
-            Job.STILL: self.still,
-            **dict(zip((Job.COUNTS, Job.CUTS, Job.DROPPED, Job.COVERAGE), self.counters, strict=False)),
+            Job.STUTTER: self.still,
+            **dict(zip((Job.COUNTS, Job.PRUNED, Job.DROPPED, Job.COVERAGE), self.counters, strict=False)),
         }  # fmt: skip
         for cell, array in arrays.items():
             self.job[cell] = ctypes.addressof(array)
-        self.job[Job.ROOM] = room
-        code = build_walks(self.words, kernel.cache_dir)
-        self.found: Sight | None = None
+        self.job[Job.CAPACITY] = capacity
+        code = compile_walk_kernel(self.words, kernel.cache_dir)
+        self.failure: WalkEvent | None = None
         self.ended = 0
-        self._begin = code.function("begin", None, [*[ADDRESS] * 3, *[WORD] * 4, ADDRESS, WORD])
-        self._choose = code.function("choose", None, [*[ADDRESS] * 2, WORD, *[ADDRESS] * 2, WORD, ADDRESS])
-        self._advance = code.function("advance", WORD, [*[ADDRESS] * 3, *[WORD] * 2, *[ADDRESS] * 3])
+        self._begin = code.function("begin", None, [*[ADDRESS] * 3, *[INT64] * 4, ADDRESS, INT64])
+        self._choose = code.function("choose", None, [*[ADDRESS] * 2, INT64, *[ADDRESS] * 2, INT64, ADDRESS])
+        self._advance = code.function("advance", INT64, [*[ADDRESS] * 3, *[INT64] * 2, *[ADDRESS] * 3])
 
-    def take(self, block: WalkBlock, stopped: Callable[[], bool] = lambda: False) -> WalkResults:
-        """Take the walks of a block to their end, to the first failure, or until `stopped`."""
+    def run_block(self, block: WalkBlock, stopped: Callable[[], bool] = lambda: False) -> WalkResults:
+        """Run the walks of a block until they end, one fails, or `stopped` returns True."""
         for array in self.counters:
             ctypes.memset(array, 0, ctypes.sizeof(array))
-        self.found, self.ended, longest = None, 0, 0
+        self.failure, self.ended, longest = None, 0, 0
         watched = [k for k, check in enumerate(self.kernel.check) if check is not None]
-        witnesses: dict[int, Sight] = {}
-        for steps, left in self._steps(block):
+        witnesses: dict[int, WalkEvent] = {}
+        for steps, active in self._step_in_lockstep(block):
             longest = steps
-            self.found = self._look_at(left, steps, watched, witnesses)
-            if self.found is not None or stopped():
+            self.failure = self._check_states(active, steps, watched, witnesses)
+            if self.failure is not None or stopped():
                 break
-        counted = zip(_TOGETHER, self.counters, strict=True)
+        arrays = zip(_MERGE_OPERATORS, self.counters, strict=True)
         return WalkResults(
-            block.count, self.found, witnesses, longest, self.ended, **{name: tuple(one) for name, one in counted}
+            block.count, self.failure, witnesses, longest, self.ended, **{name: tuple(c) for name, c in arrays}
         )
 
-    def path(self, block: WalkBlock, walk: int, steps: int) -> list[tuple[int, ...]]:
-        """The packed states of one walk of a block, up to the one after so many steps."""
-        taken = islice(self._steps(replace(block, first=walk, count=1)), steps + 1)
-        return [tuple(self.states[: self.words]) for _ in taken]
+    def replay_walk(self, block: WalkBlock, walk: int, steps: int) -> list[tuple[int, ...]]:
+        """Return the packed states of one walk of a block, up to and including the state after `steps` steps."""
+        progress = islice(self._step_in_lockstep(replace(block, first=walk, count=1)), steps + 1)
+        return [tuple(self.states[: self.words]) for _ in progress]
 
-    def _steps(self, block: WalkBlock) -> Iterator[tuple[int, int]]:
-        """Take walks side by side. Before each step: how many steps they have taken, and how many walks still go on."""
+    def _step_in_lockstep(self, block: WalkBlock) -> Iterator[tuple[int, int]]:
+        """Advance a block's walks, yielding the step count and the number of active walks before each step."""
         starts = (ctypes.c_uint64 * (len(block.starts) * self.words))(*chain.from_iterable(block.starts))
         numbers = block.first, block.count, self.seed
         self._begin(self.states, self.walks, self.weights, self.actions, *numbers, starts, len(block.starts))
         weights = memoryview(self.weights).cast("B")
         for action in block.rare:
             weights[action : block.count * self.actions : self.actions] = bytes(block.count)
-        left = block.count
+        active = block.count
         for steps in range(self.depth):
-            yield steps, left
-            self._expand(left, steps)
-            if self.found is not None:
+            yield steps, active
+            self._choose_successors(active, steps)
+            if self.failure is not None:
                 return
-            going = self._advance(
-                self.states, self.walks, self.weights, self.actions, left, self.following, *self.counters[-2:]
+            remaining = self._advance(
+                self.states, self.walks, self.weights, self.actions, active, self.next_states, *self.counters[-2:]
             )
-            self.ended += left - going
-            left = going
-            if not left:
+            self.ended += active - remaining
+            active = remaining
+            if not active:
                 return
-        yield self.depth, left
+        yield self.depth, active
 
-    def _expand(self, left: int, steps: int) -> None:
-        """Choose the next state of each walk, among all successors."""
+    def _choose_successors(self, active: int, steps: int) -> None:
         job, address = self.job, ctypes.addressof(self.job)
-        ctypes.memset(self.live, 0, left)
-        job[Job.BLOCK], job[Job.FINDING] = 0, Finding.NONE
-        job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = 0, 0, left, 0
-        more = 1
-        while more:
+        ctypes.memset(self.live, 0, active)
+        job[Job.BLOCK], job[Job.STOP_REASON] = 0, ExpansionStop.NONE
+        job[Job.STRIP], job[Job.FIRST], job[Job.LIMIT], job[Job.ACTION] = 0, 0, active, 0
+        has_more = 1
+        while has_more:
             job[Job.FILLED] = 0
-            more = self.kernel.expand_all(address)
-            if job[Job.FINDING] != Finding.NONE:
-                self.found = self._sight(int(job[Job.FIRST]), steps, self._step_found())
+            has_more = self.kernel.expand_all(address)
+            if job[Job.STOP_REASON] != ExpansionStop.NONE:
+                self.failure = self._make_event(int(job[Job.FIRST]), steps, self._read_step_violation())
                 return
             self._choose(
-                self.buffer, self.origins, job[Job.FILLED], self.walks, self.weights, self.actions, self.following
+                self.buffer, self.origins, job[Job.FILLED], self.walks, self.weights, self.actions, self.next_states
             )
         if self.deadlock:
             words = self.words
-            at = self.kernel.codec.stuck(
-                bytes(self.live[:left]), lambda walk: self.states[walk * words : (walk + 1) * words]
+            slot = self.kernel.codec.find_deadlock(
+                bytes(self.live[:active]), lambda walk: self.states[walk * words : (walk + 1) * words]
             )
-            if at is not None:
-                self.found = self._sight(at, steps, Violation("deadlock", 0))
+            if slot is not None:
+                self.failure = self._make_event(slot, steps, Violation("deadlock", 0))
 
-    def _step_found(self) -> Violation:
-        """What the expansion stopped at."""
+    def _read_step_violation(self) -> Violation:
         job = self.job
         action, detail = int(job[Job.ACTION]), int(job[Job.DETAIL])
-        if job[Job.FINDING] == Finding.FAULT:
+        if job[Job.STOP_REASON] == ExpansionStop.FAULT:
             return Violation("fault", 0, action=action, site=detail)
-        # the new state lies behind the successors
-        behind = job[Job.FILLED] * self.words
-        return Violation("step_invariant", 0, detail, action, tuple(self.buffer[behind : behind + self.words]))
+        # The violating successor is stored after the completed ones.
+        offset = job[Job.FILLED] * self.words
+        return Violation("step_invariant", 0, detail, action, tuple(self.buffer[offset : offset + self.words]))
 
-    def _look_at(self, left: int, steps: int, watched: list[int], witnesses: dict[int, Sight]) -> Sight | None:
-        """Ask the properties of the states that the walks are in. Returns the first walk that violates one."""
+    def _check_states(
+        self, active: int, steps: int, watched: list[int], witnesses: dict[int, WalkEvent]
+    ) -> WalkEvent | None:
+        """Evaluate the properties in the current states, record witnesses, and return the first walk's violation."""
         job, address = self.job, ctypes.addressof(self.job)
-        first, found = left, None
+        first, event = active, None
         for number in list(watched):
             check = self.kernel.check[number]
             assert check is not None
-            job[Job.FIRST], job[Job.END], job[Job.FINDING] = 0, left, Finding.NONE
-            at = check(address)
-            if at == left:
+            job[Job.FIRST], job[Job.END], job[Job.STOP_REASON] = 0, active, ExpansionStop.NONE
+            slot = check(address)
+            if slot == active:
                 continue
-            if job[Job.FINDING] == Finding.FAULT:
+            if job[Job.STOP_REASON] == ExpansionStop.FAULT:
                 violation = Violation("fault", 0, number, site=int(job[Job.DETAIL]))
             elif self.kernel.system.properties[number].kind == "reachable":
-                witnesses[number] = self._sight(at, steps, Violation("reachable", 0, number))
+                witnesses[number] = self._make_event(slot, steps, Violation("reachable", 0, number))
                 watched.remove(number)
                 continue
             else:
                 violation = Violation("invariant", 0, number)
-            if at < first:
-                first, found = at, self._sight(at, steps, violation)
-        return found
+            if slot < first:
+                first, event = slot, self._make_event(slot, steps, violation)
+        return event
 
-    def _sight(self, place: int, steps: int, violation: Violation) -> Sight:
-        return Sight(int(self.walks[place * WalkCell.CELLS + WalkCell.NUMBER]), steps, violation)
+    def _make_event(self, slot: int, steps: int, violation: Violation) -> WalkEvent:
+        return WalkEvent(int(self.walks[slot * WalkCell.CELLS + WalkCell.NUMBER]), steps, violation)
 
 
-class Walkers:
-    """Takes blocks of walks on some `threads`."""
+class WalkerPool:
+    """A thread pool that runs blocks of walks, with one `Walker` per thread."""
 
-    def __init__(self, make: Callable[[], Walker], threads: int) -> None:
-        """`make` makes the walker of one thread."""
+    def __init__(self, make_walker: Callable[[], Walker], threads: int) -> None:
         self.threads = threads
-        self.free: SimpleQueue[Walker] = SimpleQueue()
+        self.idle: SimpleQueue[Walker] = SimpleQueue()
         for _ in range(threads):
-            self.free.put(make())
+            self.idle.put(make_walker())
 
-    def seen(self, blocks: Iterable[WalkBlock], stopped: Callable[[], bool]) -> Iterator[tuple[WalkBlock, WalkResults]]:
-        """Each block with what was seen in it, in order, up to the first failure, or until `stopped`."""
+    def run_blocks(
+        self, blocks: Iterable[WalkBlock], stopped: Callable[[], bool]
+    ) -> Iterator[tuple[WalkBlock, WalkResults]]:
+        """Yield each block with its results, in order, until the first failure or until `stopped` returns True."""
         from concurrent.futures import Future, ThreadPoolExecutor
 
         done = False
-        coming: deque[tuple[WalkBlock, Future[WalkResults]]] = deque()
+        in_flight: deque[tuple[WalkBlock, Future[WalkResults]]] = deque()
 
-        def take(block: WalkBlock) -> WalkResults:
-            walker = self.free.get()
+        def run_block(block: WalkBlock) -> WalkResults:
+            walker = self.idle.get()
             try:
-                return walker.take(block, lambda: done or stopped())
+                return walker.run_block(block, lambda: done or stopped())
             finally:
-                self.free.put(walker)
+                self.idle.put(walker)
 
         with ThreadPoolExecutor(self.threads, "quorate-walker") as pool:
             try:
                 waiting = takewhile(lambda _: not stopped(), blocks)
                 for block in chain(waiting, repeat(None)):
                     if block is not None:
-                        coming.append((block, pool.submit(take, block)))
-                        if len(coming) < 2 * self.threads:
+                        in_flight.append((block, pool.submit(run_block, block)))
+                        if len(in_flight) < 2 * self.threads:
                             continue
-                    if not coming:
+                    if not in_flight:
                         return
-                    taken, future = coming.popleft()
-                    yield taken, future.result()
+                    oldest, future = in_flight.popleft()
+                    yield oldest, future.result()
                     if future.result().found is not None:
                         return
             finally:

@@ -1,1 +1,1 @@
-"""Are sequences of steps possible that must be, and others not?"""
+"""Scenario tests: check that a model allows or forbids a given sequence of steps. See `step_sequence.py`."""

@@ -1,4 +1,4 @@
-"""Sequences of steps that somebody writes down: this must be possible, that must not."""
+"""Search for an execution that follows a user-written sequence of steps."""
 
 from __future__ import annotations
 
@@ -6,44 +6,43 @@ from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import NothingCheckedError, ParameterError
 from quorate.data.reasons.inconclusive import StoppedAtFault
 from quorate.data.results import Progress
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.execution.explain_step import Attempt, why
-from quorate.host.interrupt import Interrupt
-from quorate.language.model import Model, each_initial_state
-from quorate.search.exploration import Exploration, Narrator
-from quorate.search.limits import Limits, memory_to_use
-from quorate.search.scenario_search import Along
+from quorate.host.interrupt import DeferredInterrupt
+from quorate.language.model import Model, iter_initial_states
+from quorate.search.exploration import Exploration, ProgressAnnotator
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.scenario_search import ScenarioRestriction
 
 
 @dataclass(frozen=True)
 class SequenceResult:
-    """How far a model can follow a sequence of some `length`: `steps` were followed. If that is all, `run` shows how.
+    """The outcome of following a sequence of `length` steps, of which the first `steps` were possible.
 
-    If it is not, `blocked` is the next step, and `nearest` what keeps it from happening in one of the states that were
-    come to; None if nothing like it is there. If a limit ended the search, `stopped` says so.
+    If all were, `trace` is a witness. Otherwise `blocked` is the next step, and `nearest_attempt` explains why it is
+    disabled in one reached state (None if no step resembles it). `stopped` is set if the search ended early.
     """
 
     length: int
     steps: int
-    run: Trace | None = None
+    trace: Trace | None = None
     blocked: str | None = None
-    nearest: Attempt | None = None
+    nearest_attempt: Attempt | None = None
     stopped: Inconclusive | None = None
 
     @property
     def is_possible(self) -> bool:
-        """True if the whole sequence can happen."""
-        return self.run is not None
+        return self.trace is not None
 
     @property
     def is_forbidden(self) -> bool:
-        """True if the last step cannot happen after the others; where one of those is blocked, it was never tried."""
-        return self.run is None and self.stopped is None and self.steps + 1 == self.length
+        """True if exactly the last step is impossible. If an earlier step is blocked, the last was never tried."""
+        return self.trace is None and self.stopped is None and self.steps + 1 == self.length
 
 
 def follow_sequence(
@@ -58,36 +57,38 @@ def follow_sequence(
     on_progress: Callable[[Progress], None] | None = None,
     threads: int | None = None,
 ) -> SequenceResult:
-    """Search for a run that takes the steps of a sequence, which is written as `Along` has it. The rest is as in
-    `quorate.check`. Raises ParameterError for a sequence that the model does not have."""
-    limits = Limits(max_states, max_depth, max_time, memory_to_use() if max_memory is None else max_memory)
-    kept = Along(model, text)
-    chosen = (*kept.taken[:-1], kept.unfinished)
+    """Search for an execution that takes the steps in `text`, written in the syntax of `ScenarioRestriction`. The other arguments are
+    as in `quorate.check`. Raises ParameterError if the sequence does not fit the model."""
+    limits = Limits(max_states, max_depth, max_time, default_memory_limit() if max_memory is None else max_memory)
+    scenario = ScenarioRestriction(model, text)
+    properties = (*scenario.goals[:-1], scenario.unfinished)
     with (
-        Interrupt() if interrupted is None else nullcontext(interrupted) as asked,
-        Exploration(Build(kept.model), chosen, limits, asked, threads=threads) as exploration,
+        DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop,
+        Exploration(ModelBuild(scenario.model), properties, limits, stop, threads=threads) as exploration,
     ):
         if on_progress is not None:
-            exploration.search.on_progress = Narrator(exploration.search, on_progress)
+            exploration.search.on_progress = ProgressAnnotator(exploration.search, on_progress)
         result = exploration.result()
-    texts, verdict = kept.steps.texts, result.verdict
-    if isinstance(verdict, Violated) and verdict.trace.property == kept.unfinished.name:
-        run = replace(kept.trace(verdict.trace), kind="run", property=None, reasons=())
-        return SequenceResult(len(texts), len(texts), run)
+    texts, verdict = scenario.pattern.labels, result.verdict
+    if isinstance(verdict, Violated) and verdict.trace.property == scenario.unfinished.name:
+        trace = replace(scenario.strip_trace(verdict.trace), kind="run", property=None, reasons=())
+        return SequenceResult(len(texts), len(texts), trace)
     witnesses = [item.witness for item in result.properties if item.witness is not None]
     stopped = verdict if isinstance(verdict, Inconclusive) else None
     if isinstance(verdict, Violated) and verdict.trace.fault is not None:
         stopped = Inconclusive(StoppedAtFault(verdict.trace.fault.action))
     blocked = texts[len(witnesses)]
-    nearest = None if stopped is not None else _nearest(model, kept, witnesses, blocked)
-    return SequenceResult(len(texts), len(witnesses), None, blocked, nearest, stopped)
+    attempt = None if stopped is not None else _blocked_attempt(model, scenario, witnesses, blocked)
+    return SequenceResult(len(texts), len(witnesses), None, blocked, attempt, stopped)
 
 
-def _nearest(model: Model, kept: Along, witnesses: Sequence[Trace], step: str) -> Attempt | None:
-    """A step like the one that is asked for, where it is blocked behind those that were taken."""
-    state = next(each_initial_state(model), None)
+def _blocked_attempt(
+    model: Model, scenario: ScenarioRestriction, witnesses: Sequence[Trace], step: str
+) -> Attempt | None:
+    """Return a disabled attempt that matches `step` in the state after the last possible step, or None."""
+    state = next(iter_initial_states(model), None)
     if witnesses:
-        state = model.state_from_data(kept.trace(witnesses[-1]).steps[-1].state)
+        state = model.state_from_data(scenario.strip_trace(witnesses[-1]).steps[-1].state)
     if state is None:
         raise NothingCheckedError(f"{type(model).__name__} has no initial state")
     try:

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from quorate.data.errors import InternalError, UsageError
 
 
-def _unsupported(cause: Exception) -> UsageError:
+def _unsupported_platform_error(cause: Exception) -> UsageError:
     return UsageError(
         f"Quorate needs llvmlite to compile models, and it does not work on this platform "
         f"({platform.system()} {platform.machine()}, Python {platform.python_version()}): {cause}",
@@ -31,10 +31,10 @@ try:
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
 except (ImportError, OSError) as error:
-    raise _unsupported(error) from error
+    raise _unsupported_platform_error(error) from error
 
-OPTIMISES = True
-"""Whether this back end has an optimizer that `quick` can skip."""
+OPTIMIZES = True
+"""True because this back end has an optimizer, which `quick` skips."""
 
 # llvmlite serializes calls into LLVM with a lock of its own. A child that is forked while another thread holds that
 # lock would block forever, so every call is made under this lock too, and `fork` waits for it.
@@ -60,7 +60,7 @@ def host_target() -> CompileTarget:
 
 
 def machine_key() -> str:
-    """Return everything besides the module that its object code depends on."""
+    """Return a cache key for the llvmlite version and host CPU, on which the object code depends."""
     return f"llvmlite {llvmlite.__version__} {' '.join(host_target())}"
 
 
@@ -83,7 +83,7 @@ def load(object_code: bytes) -> Callable[[str], int]:
         with _LOCK:
             return int(engine.get_function_address(name))
 
-    # not at exit, when a daemon thread may still be running the code
+    # Do not unload at exit, when a daemon thread may still be running the code.
     weakref.finalize(address_of, _unload, engine).atexit = False
     return address_of
 
@@ -91,7 +91,7 @@ def load(object_code: bytes) -> Callable[[str], int]:
 def _compile(text: str, *, quick: bool, unroll: bool) -> bytes:
     machine = _target_machine(quick=quick)
     try:
-        # in a context of its own, the module's types and constants are freed with it
+        # Use a fresh context, so that the module's types and constants are freed with it.
         module = llvm.parse_assembly(text, context=llvm.create_context())
         module.triple = machine.triple
         module.data_layout = str(machine.target_data)
@@ -107,15 +107,15 @@ def _compile(text: str, *, quick: bool, unroll: bool) -> bytes:
 
 
 def _link(object_code: bytes) -> Any:
-    """Return an execution engine that holds the code. Each object has its own, since objects share symbol names."""
+    """Return a new execution engine that holds the code. Objects cannot share one, since their symbols collide."""
     machine = _target_machine(quick=True)
     placeholder = llvm.parse_assembly("")
     placeholder.triple = machine.triple
     try:
         engine = llvm.create_mcjit_compiler(placeholder, machine)
     except RuntimeError as error:
-        raise _unsupported(error) from error
-    # the engine consults its object cache before it compiles a module, and links what the cache returns
+        raise _unsupported_platform_error(error) from error
+    # The engine consults its object cache before it compiles a module, and links what the cache returns.
     engine.set_object_cache(getbuffer_func=lambda _: object_code)
     engine.finalize_object()
     return engine
@@ -127,7 +127,7 @@ def _unload(engine: Any) -> None:
 
 
 def _require_executable_memory() -> None:
-    # the engine ignores this failure, and the first call would crash the process
+    # The engine ignores this failure, and the first call would crash the process.
     try:
         llvm.check_jit_execution()
     except OSError as error:
@@ -155,4 +155,4 @@ def _target_machine(*, quick: bool) -> Any:
             jit=True,
         )
     except RuntimeError as error:
-        raise _unsupported(error) from error
+        raise _unsupported_platform_error(error) from error

@@ -1,4 +1,4 @@
-"""Emits LLVM instructions, with structured control flow, so that emitting code reads like the code it emits."""
+"""An LLVM IR builder whose context managers provide structured control flow (`if_`, `while_`, `for_range`)."""
 
 from __future__ import annotations
 
@@ -12,31 +12,29 @@ from quorate.codegen.llvm.module import (
     VOID,
     BasicBlock,
     Function,
+    LoopHint,
     Module,
     Value,
-    Wish,
     boolean,
     i32,
     i64,
 )
 
-_COMPARED = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
+_ICMP_PREDICATES = {"==": "eq", "!=": "ne", "<": "lt", "<=": "le", ">": "gt", ">=": "ge"}
 
 
 class MutableLocal:
-    """A mutable local of the emitted function. LLVM turns it into registers."""
+    """A mutable local of the emitted function: a stack slot that LLVM promotes to a register."""
 
-    def __init__(self, builder: Builder, address: Value, kind: str) -> None:
+    def __init__(self, builder: LLVMBuilder, address: Value, kind: str) -> None:
         self._builder = builder
         self._kind = kind
         self.address = address
 
     def get(self) -> Value:
-        """Emit a read."""
         return self._builder.load(self.address, self._kind)
 
     def set(self, value: Value) -> None:
-        """Emit a write."""
         self._builder.store(value, self.address)
 
     def add(self, value: Value) -> None:
@@ -44,111 +42,103 @@ class MutableLocal:
         self.set(self._builder.add(self.get(), value))
 
 
-def _binary(operation: str) -> Callable[[Builder, Value, Value], Value]:
-    def emit(self: Builder, left: Value, right: Value) -> Value:
+def _binary_op(operation: str) -> Callable[[LLVMBuilder, Value, Value], Value]:
+    def emit(self: LLVMBuilder, left: Value, right: Value) -> Value:
         kind, name = left
-        return self.result(kind, f"{operation} {kind} {name}, {right[1]}")
+        return self.emit_value(kind, f"{operation} {kind} {name}, {right[1]}")
 
     return emit
 
 
-def _cast(operation: str) -> Callable[[Builder, Value, str], Value]:
-    def emit(self: Builder, value: Value, kind: str) -> Value:
+def _cast_op(operation: str) -> Callable[[LLVMBuilder, Value, str], Value]:
+    def emit(self: LLVMBuilder, value: Value, kind: str) -> Value:
         if value.type == kind:
             return value
-        return self.result(kind, f"{operation} {value.type} {value.name} to {kind}")
+        return self.emit_value(kind, f"{operation} {value.type} {value.name} to {kind}")
 
     return emit
 
 
-class Builder:
-    """Emits into one block of a function after the other.
+class LLVMBuilder:
+    """A builder that appends instructions to the current basic block of a function.
 
-    The context managers nest freely. A body may end in a jump (`branch`, `ret`): nothing is added after it, and what is
-    emitted behind it lands in a block that nothing reaches, which LLVM removes. A function whose last blocks are such
-    ends with `finish()`.
+    The context managers nest freely. A body may end in a terminator (`branch`, `ret`); any code emitted after it goes
+    into an unreachable block, which LLVM removes. Call `finish()` if such blocks may be left unterminated.
     """
 
-    # for the operator table, which imports nothing of the kernel
+    # For the operator table (`quorate.compiler.ops`), which does not import this package.
     i64_type = I64
     i64 = staticmethod(i64)
 
     def __init__(self, function: Function) -> None:
-        """Begin with the entry of a function."""
         self.function, self.module = function, function.module
-        self._names = 0
+        self._name_count = 0
         self.block = self.append_basic_block("entry")
 
     def emit(self, line: str) -> None:
-        """Add an instruction that has no result."""
-        if self.block.ended:
+        """Append an instruction that has no result."""
+        if self.block.terminated:
             self.position_at_end(self.append_basic_block("unreachable"))
         self.block.lines.append(line)
 
-    def result(self, kind: str, instruction: str) -> Value:
-        """Add an instruction; its result."""
+    def emit_value(self, kind: str, instruction: str) -> Value:
+        """Append an instruction and return its result, which has the LLVM type `kind`."""
         name = self._new_name()
         self.emit(f"{name} = {instruction}")
         return Value(kind, name)
 
     def _new_name(self) -> str:
-        self._names += 1
-        return f"%.{self._names}"
+        self._name_count += 1
+        return f"%.{self._name_count}"
 
     def append_basic_block(self, name: str) -> BasicBlock:
-        """A new block at the end of the function."""
         block = BasicBlock(f"{name}.{len(self.function.blocks)}")
         self.function.blocks.append(block)
         return block
 
     def position_at_end(self, block: BasicBlock) -> None:
-        """Go on in a block."""
         self.block = block
 
-    def fall_through(self, target: BasicBlock, note: str = "") -> None:
-        """Jump to `target` unless the current block has already ended. `note` is for LLVM."""
-        if not self.block.ended:
-            self._end(f"br label %{target.name}{note}")
+    def fall_through(self, target: BasicBlock, metadata: str = "") -> None:
+        """Branch to `target`, with optional LLVM `metadata`, unless the current block is already terminated."""
+        if not self.block.terminated:
+            self._terminate(f"br label %{target.name}{metadata}")
 
     def finish(self) -> None:
-        """End the function: mark each block that was left open as never reached."""
+        """Terminate every open block with `unreachable`."""
         for block in self.function.blocks:
-            if not block.ended:
+            if not block.terminated:
                 self.position_at_end(block)
                 self.unreachable()
 
     # --- control flow
 
-    def _end(self, jump: str) -> None:
-        self.emit(jump)
-        self.block.ended = True
+    def _terminate(self, terminator: str) -> None:
+        self.emit(terminator)
+        self.block.terminated = True
 
     def branch(self, target: BasicBlock) -> None:
-        """Jump."""
-        self._end(f"br label %{target.name}")
+        self._terminate(f"br label %{target.name}")
 
     def cbranch(self, condition: Value, then: BasicBlock, otherwise: BasicBlock, *, likely: bool | None = None) -> None:
-        """Jump to one of two blocks. `likely` tells LLVM which way to lay out the code."""
+        """Emit a conditional branch. `likely` sets branch weights, which guide LLVM's code layout."""
         weights = "" if likely is None else ", !prof !0" if likely else ", !prof !1"
-        self._end(f"br i1 {condition.name}, label %{then.name}, label %{otherwise.name}{weights}")
+        self._terminate(f"br i1 {condition.name}, label %{then.name}, label %{otherwise.name}{weights}")
 
     def ret(self, value: Value) -> None:
-        """Return a value."""
-        self._end(f"ret {value.type} {value.name}")
+        self._terminate(f"ret {value.type} {value.name}")
 
     def unreachable(self) -> None:
-        """Tell LLVM that the code never comes here."""
-        self._end("unreachable")
+        self._terminate("unreachable")
 
     def ret_void(self) -> None:
-        """Return."""
-        self._end("ret void")
+        self._terminate("ret void")
 
     @contextmanager
     def region(self, name: str = "region") -> Iterator[BasicBlock]:
-        """A stretch of code that can be left early: `with b.region() as leave: … b.branch(leave) …`.
+        """Emit a region that can be exited early: `with b.region() as leave: … b.branch(leave) …`.
 
-        Inside a loop body it serves as `continue`, around a loop as `break`.
+        Branching to `leave` acts as `continue` if the region is a loop body, and as `break` if it encloses a loop.
         """
         end = self.append_basic_block(f"{name}.end")
         yield end
@@ -157,7 +147,7 @@ class Builder:
 
     @contextmanager
     def if_(self, condition: Value, *, likely: bool | None = None) -> Iterator[None]:
-        """Code that runs when `condition` (one bit) is true."""
+        """Emit the `with` body so that it runs only if the i1 `condition` is true."""
         then, end = self.append_basic_block("then"), self.append_basic_block("endif")
         self.cbranch(condition, then, end, likely=likely)
         with self._arm(then, end):
@@ -168,7 +158,7 @@ class Builder:
     def if_else(
         self, condition: Value, *, likely: bool | None = None
     ) -> Iterator[tuple[AbstractContextManager[None], AbstractContextManager[None]]]:
-        """Two arms: `with b.if_else(condition) as (then, otherwise):`, and in it a `with` for each."""
+        """Emit a two-way branch: `with b.if_else(condition) as (then, otherwise):`, then one `with` per arm."""
         then, otherwise, end = (self.append_basic_block(name) for name in ("then", "else", "endif"))
         self.cbranch(condition, then, otherwise, likely=likely)
         yield self._arm(then, end), self._arm(otherwise, end)
@@ -181,33 +171,33 @@ class Builder:
         self.fall_through(end)
 
     @contextmanager
-    def while_(self, condition: Callable[[], Value], *, wish: Wish | None = None) -> Iterator[None]:
-        """A loop; `condition` emits its test, which runs before each pass."""
+    def while_(self, condition: Callable[[], Value], *, hint: LoopHint | None = None) -> Iterator[None]:
+        """Emit a while loop. `condition` emits the test that runs before each iteration."""
         test, body, end = (self.append_basic_block(f"while.{name}") for name in ("test", "body", "end"))
         self.fall_through(test)
         self.position_at_end(test)
         self.cbranch(condition(), body, end)
         self.position_at_end(body)
         yield
-        self.fall_through(test, self.module.loop_note(wish) if wish else "")
+        self.fall_through(test, self.module.loop_metadata(hint) if hint else "")
         self.position_at_end(end)
 
     @contextmanager
     def for_range(
-        self, start: Value | int, stop: Value | int, step: int = 1, *, wish: Wish | None = None
+        self, start: Value | int, stop: Value | int, step: int = 1, *, hint: LoopHint | None = None
     ) -> Iterator[Value]:
-        """`for i in range(start, stop, step)` over signed 64-bit integers, `step` positive; yields the value of i."""
+        """Emit `for i in range(start, stop, step)` over signed 64-bit integers and yield `i`. `step` is positive."""
         begin = i64(start) if isinstance(start, int) else start
         limit = i64(stop) if isinstance(stop, int) else stop
         counter = self.variable(I64, begin)
-        with self.while_(lambda: self.icmp_signed("<", counter.get(), limit), wish=wish):
+        with self.while_(lambda: self.icmp_signed("<", counter.get(), limit), hint=hint):
             value = counter.get()
             with self.region("next"):
                 yield value
-            counter.set(self.result(I64, f"add nsw i64 {value.name}, {step}"))
+            counter.set(self.emit_value(I64, f"add nsw i64 {value.name}, {step}"))
 
-    def if_leave(self, condition: Value, target: BasicBlock) -> None:
-        """Jump to `target` when `condition` is true."""
+    def branch_if(self, condition: Value, target: BasicBlock) -> None:
+        """Branch to `target` if `condition` is true, and otherwise continue in a new block."""
         stay = self.append_basic_block("stay")
         self.cbranch(condition, target, stay)
         self.position_at_end(stay)
@@ -215,130 +205,124 @@ class Builder:
     # --- variables and memory
 
     def variable(self, kind: str, initial: Value | None = None) -> MutableLocal:
-        """A local of type `kind`; its stack slot is made once, at the entry, wherever this is called from."""
-        made = MutableLocal(self, self._on_stack(kind), kind)
+        """Create a mutable local of type `kind`. Its stack slot is always allocated in the entry block."""
+        local = MutableLocal(self, self._alloca(kind), kind)
         if initial is not None:
-            made.set(initial)
-        return made
+            local.set(initial)
+        return local
 
     def stack_array(self, kind: str, length: int) -> Value:
-        """The address of an array of `length` uninitialised elements that lives as long as the call."""
-        return self._on_stack(f"[{length} x {kind}]")
+        """Return the address of an uninitialized stack array that lives until the function returns."""
+        return self._alloca(f"[{length} x {kind}]")
 
-    def _on_stack(self, kind: str) -> Value:
+    def _alloca(self, kind: str) -> Value:
         name = self._new_name()
-        self.function.stack.append(f"{name} = alloca {kind}, align 8")
+        self.function.allocas.append(f"{name} = alloca {kind}, align 8")
         return Value(POINTER, name)
 
     def load(self, address: Value, kind: str = I64) -> Value:
-        """What is at an address."""
-        return self.result(kind, f"load {kind}, ptr {address.name}")
+        return self.emit_value(kind, f"load {kind}, ptr {address.name}")
 
     def store(self, value: Value, address: Value) -> None:
-        """Put a value at an address."""
         self.emit(f"store {value.type} {value.name}, ptr {address.name}")
 
-    def load_packed(self, address: Value) -> Value:
-        """The 64-bit word at an address that need not be a multiple of eight."""
-        return self.result(I64, f"load i64, ptr {address.name}, align 1")
+    def load_unaligned(self, address: Value) -> Value:
+        return self.emit_value(I64, f"load i64, ptr {address.name}, align 1")
 
-    def store_packed(self, value: Value, address: Value) -> None:
-        """Put a 64-bit word at an address that need not be a multiple of eight."""
+    def store_unaligned(self, value: Value, address: Value) -> None:
         self.emit(f"store i64 {value.name}, ptr {address.name}, align 1")
 
-    def at(self, base: Value, index: Value | int, kind: str = I64, *, inside: bool = True) -> Value:
-        """The address of element `index` of the array of `kind` at `base`; not `inside` the array, it may be any."""
+    def gep(self, base: Value, index: Value | int, kind: str = I64, *, inbounds: bool = True) -> Value:
+        """Emit a `getelementptr` for `&base[index]`. Pass `inbounds=False` if it may point outside the array."""
         if index == 0:
             return base
         offset = index if isinstance(index, int) else index.name
-        return self.result(
-            POINTER, f"getelementptr {'inbounds ' if inside else ''}{kind}, ptr {base.name}, i64 {offset}"
+        return self.emit_value(
+            POINTER, f"getelementptr {'inbounds ' if inbounds else ''}{kind}, ptr {base.name}, i64 {offset}"
         )
 
     def load_at(self, base: Value, index: Value | int, kind: str = I64) -> Value:
-        """`base[index]`."""
-        return self.load(self.at(base, index, kind), kind)
+        """Load `base[index]` from an array of `kind` elements."""
+        return self.load(self.gep(base, index, kind), kind)
 
-    def load_wide(self, base: Value, index: Value | int, kind: str) -> Value:
-        """`base[index]` of an array of narrow elements, as an i64."""
+    def load_zext(self, base: Value, index: Value | int, kind: str) -> Value:
+        """Load `base[index]` from an array of `kind` elements and zero-extend it to i64."""
         return self.zext(self.load_at(base, index, kind), I64)
 
     def store_at(self, base: Value, index: Value | int, value: Value) -> None:
-        """`base[index] = value`; the element type is the value's."""
-        self.store(value, self.at(base, index, value.type))
+        """Emit `base[index] = value`, using the value's type as the element type."""
+        self.store(value, self.gep(base, index, value.type))
 
     # --- single instructions
 
-    add, sub, mul = _binary("add"), _binary("sub"), _binary("mul")
-    and_, or_, xor = _binary("and"), _binary("or"), _binary("xor")
-    shl, lshr, ashr = _binary("shl"), _binary("lshr"), _binary("ashr")
-    udiv, urem, sdiv, srem = _binary("udiv"), _binary("urem"), _binary("sdiv"), _binary("srem")
-    trunc, zext, ptrtoint = _cast("trunc"), _cast("zext"), _cast("ptrtoint")
+    add, sub, mul = _binary_op("add"), _binary_op("sub"), _binary_op("mul")
+    and_, or_, xor = _binary_op("and"), _binary_op("or"), _binary_op("xor")
+    shl, lshr, ashr = _binary_op("shl"), _binary_op("lshr"), _binary_op("ashr")
+    udiv, urem, sdiv, srem = _binary_op("udiv"), _binary_op("urem"), _binary_op("sdiv"), _binary_op("srem")
+    trunc, zext, ptrtoint = _cast_op("trunc"), _cast_op("zext"), _cast_op("ptrtoint")
 
-    def divided(self, value: Value, by: int) -> tuple[Value, Value]:
-        """Quotient and remainder of a number without a sign. Even code that is not optimised does not divide by 64."""
-        if by & (by - 1):
-            return self.udiv(value, i64(by)), self.urem(value, i64(by))
-        return self.lshr(value, i64(by.bit_length() - 1)), self.and_(value, i64(by - 1))
+    def udivmod(self, value: Value, divisor: int) -> tuple[Value, Value]:
+        """Emit an unsigned quotient and remainder. A power of two uses a shift and mask even in unoptimized code."""
+        if divisor & (divisor - 1):
+            return self.udiv(value, i64(divisor)), self.urem(value, i64(divisor))
+        return self.lshr(value, i64(divisor.bit_length() - 1)), self.and_(value, i64(divisor - 1))
 
     def not_(self, value: Value) -> Value:
-        """Every bit turned over."""
         return self.xor(value, boolean(True) if value.type == I1 else Value(value.type, "-1"))
 
     def icmp_signed(self, symbol: str, left: Value, right: Value) -> Value:
-        """Compare two numbers with a sign, by Python's symbol."""
+        """Emit a signed comparison. `symbol` is a Python operator such as `"<="`."""
         return self._compare("s", symbol, left, right)
 
     def icmp_unsigned(self, symbol: str, left: Value, right: Value) -> Value:
-        """Compare two numbers without a sign, or two addresses, by Python's symbol."""
+        """Emit an unsigned comparison of integers or pointers. `symbol` is a Python operator such as `"<="`."""
         return self._compare("u", symbol, left, right)
 
     def _compare(self, sign: str, symbol: str, left: Value, right: Value) -> Value:
-        name = _COMPARED[symbol] if symbol in ("==", "!=") else sign + _COMPARED[symbol]
-        return self.result(I1, f"icmp {name} {left.type} {left.name}, {right.name}")
+        name = _ICMP_PREDICATES[symbol] if symbol in ("==", "!=") else sign + _ICMP_PREDICATES[symbol]
+        return self.emit_value(I1, f"icmp {name} {left.type} {left.name}, {right.name}")
 
     def select(self, condition: Value, then: Value, otherwise: Value) -> Value:
-        """One of two values."""
         values = f"{then.type} {then.name}, {then.type} {otherwise.name}"
-        return self.result(then.type, f"select i1 {condition.name}, {values}")
+        return self.emit_value(then.type, f"select i1 {condition.name}, {values}")
 
-    def least(self, one: Value, other: Value) -> Value:
-        """The smaller of two signed numbers."""
-        return self.select(self.icmp_signed("<", one, other), one, other)
+    def signed_min(self, left: Value, right: Value) -> Value:
+        return self.select(self.icmp_signed("<", left, right), left, right)
 
     def call(self, function: Function, arguments: Sequence[Value]) -> Value:
-        """Call a function of the module."""
-        return self._call(function.name, function.result, arguments)
+        return self._call(function.name, function.return_type, arguments)
 
     def _call(self, name: str, result: str, arguments: Sequence[Value]) -> Value:
         call = f"call {result} @{name}({', '.join(f'{kind} {value}' for kind, value in arguments)})"
         if result != VOID:
-            return self.result(result, call)
+            return self.emit_value(result, call)
         self.emit(call)
         return Value(VOID, "")
 
-    def multiplied(self, left: Value, right: Value) -> tuple[Value, Value]:
-        """The product of two numbers with a sign, and whether it needs more than 64 bits."""
+    def mul_with_overflow(self, left: Value, right: Value) -> tuple[Value, Value]:
+        """Emit a signed 64-bit multiplication; return the product and an overflow flag."""
         both = "{i64, i1}"
         self.module.declare("llvm.smul.with.overflow.i64", both, "i64, i64")
         pair = self._call("llvm.smul.with.overflow.i64", both, [left, right]).name
-        return self.result(I64, f"extractvalue {both} {pair}, 0"), self.result(I1, f"extractvalue {both} {pair}, 1")
+        return self.emit_value(I64, f"extractvalue {both} {pair}, 0"), self.emit_value(
+            I1, f"extractvalue {both} {pair}, 1"
+        )
 
     def prefetch(self, address: Value) -> None:
-        """Ask for the cache line at `address`; never faults."""
+        """Prefetch the cache line at `address`. An invalid address does not trap."""
         self.module.declare("llvm.prefetch.p0", VOID, "ptr, i32, i32, i32")
-        # for reading, to be kept in all levels of the cache, as data
+        # The arguments mean: for reading, keep in all cache levels, data cache.
         self._call("llvm.prefetch.p0", VOID, [address, i32(0), i32(3), i32(1)])
 
-    def call_defined(self, name: str, result: str, arguments: dict[str, Value], *body: str) -> Value:
-        """Call a function that is given as LLVM's text (`Module.define`), with arguments by their names there."""
+    def call_intrinsic(self, name: str, result: str, arguments: dict[str, Value], *body: str) -> Value:
+        """Define an inline helper from the LLVM IR lines `body` and call it. `arguments` is keyed by parameter name."""
         parameters = ", ".join(f"{value.type} %{parameter}" for parameter, value in arguments.items())
-        self.module.define(name, result, parameters, *body)
+        self.module.define_intrinsic(name, result, parameters, *body)
         return self._call(name, result, list(arguments.values()))
 
-    def claim(self, address: Value, value: Value) -> Value:
-        """Store 32 bits atomically if the address holds zero. Returns True if it did."""
-        return self.call_defined(
+    def store_if_zero(self, address: Value, value: Value) -> Value:
+        """Emit an atomic 32-bit compare-and-swap from zero to `value`, and return its success flag."""
+        return self.call_intrinsic(
             "claim",
             I1,
             {"address": address, "value": value},
@@ -348,22 +332,21 @@ class Builder:
         )
 
     def popcount(self, value: Value) -> Value:
-        """The number of one bits of a 64-bit `value`."""
         self.module.declare("llvm.ctpop.i64", I64, I64)
         return self._call("llvm.ctpop.i64", I64, [value])
 
     def trailing_zeros(self, value: Value) -> Value:
-        """The index of the lowest one bit; `value` has 64 bits and is not zero."""
+        """Emit the index of the lowest set bit of a 64-bit `value`, which must be nonzero."""
         self.module.declare("llvm.cttz.i64", I64, "i64, i1")
         return self._call("llvm.cttz.i64", I64, [value, boolean(True)])
 
     def leading_zeros(self, value: Value) -> Value:
-        """How many zero bits stand above the highest one bit; `value` has 64 bits and is not zero."""
+        """Emit the number of zero bits above the highest set bit of a 64-bit `value`, which must be nonzero."""
         self.module.declare("llvm.ctlz.i64", I64, "i64, i1")
         return self._call("llvm.ctlz.i64", I64, [value, boolean(True)])
 
 
-def begin_function(module: Module, name: str, result: str, **parameters: str) -> tuple[Builder, list[Value]]:
-    """Start an exported function: its builder, placed in the entry block, and its arguments in order."""
+def begin_function(module: Module, name: str, result: str, **parameters: str) -> tuple[LLVMBuilder, list[Value]]:
+    """Add an exported function to `module`; return a builder positioned at its entry, and its arguments."""
     function = Function(module, name, result, parameters)
-    return Builder(function), function.arguments
+    return LLVMBuilder(function), function.arguments

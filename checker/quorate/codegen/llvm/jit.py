@@ -1,7 +1,7 @@
-"""From an LLVM module to callable machine code, with an on-disk cache of the object code.
+"""JIT compilation of LLVM modules to callable machine code, with an on-disk cache of the object code.
 
-A cached object is loaded without building or reading any LLVM text, in some milliseconds. The cache is an aid only:
-where it cannot be read or written, the module is compiled and nothing is said.
+A cache hit loads in milliseconds, without generating or parsing LLVM IR. The cache is best-effort: if it cannot be read
+or written, the module is compiled without a warning.
 """
 
 from __future__ import annotations
@@ -16,21 +16,21 @@ from typing import Any
 
 from quorate.codegen.llvm.module import Module
 from quorate.data.errors import InternalError
-from quorate.host.cache import keep
+from quorate.host.cache import write_cache_entry
 from quorate.host.digest import digest
 
-# The first bytes of a cache entry; a change of its format changes them.
-MAGIC = b"quorate-object-3\n"
-PREPARE = "quorate_prepare"
+# The header of a cache entry. Change it whenever the entry format changes.
+CACHE_MAGIC = b"quorate-object-3\n"
+INIT_FUNCTION = "quorate_prepare"
 NO_OPTIMIZE = "QUORATE_NO_OPTIMIZE"
-"""The environment variable that, set to 1, skips LLVM's optimizer: for test suites with many small models."""
-_DIGITS = len(digest(b""))
+"""The environment variable that skips LLVM's optimizer when set to 1, for test suites with many small models."""
+_DIGEST_LENGTH = len(digest(b""))
 
 
 def backend() -> ModuleType:
-    """Import the module that compiles and loads code. Raises UsageError on an unsupported platform."""
+    """Return the back end module that compiles and loads code. Raise UsageError on an unsupported platform."""
     if sys.platform == "emscripten":
-        # a browser has no LLVM, and Python itself is WebAssembly there
+        # Under Pyodide there is no LLVM, and Python itself runs as WebAssembly.
         from quorate.codegen.llvm.wasm import shared_library
 
         return shared_library
@@ -39,30 +39,30 @@ def backend() -> ModuleType:
     return llvm
 
 
-class Compiled:
-    """Machine code in memory, and its object code. The callables it hands out keep it alive.
+class CompiledModule:
+    """Machine code loaded into this process. The callables returned by `function` keep it alive.
 
-    Calls release the interpreter lock, so several threads can run in the same code. `quick` code was compiled without
-    optimisation. The function `PREPARE`, if there is one, is called first of all.
+    Calls release the GIL, so several threads can run the same code. `quick` is True if the code is unoptimized. If the
+    module defines `INIT_FUNCTION`, that function runs once on load.
     """
 
     def __init__(self, object_code: bytes, *, quick: bool = False) -> None:
-        """Load `object_code` into this process. Raises InternalError when it is rejected."""
+        """Load `object_code` into this process. Raise InternalError if it is rejected."""
         self.object_code, self.quick = object_code, quick
-        self._address: Callable[[str], int] = backend().load(object_code)
-        prepare = self._address(PREPARE)
-        if prepare:
-            ctypes.CFUNCTYPE(None)(prepare)()
+        self._lookup_symbol: Callable[[str], int] = backend().load(object_code)
+        initializer = self._lookup_symbol(INIT_FUNCTION)
+        if initializer:
+            ctypes.CFUNCTYPE(None)(initializer)()
 
     def address(self, name: str) -> int:
-        """The address of an exported function. Raises InternalError when there is none of that name."""
-        address = self._address(name)
+        """Return the address of an exported function. Raise InternalError if it does not exist."""
+        address = self._lookup_symbol(name)
         if not address:
             raise InternalError(f"the kernel has no function {name!r}")
         return address
 
     def function(self, name: str, result: type | None, arguments: Sequence[type]) -> Callable[..., Any]:
-        """The exported function `name` as a callable with ctypes `result` and `arguments`."""
+        """Return the exported function `name` as a callable with the given ctypes `result` and `arguments` types."""
         callable_ = ctypes.CFUNCTYPE(result, *arguments)(self.address(name))
         callable_._kernel = self  # type: ignore[attr-defined]  # the code must outlive its last caller
         return callable_
@@ -70,41 +70,40 @@ class Compiled:
 
 def compile_module(
     emit: Callable[[], Module | str], key: str, cache_dir: Path | None, *, quick: bool = False, unroll: bool = True
-) -> Compiled:
-    """Compile an LLVM module for this machine: from the cache when it is there, else verified, optimised and stored.
+) -> CompiledModule:
+    """Load an LLVM module from the cache, or else verify, optimize, compile and cache it for this machine.
 
-    `emit` makes the module, or its text; it is only called when there is something to compile.
-    `key` names the content: a digest of the model and of the version of whatever emits it, and of `unroll`.
-    `cache_dir` is created when missing; None means no cache. `quick` leaves the optimisation out, which takes nearly
-    all of the time; such code runs several times slower. `unroll` lets LLVM unroll loops: where they run over the nodes
-    of a protocol, a successor costs half as much, and the compilation several times as much. Raises InternalError when
-    the module is not valid.
+    `emit` returns the module or its IR text, and is called only on a cache miss. `key` must identify the model, the
+    code generator's version and `unroll`. `cache_dir` is created if missing; None disables the cache. `quick` skips
+    optimization, which dominates compile time, and yields code that is several times slower. `unroll` enables loop
+    unrolling, which halves the cost of a successor when loops range over protocol nodes but compiles several times
+    slower. Raise InternalError if the module is invalid.
     """
-    machine = backend()
-    if not quick and machine.OPTIMISES and os.environ.get(NO_OPTIMIZE) == "1":
+    compiler = backend()
+    if not quick and compiler.OPTIMIZES and os.environ.get(NO_OPTIMIZE) == "1":
         compiled = compile_module(emit, key, cache_dir, quick=True, unroll=unroll)
-        # no better code will come, so callers must not ask again
+        # No optimized version will follow, so callers must not request one.
         compiled.quick = False
         return compiled
-    quick = quick and machine.OPTIMISES
+    quick = quick and compiler.OPTIMIZES
     cached = load_cached(key, cache_dir, quick=quick)
     if cached is not None:
         return cached
-    object_code = machine.object_code(str(emit()), quick=quick, unroll=unroll)
+    object_code = compiler.object_code(str(emit()), quick=quick, unroll=unroll)
     if cache_dir is not None:
-        keep(_entry_path(key, cache_dir, quick), MAGIC + digest(object_code).encode() + object_code)
-    return Compiled(object_code, quick=quick)
+        write_cache_entry(_entry_path(key, cache_dir, quick), CACHE_MAGIC + digest(object_code).encode() + object_code)
+    return CompiledModule(object_code, quick=quick)
 
 
-def load_cached(key: str, cache_dir: Path | None, *, quick: bool = False) -> Compiled | None:
-    """The compiled module stored under `key` for this machine, or None when there is none that is intact. `quick` also
-    accepts code that is not optimised, where there is no better."""
+def load_cached(key: str, cache_dir: Path | None, *, quick: bool = False) -> CompiledModule | None:
+    """Return the module cached under `key` for this machine, or None if the entry is missing or corrupt. With `quick`,
+    fall back to unoptimized code."""
     if cache_dir is None:
         return None
     for is_quick in (False, True) if quick else (False,):
         object_code = _read_entry(_entry_path(key, cache_dir, is_quick))
         if object_code is not None:
-            return Compiled(object_code, quick=is_quick)
+            return CompiledModule(object_code, quick=is_quick)
     return None
 
 
@@ -118,8 +117,8 @@ def _read_entry(path: Path) -> bytes | None:
         content = path.read_bytes()
     except OSError:
         return None
-    start = len(MAGIC) + _DIGITS
+    start = len(CACHE_MAGIC) + _DIGEST_LENGTH
     object_code = content[start:]
-    if content[:start] != MAGIC + digest(object_code).encode():
+    if content[:start] != CACHE_MAGIC + digest(object_code).encode():
         return None
     return object_code

@@ -1,7 +1,6 @@
-"""Tables that machine code fills once, when it is loaded.
+"""Lookup tables that the generated code fills once, at load time.
 
-The functions that fill them are emitted like all others, from the same parts of a model, so nothing has a second
-meaning.
+The initializers are compiled from the same IR as the code that the tables replace, so the two cannot disagree.
 """
 
 from __future__ import annotations
@@ -9,34 +8,33 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from quorate.codegen.llvm.builder import Builder, begin_function
-from quorate.codegen.llvm.jit import PREPARE
+from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
+from quorate.codegen.llvm.jit import INIT_FUNCTION
 from quorate.codegen.llvm.module import VOID, Module
 
-_FILL = "fill_"
+_INITIALIZER_PREFIX = "fill_"
 
 
-def is_filled(module: Module, name: str) -> bool:
-    """True if a module has the function that fills the table of this name."""
-    return _FILL + name in module.functions
+def has_initializer(module: Module, name: str) -> bool:
+    return _INITIALIZER_PREFIX + name in module.functions
 
 
 @contextmanager
-def filling(module: Module, name: str, *, effort: str = "optsize") -> Iterator[Builder]:
-    """Add the function to a module that fills a table, or several; its body is emitted inside. `effort` is LLVM's name
-    for how far it is optimised: most are called once."""
-    b, _ = begin_function(module, _FILL + name, VOID)
+def table_initializer(module: Module, name: str, *, attribute: str = "optsize") -> Iterator[LLVMBuilder]:
+    """Add a function that fills one or more tables, and yield a builder for its body. `attribute` is the LLVM
+    optimization attribute; the default optimizes for size because most initializers run once."""
+    b, _ = begin_function(module, _INITIALIZER_PREFIX + name, VOID)
     b.function.internal = True
-    b.function.attributes += ["noinline", effort]
+    b.function.attributes += ["noinline", attribute]
     yield b
     b.ret_void()
     b.finish()
 
 
-def emit_prepare(module: Module) -> None:
-    """Add the function to a module that fills all its tables."""
-    b, _ = begin_function(module, PREPARE, VOID)
+def emit_module_init(module: Module) -> None:
+    """Add the load-time function that calls every table initializer in `module`."""
+    b, _ = begin_function(module, INIT_FUNCTION, VOID)
     for name, function in list(module.functions.items()):
-        if name.startswith(_FILL):
+        if name.startswith(_INITIALIZER_PREFIX):
             b.call(function, [])
     b.ret_void()

@@ -1,7 +1,7 @@
-"""LLVM's text: modules, functions, blocks and values, no more than what a kernel needs.
+"""A minimal representation of textual LLVM IR: modules, functions, basic blocks and values.
 
-llvmlite can build it too, with an object for each part of each instruction; for a protocol of some hundred lines that
-took a third of a second. Here an instruction is a line of text as soon as it is emitted.
+`llvmlite.ir` creates an object for each part of each instruction, which took a third of a second for a protocol of a
+few hundred lines. Here each instruction is stored as a line of text as soon as it is emitted.
 """
 
 from __future__ import annotations
@@ -10,101 +10,100 @@ from typing import Literal, NamedTuple, TypeAlias
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
-Wish: TypeAlias = Literal["unrolled", "short"]
-"""A hint to LLVM about a loop: unroll it fully, or keep it short (vectorised if possible, and quick to compile)."""
-_WISHES = {
+LoopHint: TypeAlias = Literal["unrolled", "short"]
+"""A hint for LLVM: unroll a loop fully, or keep its code short (vectorized if possible, and fast to compile)."""
+_LOOP_METADATA = {
     "unrolled": '!{!"llvm.loop.unroll.full"}',
     "short": '!{!"llvm.loop.unroll.disable"}, !{!"llvm.loop.interleave.count", i32 1}',
 }
 
 
 class Value(NamedTuple):
-    """What an instruction can be given: the type of a value, and how it is named in the text."""
+    """An instruction operand: its LLVM type and its spelling in the IR (a register name or a literal)."""
 
     type: str
     name: str
 
 
 def i64(value: int) -> Value:
-    """The 64-bit constant with the bits of `value` (an int in -2**63 .. 2**64 - 1)."""
+    """Return an i64 constant with the bits of `value`, which may range from -2**63 to 2**64 - 1."""
     return Value(I64, str(value & 0xFFFF_FFFF_FFFF_FFFF))
 
 
 def i32(value: int) -> Value:
-    """The 32-bit constant with the bits of `value`."""
+    """Return an i32 constant with the low 32 bits of `value`."""
     return Value(I32, str(value & 0xFFFF_FFFF))
 
 
 def boolean(value: bool) -> Value:
-    """The constant true or false (one bit)."""
     return Value(I1, "true" if value else "false")
 
 
 class BasicBlock:
-    """A stretch of instructions that ends in a jump, once it `ended`."""
+    """A straight-line sequence of instructions. `terminated` is True once it ends in a branch or return."""
 
     def __init__(self, name: str) -> None:
-        self.name, self.ended = name, False
+        self.name, self.terminated = name, False
         self.lines: list[str] = []
 
 
 class Function:
-    """A function of a module: its blocks, the first of them the entry, and the memory it has on the stack."""
+    """An LLVM function under construction: its basic blocks (the entry first) and its stack allocations."""
 
     def __init__(self, module: Module, name: str, result: str, parameters: dict[str, str]) -> None:
-        self.module, self.name, self.result = module, name, result
+        self.module, self.name, self.return_type = module, name, result
         self.arguments = [Value(kind, f"%{parameter}") for parameter, kind in parameters.items()]
         self.internal = False
         self.attributes: list[str] = []
-        self.stack: list[str] = []
+        self.allocas: list[str] = []
         self.blocks: list[BasicBlock] = []
         module.functions[name] = self
 
     def __str__(self) -> str:
         arguments = ", ".join(f"{kind} {name}" for kind, name in self.arguments)
         linkage = "internal " if self.internal else ""
-        lines = [f"define {linkage}{self.result} @{self.name}({arguments}) {' '.join(self.attributes)} {{"]
+        lines = [f"define {linkage}{self.return_type} @{self.name}({arguments}) {' '.join(self.attributes)} {{"]
         for block in self.blocks:
             lines.append(f"{block.name}:")
             if block is self.blocks[0]:
-                lines += self.stack
+                lines += self.allocas
             lines += block.lines
         return "\n".join([*lines, "}"])
 
 
 class Module:
-    """A module under construction; `str` is its text."""
+    """An LLVM module under construction. `str(module)` returns its textual IR."""
 
     def __init__(self) -> None:
         self.functions: dict[str, Function] = {}
         self._arrays: dict[str, int] = {}
         self._declared: dict[str, str] = {}
-        self._wishes: list[Wish] = []
+        self._loop_hints: list[LoopHint] = []
 
-    def array(self, name: str, length: int) -> Value:
-        """The address of an array of `length` 64-bit words of the module's own, all zero at first."""
+    def global_array(self, name: str, length: int) -> Value:
+        """Define a zero-initialized internal array of `length` 64-bit words and return its address."""
         self._arrays[name] = length
         return Value(POINTER, f"@{name}")
 
-    def loop_note(self, wish: Wish) -> str:
-        """The metadata for the jump back of a loop that gives LLVM a hint."""
-        self._wishes.append(wish)
-        return f", !llvm.loop !{len(self._wishes) + 1}"
+    def loop_metadata(self, hint: LoopHint) -> str:
+        """Register a loop hint and return the metadata suffix for the loop's back edge."""
+        self._loop_hints.append(hint)
+        return f", !llvm.loop !{len(self._loop_hints) + 1}"
 
     def declare(self, name: str, result: str, parameters: str) -> None:
-        """Name a function that LLVM provides."""
+        """Declare an LLVM intrinsic."""
         self._declared[name] = f"declare {result} @{name}({parameters})"
 
-    def define(self, name: str, result: str, parameters: str, *body: str) -> None:
-        """Add a function that stands for one instruction, which LLVM has no name for. It takes one line, so that a
-        translation for another machine can leave it out and have its own."""
+    def define_intrinsic(self, name: str, result: str, parameters: str, *body: str) -> None:
+        """Define an always-inlined helper that acts as a custom instruction. It occupies a single line of IR, so that
+        the WebAssembly back end can skip it and substitute its own implementation."""
         self._declared[name] = f"define internal {result} @{name}({parameters}) alwaysinline {{ {' '.join(body)} }}"
 
     def __str__(self) -> str:
-        # each begins a line of the processor's cache
+        # Align each array to a cache line.
         arrays = [
             f"@{name} = internal global [{n} x i64] zeroinitializer, align 64" for name, n in self._arrays.items()
         ]
         weights = ['!0 = !{!"branch_weights", i32 99, i32 1}', '!1 = !{!"branch_weights", i32 1, i32 99}']
-        loops = [f"!{n} = distinct !{{!{n}, {_WISHES[wish]}}}" for n, wish in enumerate(self._wishes, 2)]
+        loops = [f"!{n} = distinct !{{!{n}, {_LOOP_METADATA[hint]}}}" for n, hint in enumerate(self._loop_hints, 2)]
         return "\n".join([*arrays, *self._declared.values(), *map(str, self.functions.values()), *weights, *loops, ""])

@@ -1,22 +1,21 @@
-"""Emission of work on several numbers at once. LLVM makes vector instructions of it where the processor has some, and
-others with the same result where it has none.
+"""SIMD operations on arrays of 64-bit words. LLVM falls back to scalar code on CPUs without vector instructions.
 
-`quorate.codegen.llvm.wasm.intrinsics` has the WebAssembly of those operations that a browser needs.
+`quorate.codegen.llvm.wasm.intrinsics` implements the ones that the WebAssembly back end needs.
 """
 
 from __future__ import annotations
 
-from quorate.codegen.llvm.builder import Builder
+from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I1, VOID, Value
 
 
-def add_words(b: Builder, sums: Value, more: Value, count: int) -> None:
-    """Add each of so many words at an address to those at another."""
+def add_words(b: LLVMBuilder, sums: Value, addends: Value, count: int) -> None:
+    """Emit `sums[i] += addends[i]` for `count` words."""
     kind = f"<{count} x i64>"
-    b.call_defined(
+    b.call_intrinsic(
         f"add_words.{count}",
         VOID,
-        {"sums": sums, "more": more},
+        {"sums": sums, "more": addends},
         f"%left = load {kind}, ptr %sums, align 8",
         f"%right = load {kind}, ptr %more, align 8",
         f"%both = add {kind} %left, %right",
@@ -25,10 +24,10 @@ def add_words(b: Builder, sums: Value, more: Value, count: int) -> None:
     )
 
 
-def copy_twice(b: Builder, source: Value, compared: Value, target: Value, count: int) -> Value:
-    """Copy `count` words to `compared` and to `target`. Returns True if that changed `compared`."""
+def copy_and_compare(b: LLVMBuilder, source: Value, compared: Value, target: Value, count: int) -> Value:
+    """Copy `count` words to both `compared` and `target`; return an i1 that is true if `compared` changed."""
     kind = f"<{count} x i64>"
-    return b.call_defined(
+    return b.call_intrinsic(
         f"copy_twice.{count}",
         I1,
         {"source": source, "compared": compared, "target": target},
@@ -43,13 +42,13 @@ def copy_twice(b: Builder, source: Value, compared: Value, target: Value, count:
     )
 
 
-def have_one_in_common(b: Builder, left: Value, right: Value, count: int) -> Value:
-    """Whether any of so many words at one address is among as many at another."""
+def have_common_word(b: LLVMBuilder, left: Value, right: Value, count: int) -> Value:
+    """Emit a test that any of the `count` words at `left` equals any of the `count` words at `right`."""
     kind, bits = f"<{count} x i64>", f"<{count} x i1>"
-    theirs, found = b.result(kind, f"load {kind}, ptr {right.name}, align 8"), Value(bits, "zeroinitializer")
-    for place in range(count):
-        first = b.result(kind, f"insertelement {kind} poison, i64 {b.load_at(left, place).name}, i32 0")
-        mine = b.result(kind, f"shufflevector {kind} {first.name}, {kind} poison, <{count} x i32> zeroinitializer")
-        found = b.or_(found, b.result(bits, f"icmp eq {kind} {mine.name}, {theirs.name}"))
-    lanes = b.result(f"i{count}", f"bitcast {bits} {found.name} to i{count}")
+    right_words, matches = b.emit_value(kind, f"load {kind}, ptr {right.name}, align 8"), Value(bits, "zeroinitializer")
+    for index in range(count):
+        lane = b.emit_value(kind, f"insertelement {kind} poison, i64 {b.load_at(left, index).name}, i32 0")
+        splat = b.emit_value(kind, f"shufflevector {kind} {lane.name}, {kind} poison, <{count} x i32> zeroinitializer")
+        matches = b.or_(matches, b.emit_value(bits, f"icmp eq {kind} {splat.name}, {right_words.name}"))
+    lanes = b.emit_value(f"i{count}", f"bitcast {bits} {matches.name} to i{count}")
     return b.icmp_unsigned("!=", lanes, Value(lanes.type, "0"))

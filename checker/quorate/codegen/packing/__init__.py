@@ -1,1 +1,4 @@
-"""The packed representation of states."""
+"""The bit-packed representation of states.
+
+Start with `layout`, which defines the encoding; `codec` implements it in Python and `access` in generated code.
+"""

@@ -1,28 +1,28 @@
-"""Emission of access to packed values: places, their parts, codes, ranks.
+"""Code generation for loading, storing, encoding and ranking packed values.
 
-In registers a bool is an i1; an integer, the rank of a node or enum member, and the code of any other narrow value an
-i64; a wide value the address of its words, which nobody writes while it is used.
+In *register form*, a bool is an i1. An integer, the rank of a node or enum member, and the code of any other narrow
+value is an i64. A wide value is a pointer to its words, which must not be written while the value is in use.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from quorate.codegen.llvm.builder import Builder
+from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.packing.layout import (
     WORD,
     StateLayout,
-    TooWide,
-    body,
-    by_word,
-    cells,
-    field_bit,
-    head,
-    narrow,
-    own_bits,
+    TypeTooWide,
+    cell_layout,
+    field_offset,
+    header,
+    is_narrow,
+    occupied_bits,
+    payload_offset,
     width,
-    words,
+    word_count,
+    word_masks,
 )
 from quorate.language.types import (
     BoolType,
@@ -37,9 +37,9 @@ from quorate.language.types import (
 
 
 @dataclass(frozen=True)
-class PackedPlace:
-    """A packed value in memory: the address of its (first) word and, of a narrow one, the bit it starts at. The last
-    word of a wide set may be `shared` with other values."""
+class PackedRef:
+    """A reference to a packed value in memory: the address of its first word and, if it is narrow, its bit offset.
+    `shared` is True for a wide set whose last word also holds other variables."""
 
     type: Type
     address: Value
@@ -47,70 +47,69 @@ class PackedPlace:
     shared: bool = False
 
     @property
-    def parts(self) -> list[tuple[int, int]]:
-        """The words of a wide value, each with the bits that it has in it."""
-        taken = own_bits(self.type) if self.shared else words(self.type) * WORD
-        return [(word, bits.bit_length()) for word, bits in by_word(0, taken).items()]
+    def word_widths(self) -> list[tuple[int, int]]:
+        """The (word index, number of bits used) pairs of a wide value."""
+        total_bits = occupied_bits(self.type) if self.shared else word_count(self.type) * WORD
+        return [(word, bits.bit_length()) for word, bits in word_masks(0, total_bits).items()]
 
 
-def place_of(b: Builder, layout: StateLayout, name: str, kind: Type, state: Value) -> PackedPlace:
-    """The place of a variable in the state at an address."""
-    word, shift = divmod(layout.firsts[name], WORD)
-    return PackedPlace(kind, b.at(state, word), shift, name in layout.shared)
+def state_var_ref(b: LLVMBuilder, layout: StateLayout, name: str, kind: Type, state: Value) -> PackedRef:
+    """Return a reference to the variable `name` in the packed state at address `state`."""
+    word, shift = divmod(layout.offsets[name], WORD)
+    return PackedRef(kind, b.gep(state, word), shift, name in layout.shared)
 
 
 class MemoryEmitter:
-    """Emits loads, stores and address computations through a builder."""
+    """Emitter of loads, stores and address computations for packed values."""
 
-    def __init__(self, builder: Builder) -> None:
+    def __init__(self, builder: LLVMBuilder) -> None:
         self.b = builder
 
-    # -- places
+    # -- memory
 
-    def room(self, kind: Type) -> PackedPlace:
-        """New memory for a value, undefined at first."""
-        return PackedPlace(kind, self.b.stack_array(I64, words(kind)))
+    def allocate(self, kind: Type) -> PackedRef:
+        """Allocate uninitialized stack memory for a value of type `kind`."""
+        return PackedRef(kind, self.b.stack_array(I64, word_count(kind)))
 
-    def zeroed(self, kind: Type) -> PackedPlace:
-        """New memory that holds the value of all zeros, set so each time the code passes here."""
-        place = self.room(kind)
-        for word in range(words(kind)):
-            self.b.store_at(place.address, word, i64(0))
-        return place
+    def allocate_zeroed(self, kind: Type) -> PackedRef:
+        """Allocate stack memory for a value, and zero it each time execution reaches this point."""
+        ref = self.allocate(kind)
+        for word in range(word_count(kind)):
+            self.b.store_at(ref.address, word, i64(0))
+        return ref
 
-    def spilled(self, kind: Type, value: Value) -> PackedPlace:
-        """A place for a value in registers."""
-        if not narrow(kind):
-            return PackedPlace(kind, value)
-        place = self.room(kind)
-        self.b.store(self.code(kind, value), place.address)
-        return place
+    def spill(self, kind: Type, value: Value) -> PackedRef:
+        """Return a reference to a value in register form, storing it on the stack if it is narrow."""
+        if not is_narrow(kind):
+            return PackedRef(kind, value)
+        ref = self.allocate(kind)
+        self.b.store(self.to_code(kind, value), ref.address)
+        return ref
 
-    def load(self, place: PackedPlace) -> Value:
-        """The value at a place, in register form."""
-        if place.shared:
-            alone = self.room(place.type)
-            for word, bits in place.parts:
-                self.b.store_at(alone.address, word, self.load_bits(self.b.at(place.address, word), 0, bits))
-            return alone.address
-        if not narrow(place.type):
-            return place.address
-        return self.from_code(place.type, self.load_bits(place.address, place.shift, width(place.type)))
+    def load(self, ref: PackedRef) -> Value:
+        """Load the value at `ref` and return it in register form."""
+        if ref.shared:
+            copy = self.allocate(ref.type)
+            for word, bits in ref.word_widths:
+                self.b.store_at(copy.address, word, self.load_bits(self.b.gep(ref.address, word), 0, bits))
+            return copy.address
+        if not is_narrow(ref.type):
+            return ref.address
+        return self.from_code(ref.type, self.load_bits(ref.address, ref.shift, width(ref.type)))
 
-    def store(self, place: PackedPlace, value: Value) -> None:
-        """Put a value in register form into a place."""
-        if not narrow(place.type):
-            for word, bits in place.parts:
-                self.store_bits(self.b.at(place.address, word), 0, bits, self.b.load_at(value, word))
+    def store(self, ref: PackedRef, value: Value) -> None:
+        if not is_narrow(ref.type):
+            for word, bits in ref.word_widths:
+                self.store_bits(self.b.gep(ref.address, word), 0, bits, self.b.load_at(value, word))
             return
-        self.store_bits(place.address, place.shift, width(place.type), self.code(place.type, value))
+        self.store_bits(ref.address, ref.shift, width(ref.type), self.to_code(ref.type, value))
 
-    def clear(self, place: PackedPlace) -> None:
-        """Set every bit of a place to zero."""
-        if narrow(place.type):
-            self.store_bits(place.address, place.shift, width(place.type), i64(0))
+    def clear(self, ref: PackedRef) -> None:
+        """Zero all bits of the value at `ref`."""
+        if is_narrow(ref.type):
+            self.store_bits(ref.address, ref.shift, width(ref.type), i64(0))
         else:
-            self.store(place, self.zeroed(place.type).address)
+            self.store(ref, self.allocate_zeroed(ref.type).address)
 
     def load_bits(self, address: Value, shift: Value | int, bits: int) -> Value:
         b = self.b
@@ -130,49 +129,47 @@ class MemoryEmitter:
             return
         amount = i64(shift) if isinstance(shift, int) else shift
         mask = b.shl(i64((1 << bits) - 1), amount)
-        kept = b.and_(b.load(address), b.not_(mask))
-        b.store(b.or_(kept, b.shl(code, amount)), address)
+        other_bits = b.and_(b.load(address), b.not_(mask))
+        b.store(b.or_(other_bits, b.shl(code, amount)), address)
 
-    def part(self, place: PackedPlace, kind: Type, word: Value | int, shift: Value | int) -> PackedPlace:
-        """The place of a part, some words and bits behind the whole's."""
-        return PackedPlace(kind, self.b.at(place.address, word), self.plus(shift, place.shift))
+    def offset_ref(self, ref: PackedRef, kind: Type, word: Value | int, shift: Value | int) -> PackedRef:
+        """Return a reference to a component located `word` words and `shift` bits past `ref`."""
+        return PackedRef(kind, self.b.gep(ref.address, word), self.add_offsets(shift, ref.shift))
 
-    def plus(self, left: Value | int, right: Value | int) -> Value | int:
+    def add_offsets(self, left: Value | int, right: Value | int) -> Value | int:
         if isinstance(left, int):
-            return left + right if isinstance(right, int) else self.plus(right, left)
+            return left + right if isinstance(right, int) else self.add_offsets(right, left)
         if isinstance(right, int):
             return left if right == 0 else self.b.add(left, i64(right))
         return self.b.add(left, right)
 
-    # -- parts
+    # -- components
 
-    def field(self, place: PackedPlace, name: str) -> PackedPlace:
-        """The place of a record's field."""
-        record = place.type
+    def field(self, ref: PackedRef, name: str) -> PackedRef:
+        record = ref.type
         assert isinstance(record, RecordType)
-        return self.part(place, record.fields[name], *divmod(field_bit(record, name), WORD))
+        return self.offset_ref(ref, record.fields[name], *divmod(field_offset(record, name), WORD))
 
-    def cell(self, place: PackedPlace, index: Value) -> PackedPlace:
-        """The place of a cell: that of a map by the rank of its key, of any other by its number."""
-        found = cells(place.type)
-        return self.part(place, found.kind, *found.emit_bit(self.b, index))
+    def cell(self, ref: PackedRef, index: Value) -> PackedRef:
+        """Return a reference to a cell of a collection. `index` is the key's rank for a map, else the position."""
+        cells = cell_layout(ref.type)
+        return self.offset_ref(ref, cells.kind, *cells.emit_offset(self.b, index))
 
-    def seq_length(self, place: PackedPlace) -> Value:
-        """The length of a sequence."""
-        return self.load_bits(*self._length(place))
+    def seq_length(self, ref: PackedRef) -> Value:
+        return self.load_bits(*self._length_field(ref))
 
-    def set_seq_length(self, place: PackedPlace, length: Value) -> None:
-        self.store_bits(*self._length(place), length)
+    def set_seq_length(self, ref: PackedRef, length: Value) -> None:
+        self.store_bits(*self._length_field(ref), length)
 
-    def _length(self, place: PackedPlace) -> tuple[Value, Value | int, int]:
-        assert isinstance(place.type, SeqType)
-        shift, bits = head(place.type)
-        return place.address, self.plus(place.shift, shift), bits
+    def _length_field(self, ref: PackedRef) -> tuple[Value, Value | int, int]:
+        assert isinstance(ref.type, SeqType)
+        shift, bits = header(ref.type)
+        return ref.address, self.add_offsets(ref.shift, shift), bits
 
-    # -- register form and code
+    # -- conversion between register form and packed code
 
-    def code(self, kind: Type, value: Value) -> Value:
-        """The code of a narrow value in register form."""
+    def to_code(self, kind: Type, value: Value) -> Value:
+        """Convert a narrow value from register form to its packed code."""
         match kind:
             case BoolType():
                 return self.b.zext(value, I64)
@@ -181,7 +178,7 @@ class MemoryEmitter:
         return value
 
     def from_code(self, kind: Type, code: Value) -> Value:
-        """The register form of a code."""
+        """Convert the packed code of a narrow value to register form."""
         match kind:
             case BoolType():
                 return self.b.icmp_unsigned("!=", code, i64(0))
@@ -192,85 +189,85 @@ class MemoryEmitter:
     # -- options
 
     def is_some(self, kind: OptionType, value: Value) -> Value:
-        word = value if narrow(kind) else self.b.load(value)
+        word = value if is_narrow(kind) else self.b.load(value)
         return self.b.icmp_unsigned("!=", word, i64(0))
 
-    def some(self, kind: OptionType, value: Value) -> Value:
-        """An option that holds a value of its inner type."""
-        if narrow(kind):
-            return self.b.add(self.code(kind.of, value), i64(1))
-        place = self.room(kind)
-        self.b.store(i64(1), place.address)
-        self.store(self.content(kind, kind.of, place.address), value)
-        return place.address
+    def wrap_some(self, kind: OptionType, value: Value) -> Value:
+        if is_narrow(kind):
+            return self.b.add(self.to_code(kind.of, value), i64(1))
+        ref = self.allocate(kind)
+        self.b.store(i64(1), ref.address)
+        self.store(self.payload_ref(kind, kind.of, ref.address), value)
+        return ref.address
 
-    def inside(self, kind: OptionType, value: Value) -> Value:
-        """The value in an option that is not None."""
-        if narrow(kind):
+    def unwrap(self, kind: OptionType, value: Value) -> Value:
+        """Return the value inside an option, which must not be None."""
+        if is_narrow(kind):
             return self.from_code(kind.of, self.b.sub(value, i64(1)))
-        return self.load(self.content(kind, kind.of, value))
+        return self.load(self.payload_ref(kind, kind.of, value))
 
-    def content(self, kind: OptionType | UnionType, part: Type, address: Value) -> PackedPlace:
-        """The place of what is in a wide option or union: a value of the type `part`."""
-        return PackedPlace(part, self.b.at(address, body(kind) // WORD))
+    def payload_ref(self, kind: OptionType | UnionType, payload_type: Type, address: Value) -> PackedRef:
+        """Return a reference to the payload of the wide option or union at `address`."""
+        return PackedRef(payload_type, self.b.gep(address, payload_offset(kind) // WORD))
 
     # -- ranks
 
     def rank(self, kind: Type, value: Value) -> Value:
-        """The position of a value in the order of its type."""
+        """Emit the rank of a value: its zero-based position in the order of its type."""
         b = self.b
         if kind.cardinality == 0:
-            # a loop over an empty display never comes here
+            # Unreachable: the value comes from a loop over an empty collection literal.
             return i64(0)
         if kind.is_scalar:
-            return self.code(kind, value)
-        if not narrow(kind):
-            raise TooWide(f"{kind.describe()} is too wide for the key of a map or the element of a set")
+            return self.to_code(kind, value)
+        if not is_narrow(kind):
+            raise TypeTooWide(f"{kind.describe()} is too wide for the key of a map or the element of a set")
         if kind.has_bits:
             return value
-        place = self.spilled(kind, value)
+        ref = self.spill(kind, value)
         match kind:
             case OptionType() if kind.of.cardinality == 0:
-                # a display that holds nothing but None
+                # The element type of a literal that contains only None.
                 return i64(0)
             case OptionType():
-                rank = b.add(self.rank(kind.of, self.inside(kind, value)), i64(1))
+                rank = b.add(self.rank(kind.of, self.unwrap(kind, value)), i64(1))
                 return b.select(self.is_some(kind, value), rank, i64(0))
             case UnionType():
-                # the code of the message has the same bits, whichever it is
+                # The payload occupies the same bits for every message type.
                 tag, code, rank = self.tag(kind, value), self.payload(kind, 0, value), i64(0)
                 for position, option in enumerate(kind.options):
-                    own = b.add(self.rank(option, code), i64(kind.offsets[option.name]))
-                    rank = b.select(b.icmp_unsigned("==", tag, i64(position)), own, rank)
+                    candidate = b.add(self.rank(option, code), i64(kind.offsets[option.name]))
+                    rank = b.select(b.icmp_unsigned("==", tag, i64(position)), candidate, rank)
                 return rank
             case RecordType():
                 rank = i64(0)
                 for name, field in kind.fields.items():
-                    digit = self.rank(field, self.load(self.field(place, name)))
+                    digit = self.rank(field, self.load(self.field(ref, name)))
                     rank = b.add(b.mul(rank, i64(field.cardinality)), digit)
                 return rank
             case MapType():
-                return self._digits(place, kind.value_type, i64(kind.key_type.cardinality))
+                return self._rank_cells(ref, kind.value_type, i64(kind.key_type.cardinality))
             case SeqType():
-                length = self.seq_length(place)
+                length = self.seq_length(ref)
                 offset = i64(0)
-                for longer in range(1, kind.max_len + 1):
-                    reached = b.icmp_unsigned(">=", length, i64(longer))
-                    offset = b.select(reached, i64(kind.offset(longer)), offset)
-                return b.add(offset, self._digits(place, kind.element, length))
-        raise TooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
+                for size in range(1, kind.max_len + 1):
+                    reached = b.icmp_unsigned(">=", length, i64(size))
+                    offset = b.select(reached, i64(kind.rank_offset(size)), offset)
+                return b.add(offset, self._rank_cells(ref, kind.element, length))
+        raise TypeTooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
 
-    def _digits(self, place: PackedPlace, element: Type, count: Value) -> Value:
+    def _rank_cells(self, ref: PackedRef, element: Type, count: Value) -> Value:
+        """Emit the number whose digits are the ranks of the first `count` cells, most significant first."""
         if element.cardinality == 0:
             return i64(0)
         rank = self.b.variable(I64, i64(0))
         with self.b.for_range(i64(0), count) as index:
-            digit = self.rank(element, self.load(self.cell(place, index)))
+            digit = self.rank(element, self.load(self.cell(ref, index)))
             rank.set(self.b.add(self.b.mul(rank.get(), i64(element.cardinality)), digit))
         return rank.get()
 
     def unrank(self, kind: Type, rank: Value) -> Value:
-        """The value at a position; the inverse of `rank`."""
+        """Emit the value that has the given rank; the inverse of `rank`."""
         b = self.b
         if kind.is_scalar:
             return self.from_code(kind, rank)
@@ -280,74 +277,73 @@ class MemoryEmitter:
             case OptionType() if kind.of.cardinality == 0:
                 return i64(0)
             case OptionType():
-                inner = self.some(kind, self.unrank(kind.of, b.sub(rank, i64(1))))
+                inner = self.wrap_some(kind, self.unrank(kind.of, b.sub(rank, i64(1))))
                 return b.select(b.icmp_unsigned("==", rank, i64(0)), i64(0), inner)
             case UnionType():
                 value = i64(0)
                 for option in kind.options:
                     offset = i64(kind.offsets[option.name])
-                    own = self.inject(kind, option, self.unrank(option, b.sub(rank, offset)))
-                    value = b.select(b.icmp_unsigned(">=", rank, offset), own, value)
+                    candidate = self.wrap_message(kind, option, self.unrank(option, b.sub(rank, offset)))
+                    value = b.select(b.icmp_unsigned(">=", rank, offset), candidate, value)
                 return value
             case RecordType():
-                place = self.zeroed(kind)
+                ref = self.allocate_zeroed(kind)
                 for name, field in reversed(kind.fields.items()):
                     size = i64(field.cardinality)
                     digit, rank = b.urem(rank, size), b.udiv(rank, size)
-                    self.store(self.field(place, name), self.unrank(field, digit))
-                return self.load(place)
+                    self.store(self.field(ref, name), self.unrank(field, digit))
+                return self.load(ref)
             case MapType():
-                place = self.zeroed(kind)
-                self._undigits(place, kind.value_type, i64(kind.key_type.cardinality), rank)
-                return self.load(place)
+                ref = self.allocate_zeroed(kind)
+                self._unrank_cells(ref, kind.value_type, i64(kind.key_type.cardinality), rank)
+                return self.load(ref)
             case SeqType():
-                place = self.zeroed(kind)
+                ref = self.allocate_zeroed(kind)
                 length, offset = i64(0), i64(0)
-                for longer in range(1, kind.max_len + 1):
-                    reached = b.icmp_unsigned(">=", rank, i64(kind.offset(longer)))
-                    length = b.select(reached, i64(longer), length)
-                    offset = b.select(reached, i64(kind.offset(longer)), offset)
-                self.set_seq_length(place, length)
-                self._undigits(place, kind.element, length, b.sub(rank, offset))
-                return self.load(place)
-        raise TooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
+                for n in range(1, kind.max_len + 1):
+                    reached = b.icmp_unsigned(">=", rank, i64(kind.rank_offset(n)))
+                    length = b.select(reached, i64(n), length)
+                    offset = b.select(reached, i64(kind.rank_offset(n)), offset)
+                self.set_seq_length(ref, length)
+                self._unrank_cells(ref, kind.element, length, b.sub(rank, offset))
+                return self.load(ref)
+        raise TypeTooWide(f"{kind.describe()} cannot be the key of a map or the element of a set")
 
-    def _undigits(self, place: PackedPlace, element: Type, count: Value, rank: Value) -> None:
+    def _unrank_cells(self, ref: PackedRef, element: Type, count: Value, rank: Value) -> None:
         if element.cardinality == 0:
             return
-        b, left = self.b, self.b.variable(I64, rank)
+        b, remaining = self.b, self.b.variable(I64, rank)
         with b.for_range(i64(0), count) as index:
             size = i64(element.cardinality)
-            digit = b.urem(left.get(), size)
-            left.set(b.udiv(left.get(), size))
+            digit = b.urem(remaining.get(), size)
+            remaining.set(b.udiv(remaining.get(), size))
             backwards = b.sub(b.sub(count, i64(1)), index)
-            self.store(self.cell(place, backwards), self.unrank(element, digit))
+            self.store(self.cell(ref, backwards), self.unrank(element, digit))
 
-    # -- messages in a union
+    # -- unions of message types
 
-    def inject(self, kind: UnionType, message: RecordType, value: Value) -> Value:
-        """A message as a value of the union it belongs to."""
-        tag = kind.position(message.name)
-        if narrow(kind):
-            return self.b.or_(value, i64(tag << head(kind)[0])) if tag else value
-        place = self.zeroed(kind)
-        self.b.store(i64(tag), place.address)
-        self.store(self.content(kind, message, place.address), value)
-        return place.address
+    def wrap_message(self, kind: UnionType, message: RecordType, value: Value) -> Value:
+        """Convert a message to a tagged value of the union type `kind`."""
+        tag = kind.variant_index(message.name)
+        if is_narrow(kind):
+            return self.b.or_(value, i64(tag << header(kind)[0])) if tag else value
+        ref = self.allocate_zeroed(kind)
+        self.b.store(i64(tag), ref.address)
+        self.store(self.payload_ref(kind, message, ref.address), value)
+        return ref.address
 
     def tag(self, kind: UnionType, value: Value) -> Value:
-        """The position of the message in a value of a union among its kinds."""
-        if not narrow(kind):
+        """Emit the tag of a union value: the index of its message type."""
+        if not is_narrow(kind):
             return self.b.load(value)
-        first, bits = head(kind)
+        first, bits = header(kind)
         return self.b.lshr(value, i64(first)) if bits else i64(0)
 
-    def tagged(self, kind: UnionType, option: int, value: Value) -> Value:
-        """Whether a value of a union is the message of that position."""
+    def has_tag(self, kind: UnionType, option: int, value: Value) -> Value:
         return self.b.icmp_unsigned("==", self.tag(kind, value), i64(option))
 
     def payload(self, kind: UnionType, option: int, value: Value) -> Value:
-        """The message of that position in a value of a union."""
-        if narrow(kind):
-            return self.b.and_(value, i64((1 << head(kind)[0]) - 1))
-        return self.load(self.content(kind, kind.options[option], value))
+        """Extract the message from a union value whose tag is `option`."""
+        if is_narrow(kind):
+            return self.b.and_(value, i64((1 << header(kind)[0]) - 1))
+        return self.load(self.payload_ref(kind, kind.options[option], value))

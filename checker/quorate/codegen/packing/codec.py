@@ -1,4 +1,4 @@
-"""Between native states and packed ones: the encoding of `layout`, in Python. Used at the edges of a search only."""
+"""Conversion between Python states and packed states, used only for the inputs and results of a search."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from typing import Any
 from quorate.codegen.packing.layout import (
     WORD,
     StateLayout,
-    body,
-    cells,
-    field_bit,
-    head,
-    narrow,
-    own_bits,
-    slot,
+    cell_layout,
+    field_offset,
+    header,
+    is_narrow,
+    occupied_bits,
+    payload_offset,
+    slot_kind,
 )
-from quorate.language.processes.declarations import DONE, Places
+from quorate.language.processes.declarations import DONE, ProcessLabel
 from quorate.language.state import State
 from quorate.language.types import (
     BagType,
@@ -39,125 +39,119 @@ from quorate.language.types import (
 
 
 def encode(kind: Type, value: Any) -> int:
-    """The packed form of a canonical value as one number (of a wide value: its words, the first lowest)."""
+    """Pack a canonical value into one integer. The first word of a wide value is the least significant."""
     match kind:
         case OptionType():
-            return 0 if value is None else _there(kind, value)
+            return 0 if value is None else _encode_some(kind, value)
         case RecordType():
             fields = zip(kind.fields.items(), value._items, strict=True)
-            return _together((field_bit(kind, name), encode(field, item)) for (name, field), item in fields)
+            return _join_bits((field_offset(kind, name), encode(field, item)) for (name, field), item in fields)
         case UnionType():
-            tag = kind.position(value._type.name)
-            return tag << head(kind)[0] | encode(kind.options[tag], value) << body(kind)
+            tag = kind.variant_index(value._type.name)
+            return tag << header(kind)[0] | encode(kind.options[tag], value) << payload_offset(kind)
         case MapType():
             return _encode_cells(kind, (encode(kind.value_type, item) for item in value._items))
         case SeqType():
-            return len(value) << head(kind)[0] | _encode_cells(kind, (encode(kind.element, item) for item in value))
+            return len(value) << header(kind)[0] | _encode_cells(kind, (encode(kind.element, item) for item in value))
         case SetType() | BagType() if not kind.has_bits:
-            return _encode_cells(kind, (_there(slot(kind), item) for item in value))
+            return _encode_cells(kind, (_encode_some(slot_kind(kind), item) for item in value))
     return kind.rank(value)
 
 
-def _there(kind: OptionType, value: Any) -> int:
-    """An option with a value in it."""
-    return encode(kind.of, value) + 1 if narrow(kind) else 1 | encode(kind.of, value) << body(kind)
+def _encode_some(kind: OptionType, value: Any) -> int:
+    return encode(kind.of, value) + 1 if is_narrow(kind) else 1 | encode(kind.of, value) << payload_offset(kind)
 
 
 def _encode_cells(kind: Type, items: Iterable[int]) -> int:
-    return _together((cells(kind).bit(index), item) for index, item in enumerate(items))
+    return _join_bits((cell_layout(kind).offset(index), item) for index, item in enumerate(items))
 
 
-def _together(parts: Iterable[tuple[int, int]]) -> int:
-    """Parts, each with its first bit, as one number."""
-    return sum(part << first for first, part in parts)
+def _join_bits(parts: Iterable[tuple[int, int]]) -> int:
+    """Combine (bit offset, packed value) pairs into one integer."""
+    return sum(part << offset for offset, part in parts)
 
 
-def decode(kind: Type, number: int) -> Any:
-    """The canonical value of a packed form; the inverse of `encode`."""
+def decode(kind: Type, packed: int) -> Any:
+    """Unpack an integer into a canonical value; the inverse of `encode`."""
     match kind:
         case NothingType():
             raise TypeError("nothing has no value")
         case OptionType():
-            if number == 0:
+            if packed == 0:
                 return None
-            return decode(kind.of, number - 1 if narrow(kind) else number >> body(kind))
+            return decode(kind.of, packed - 1 if is_narrow(kind) else packed >> payload_offset(kind))
         case RecordType():
-            parts = (decode_part(field, number, field_bit(kind, name)) for name, field in kind.fields.items())
+            parts = (decode_at(field, packed, field_offset(kind, name)) for name, field in kind.fields.items())
             return RecordValue(kind, tuple(parts))
         case UnionType():
-            option = kind.options[_head(kind, number)]
-            return decode(option, _part(option, number, body(kind)))
+            option = kind.options[_decode_header(kind, packed)]
+            return decode(option, _extract_bits(option, packed, payload_offset(kind)))
         case MapType():
-            return MapValue(kind, _decode_cells(kind, number, kind.key_type.cardinality))
+            return MapValue(kind, _decode_cells(kind, packed, kind.key_type.cardinality))
         case SeqType():
-            return SeqValue(kind, _decode_cells(kind, number, _head(kind, number)))
+            return SeqValue(kind, _decode_cells(kind, packed, _decode_header(kind, packed)))
         case SetType() | BagType() if not kind.has_bits:
-            found = (_part(slot(kind), number, cells(kind).bit(index)) for index in range(kind.slots))
-            items = tuple(decode(slot(kind), one) for one in found if one)
+            codes = (_extract_bits(slot_kind(kind), packed, cell_layout(kind).offset(i)) for i in range(kind.slots))
+            items = tuple(decode(slot_kind(kind), code) for code in codes if code)
             return SetValue(kind, frozenset(items)) if isinstance(kind, SetType) else BagValue(kind, items)
-    return kind.unrank(number)
+    return kind.unrank(packed)
 
 
-def _head(kind: SeqType | UnionType, number: int) -> int:
-    first, bits = head(kind)
-    return number >> first & (1 << bits) - 1
+def _decode_header(kind: SeqType | UnionType, packed: int) -> int:
+    first, bits = header(kind)
+    return packed >> first & (1 << bits) - 1
 
 
-def _decode_cells(kind: Type, number: int, count: int) -> tuple[Any, ...]:
-    found = cells(kind)
-    return tuple(decode_part(found.kind, number, found.bit(index)) for index in range(count))
+def _decode_cells(kind: Type, packed: int, count: int) -> tuple[Any, ...]:
+    cells = cell_layout(kind)
+    return tuple(decode_at(cells.kind, packed, cells.offset(index)) for index in range(count))
 
 
-def decode_part(kind: Type, number: int, first: int) -> Any:
-    """The value of a part that begins with some bit."""
-    return decode(kind, _part(kind, number, first))
+def decode_at(kind: Type, packed: int, offset: int) -> Any:
+    """Decode the value of type `kind` that starts at bit `offset` of `packed`."""
+    return decode(kind, _extract_bits(kind, packed, offset))
 
 
-def _part(kind: Type, number: int, first: int) -> int:
-    """The packed form of a part that begins with some bit."""
-    return number >> first & (1 << own_bits(kind)) - 1
+def _extract_bits(kind: Type, packed: int, offset: int) -> int:
+    return packed >> offset & (1 << occupied_bits(kind)) - 1
 
 
 class StateCodec:
-    """Encodes and decodes whole states of one model."""
+    """Encoder and decoder for the complete states of one model."""
 
     def __init__(self, variables: tuple[tuple[str, Type], ...], layout: StateLayout) -> None:
         self._variables, self._layout = variables, layout
-        self._waiting = [(name, kind) for name, kind in variables if _is_of_process(kind)]
-        # random walks end in the same states again and again
-        self._has_ended = functools.lru_cache(maxsize=10_000)(self._all_ended)
+        self._program_counters = [(name, kind) for name, kind in variables if _is_program_counter(kind)]
+        # Random walks reach the same final states repeatedly.
+        self._is_terminated = functools.lru_cache(maxsize=10_000)(self._all_processes_done)
 
     def encode(self, state: State) -> tuple[int, ...]:
-        """The words of a state."""
-        variables = zip(self._variables, state._ranked, strict=True)
-        number = _together((self._layout.firsts[name], encode(kind, value)) for (name, kind), value in variables)
-        return tuple(number >> i * WORD & ((1 << WORD) - 1) for i in range(self._layout.words))
+        variables = zip(self._variables, state._normalized, strict=True)
+        packed = _join_bits((self._layout.offsets[name], encode(kind, value)) for (name, kind), value in variables)
+        return tuple(packed >> i * WORD & ((1 << WORD) - 1) for i in range(self._layout.words))
 
     def decode(self, state_words: Sequence[int], types: Any) -> State:
-        """The state of the words; `types` are the model's variables by name."""
-        number = sum(word << i * WORD for i, word in enumerate(state_words))
-        firsts = self._layout.firsts
-        return State(types, tuple(decode_part(kind, number, firsts[name]) for name, kind in self._variables))
+        """Unpack a state from its words. `types` maps the model's variable names to their types."""
+        packed = sum(word << i * WORD for i, word in enumerate(state_words))
+        offsets = self._layout.offsets
+        return State(types, tuple(decode_at(kind, packed, offsets[name]) for name, kind in self._variables))
 
-    def stuck(self, live: bytes, state_words: Callable[[int], Sequence[int]]) -> int | None:
-        """The first of some states that is a deadlock: no step leaves it, though not all processes are at their end.
-
-        `live` has a byte for each of them, 0 if no step leaves it; `state_words(k)` are the words of one.
-        """
-        if not self._waiting:
+    def find_deadlock(self, live: bytes, state_words: Callable[[int], Sequence[int]]) -> int | None:
+        """Return the index of the first state that has no outgoing step but has not terminated, or None. `live[k]` is 0
+        if state k has no outgoing step, and `state_words(k)` returns its packed words."""
+        if not self._program_counters:
             return live.index(0) if 0 in live else None
-        ends = (number for number, is_live in enumerate(live) if not is_live)
-        return next((number for number in ends if not self._has_ended(tuple(state_words(number)))), None)
+        terminal = (index for index, is_live in enumerate(live) if not is_live)
+        return next((index for index in terminal if not self._is_terminated(tuple(state_words(index)))), None)
 
-    def _all_ended(self, state_words: tuple[int, ...]) -> bool:
-        """True if each process has come to its end."""
-        number = sum(word << i * WORD for i, word in enumerate(state_words))
-        values = (decode_part(kind, number, self._layout.firsts[name]) for name, kind in self._waiting)
-        places = [place for value in values for place in (value.values() if isinstance(value, MapValue) else [value])]
-        return all(place == DONE for place in places)
+    def _all_processes_done(self, state_words: tuple[int, ...]) -> bool:
+        packed = sum(word << i * WORD for i, word in enumerate(state_words))
+        values = (decode_at(kind, packed, self._layout.offsets[name]) for name, kind in self._program_counters)
+        counters = [pc for value in values for pc in (value.values() if isinstance(value, MapValue) else [value])]
+        return all(pc == DONE for pc in counters)
 
 
-def _is_of_process(kind: Type) -> bool:
-    """True for the type of a variable that says where processes are."""
-    place = kind.value_type if isinstance(kind, MapType) else kind
-    return isinstance(place, EnumType) and issubclass(place.enum, Places)
+def _is_program_counter(kind: Type) -> bool:
+    """Return True if `kind` is the type of a process's program counter, or of a map of them."""
+    pc_type = kind.value_type if isinstance(kind, MapType) else kind
+    return isinstance(pc_type, EnumType) and issubclass(pc_type.enum, ProcessLabel)

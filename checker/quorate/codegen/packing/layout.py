@@ -1,8 +1,8 @@
-"""Packs values into bits: one encoding for each value, equal values are equal bits.
+"""The bit layout of packed values. The encoding is canonical: equal values have equal bits.
 
-A type whose values need at most 64 bits is *narrow*: a value is one number, its *code*, and codes order like the
-values. A wider type takes whole words. No narrow value straddles a word boundary. In a state, other variables may use
-the bits that a wide set leaves free in its last word.
+A type that needs at most 64 bits is *narrow*: each value is one integer, its *code*, and codes are ordered like the
+values. A *wide* type occupies whole words. No narrow value straddles a word boundary. In a state, other variables may
+use the spare bits in the last word of a wide set.
 """
 
 from __future__ import annotations
@@ -30,102 +30,101 @@ from quorate.language.types import (
 )
 
 if TYPE_CHECKING:
-    # it is only loaded when something is compiled
-    from quorate.codegen.llvm.builder import Builder
+    # The builder is imported only when code is compiled.
+    from quorate.codegen.llvm.builder import LLVMBuilder
 
 WORD = 64
 
 
-class TooWide(LoadError):  # noqa: N818 - it says what is wrong with the type
-    """A type that the packed state has no encoding for."""
+class TypeTooWide(LoadError):  # noqa: N818 - the name describes the problem
+    """A type has no packed encoding, or is too wide to be ranked or ordered."""
 
 
 @functools.cache
-def most(kind: Type) -> int:
-    """The largest code of a type, were its codes as wide as it takes."""
+def max_code(kind: Type) -> int:
+    """Return the largest code of a type, as if codes were not limited to 64 bits."""
     match kind:
         case NothingType():
             return 0
         case BoolType() | IntType() | EnumType() | NodeType():
             return kind.cardinality - 1
         case OptionType():
-            return most(kind.of) + 1
+            return max_code(kind.of) + 1
         case RecordType():
             code = 0
             for field in kind.fields.values():
-                code = code << width(field) | most(field)
+                code = code << width(field) | max_code(field)
             return code
         case UnionType():
             payload = _payload_width(kind)
-            return max(tag << payload | most(option) for tag, option in enumerate(kind.options))
+            return max(tag << payload | max_code(option) for tag, option in enumerate(kind.options))
         case MapType() | SetType() | BagType():
-            return _repeated(*_equal_parts(kind))
+            return _max_repeated_code(*_cell_type_and_count(kind))
         case SeqType():
             length = kind.max_len
-            return length << (length * width(kind.element)) | _repeated(*_equal_parts(kind))
-    raise TooWide(f"{kind.describe()} has no packed form")
+            return length << (length * width(kind.element)) | _max_repeated_code(*_cell_type_and_count(kind))
+    raise TypeTooWide(f"{kind.describe()} has no packed form")
 
 
-def _repeated(kind: Type, times: int) -> int:
-    bits, code = width(kind), most(kind)
-    return sum(code << number * bits for number in range(times))
+def _max_repeated_code(kind: Type, times: int) -> int:
+    bits, code = width(kind), max_code(kind)
+    return sum(code << index * bits for index in range(times))
 
 
 def width(kind: Type) -> int:
-    """Bits of a code of the type."""
-    return most(kind).bit_length()
+    """Return the number of bits in a code of type `kind`."""
+    return max_code(kind).bit_length()
 
 
-def narrow(kind: Type) -> bool:
-    """True if a value is one code of at most 64 bits."""
+def is_narrow(kind: Type) -> bool:
+    """Return True if every value of the type fits in one 64-bit word."""
     return width(kind) <= WORD
 
 
 @functools.cache
-def words(kind: Type) -> int:
-    """Words that a value takes in memory of its own."""
-    if narrow(kind):
+def word_count(kind: Type) -> int:
+    """Return the number of 64-bit words that a value occupies when it is stored on its own."""
+    if is_narrow(kind):
         return 1
     match kind:
         case OptionType():
-            return 1 + words(kind.of)
+            return 1 + word_count(kind.of)
         case UnionType():
-            return 1 + max(map(words, kind.options))
+            return 1 + max(map(word_count, kind.options))
         case RecordType():
-            return _pack(tuple(kind.fields.items()))[1]
-    return cells(kind).end
+            return _pack_fields(tuple(kind.fields.items()))[1]
+    return cell_layout(kind).end
 
 
-def own_bits(kind: Type) -> int:
-    """The bits that a value takes in a state, from its first one on."""
-    if narrow(kind):
+def occupied_bits(kind: Type) -> int:
+    """Return the number of consecutive bits that a value occupies in a state."""
+    if is_narrow(kind):
         return width(kind)
-    return cells(kind).count if kind.has_bits else words(kind) * WORD
+    return cell_layout(kind).count if kind.has_bits else word_count(kind) * WORD
 
 
-def by_word(first: int, count: int) -> dict[int, int]:
-    """The words in which `count` bits from one on lie, each with a mask of these bits."""
-    whole = (1 << count) - 1 << first
-    return {word: whole >> word * WORD & (1 << WORD) - 1 for word in range(first // WORD, -(-(first + count) // WORD))}
+def word_masks(first: int, count: int) -> dict[int, int]:
+    """Split the range of `count` bits starting at bit `first` into a mask per word index."""
+    mask = (1 << count) - 1 << first
+    return {word: mask >> word * WORD & (1 << WORD) - 1 for word in range(first // WORD, -(-(first + count) // WORD))}
 
 
-# -- where the parts of a value lie: at which bit of it, the lowest of its first word being 0
-
-
-@functools.cache
-def field_bit(kind: RecordType, name: str) -> int:
-    """The first bit of a field."""
-    if not narrow(kind):
-        return _pack(tuple(kind.fields.items()))[0][name]
-    behind = list(kind.fields)[list(kind.fields).index(name) + 1 :]
-    return sum(width(kind.fields[later]) for later in behind)
+# -- bit offsets of components, counted from the lowest bit of the value's first word
 
 
 @functools.cache
-def head(kind: SeqType | UnionType) -> tuple[int, int]:
-    """The first bit, and the number of bits, of the length of a sequence, or of the tag of a union: the position of the
-    message among its kinds."""
-    if not narrow(kind):
+def field_offset(kind: RecordType, name: str) -> int:
+    """Return the bit offset of the field `name` within a packed record."""
+    if not is_narrow(kind):
+        return _pack_fields(tuple(kind.fields.items()))[0][name]
+    following = list(kind.fields)[list(kind.fields).index(name) + 1 :]
+    return sum(width(kind.fields[later]) for later in following)
+
+
+@functools.cache
+def header(kind: SeqType | UnionType) -> tuple[int, int]:
+    """Return (bit offset, bit count) of a sequence's length or of a union's tag."""
+    if not is_narrow(kind):
         return 0, WORD
     first = _payload_width(kind) if isinstance(kind, UnionType) else kind.max_len * width(kind.element)
     return first, width(kind) - first
@@ -135,22 +134,22 @@ def _payload_width(kind: UnionType) -> int:
     return max(width(option) for option in kind.options)
 
 
-def body(kind: OptionType | UnionType) -> int:
-    """The first bit of the value in an option, or of the message in a union: in a wide one behind a word that says
-    whether there is one, or of what kind it is. The code of a narrow option is one more than that of its value."""
-    return 0 if narrow(kind) else WORD
+def payload_offset(kind: OptionType | UnionType) -> int:
+    """Return the bit offset of the payload of an option or union. A wide value starts with a tag word; a narrow option
+    has no tag, and its code is the payload's code plus one."""
+    return 0 if is_narrow(kind) else WORD
 
 
 @functools.cache
-def slot(kind: Type) -> OptionType:
-    """The type of a slot of a bag, or of a set with a capacity: an element or nothing."""
+def slot_kind(kind: Type) -> OptionType:
+    """Return the type of one slot of a bag or bounded set: an optional element."""
     assert isinstance(kind, SetType | BagType)
     return OptionType(kind.element)
 
 
-def _equal_parts(kind: Type) -> tuple[Type, int]:
-    """What the values of a collection have many of, and how many: a value for each key of a map, a bit for each
-    possible element of a set, and in other collections room for as many elements as there may be."""
+def _cell_type_and_count(kind: Type) -> tuple[Type, int]:
+    """Return the type and number of a collection's cells: one value per key for a map, one bit per possible element for
+    a bitset, and otherwise one slot per element up to the capacity."""
     match kind:
         case MapType():
             return kind.value_type, kind.key_type.cardinality
@@ -159,16 +158,16 @@ def _equal_parts(kind: Type) -> tuple[Type, int]:
         case SetType(capacity=None):
             return BoolType(), kind.element.cardinality
         case SetType() | BagType():
-            return slot(kind), kind.slots
-    raise TooWide(f"{kind.describe()} has no packed form")
+            return slot_kind(kind), kind.slots
+    raise TypeTooWide(f"{kind.describe()} has no packed form")
 
 
 @dataclass(frozen=True)
-class Cells:
-    """Where the equal parts of a value lie: `count` of a type, from the word `first` on.
+class CellLayout:
+    """The layout of a collection's `count` cells of type `kind`, starting at word `first`.
 
-    A wide cell takes `words` of its own. Others share a word, with `bits` each: the first one has the lowest, or, if it
-    `leads`, the highest.
+    A wide cell occupies `words` whole words. Narrow cells share words and take `bits` bits each. The first cell has the
+    lowest bits, or the highest if `msb_first`.
     """
 
     kind: Type
@@ -176,105 +175,103 @@ class Cells:
     bits: int
     words: int = 0
     first: int = 0
-    leads: bool = False
+    msb_first: bool = False
 
     @property
     def per_word(self) -> int:
-        """How many cells share a word."""
         return max(1, WORD // self.bits) if self.bits else self.count or 1
 
     @property
     def end(self) -> int:
-        """The word behind the last cell."""
+        """The index one past the last word that holds a cell."""
         return self.first + (self.count * self.words if self.words else -(-self.count // self.per_word))
 
-    def bit(self, index: int) -> int:
-        """The first bit of a cell."""
+    def offset(self, index: int) -> int:
+        """Return the bit offset of cell `index`."""
         if self.words:
             return (self.first + index * self.words) * WORD
-        word, number = divmod(index, self.per_word)
-        return (self.first + word) * WORD + (self.count - 1 - number if self.leads else number) * self.bits
+        word, position = divmod(index, self.per_word)
+        return (self.first + word) * WORD + (self.count - 1 - position if self.msb_first else position) * self.bits
 
-    def emit_bit(self, b: Builder, index: Value) -> tuple[Value | int, Value | int]:
-        """The same of a cell that is known when the code runs: its word, and the bit there."""
+    def emit_offset(self, b: LLVMBuilder, index: Value) -> tuple[Value | int, Value | int]:
+        """Emit the (word, shift) offset of a cell whose index is known only at run time."""
         if self.words:
             return b.add(b.mul(index, i64(self.words)), i64(self.first)), 0
         if self.end == self.first + 1:
             return self.first, self.emit_shift(b, index)
-        word, number = b.divided(index, self.per_word)
-        return b.add(word, i64(self.first)) if self.first else word, self.emit_shift(b, number)
+        word, position = b.udivmod(index, self.per_word)
+        return b.add(word, i64(self.first)) if self.first else word, self.emit_shift(b, position)
 
-    def emit_shift(self, b: Builder, number: Value) -> Value:
-        """The bit at which a cell begins, given its number in its word."""
-        if self.leads:
-            number = b.sub(i64(self.count - 1), number)
-        return number if self.bits == 1 else b.mul(number, i64(self.bits))
+    def emit_shift(self, b: LLVMBuilder, position: Value) -> Value:
+        """Emit the bit offset within a word of the cell at `position` in that word."""
+        if self.msb_first:
+            position = b.sub(i64(self.count - 1), position)
+        return position if self.bits == 1 else b.mul(position, i64(self.bits))
 
-    def emit_index(self, b: Builder, bit: Value) -> Value:
-        """The number, in its word, of the cell that a bit belongs to."""
-        number = b.udiv(bit, i64(self.bits))
-        return b.sub(i64(self.count - 1), number) if self.leads else number
+    def emit_index(self, b: LLVMBuilder, bit: Value) -> Value:
+        """Emit the position within a word of the cell that contains `bit`; the inverse of `emit_shift`."""
+        position = b.udiv(bit, i64(self.bits))
+        return b.sub(i64(self.count - 1), position) if self.msb_first else position
 
 
 @functools.cache
-def cells(kind: Type) -> Cells:
-    """The cells of a map, in the order of its keys, and of a sequence; the bits of a set; the slots of a bag, and of a
-    set with a capacity."""
-    part, count = _equal_parts(kind)
-    if narrow(kind):
-        # the first value of a map or sequence leads, so that codes are ordered like their values
-        return Cells(part, count, width(part), leads=isinstance(kind, MapType | SeqType))
-    first = 1 if isinstance(kind, SeqType) else 0  # behind the length
-    return Cells(part, count, width(part), 0 if narrow(part) else words(part), first)
+def cell_layout(kind: Type) -> CellLayout:
+    """Return the layout of a collection's cells: map values in key order, sequence elements, set bits or slots."""
+    cell_type, count = _cell_type_and_count(kind)
+    if is_narrow(kind):
+        # The first cell of a map or sequence is the most significant, so that codes are ordered like values.
+        return CellLayout(cell_type, count, width(cell_type), msb_first=isinstance(kind, MapType | SeqType))
+    first = 1 if isinstance(kind, SeqType) else 0  # word 0 holds the length
+    return CellLayout(cell_type, count, width(cell_type), 0 if is_narrow(cell_type) else word_count(cell_type), first)
 
 
-def _pack(fields: tuple[tuple[str, Type], ...], *, shares: bool = False) -> tuple[dict[str, int], int]:
-    """Place fields into words, the widest first, each where it first fits: the first bits by name, and the words. With
-    `shares`, narrow ones may use what a wide set leaves free in its last word."""
-    firsts: dict[str, int] = {}
-    free: list[int] = []  # used bits of each word
+def _pack_fields(fields: tuple[tuple[str, Type], ...], *, share_words: bool = False) -> tuple[dict[str, int], int]:
+    """Assign fields to words by first-fit decreasing; return the bit offsets by name and the number of words. With
+    `share_words`, narrow fields may use the spare bits in the last word of a wide set."""
+    offsets: dict[str, int] = {}
+    used_bits: list[int] = []
     for name, kind in sorted(fields, key=lambda item: -width(item[1])):
-        if not narrow(kind):
-            firsts[name] = len(free) * WORD
-            free += [WORD] * words(kind)
-            if shares:
-                free[-1] -= words(kind) * WORD - own_bits(kind)
+        if not is_narrow(kind):
+            offsets[name] = len(used_bits) * WORD
+            used_bits += [WORD] * word_count(kind)
+            if share_words:
+                used_bits[-1] -= word_count(kind) * WORD - occupied_bits(kind)
             continue
         bits = width(kind)
-        word = next((word for word, used in enumerate(free) if used + bits <= WORD), len(free))
-        if word == len(free):
-            free.append(0)
-        firsts[name] = word * WORD + free[word]
-        free[word] += bits
-    return firsts, max(1, len(free))
+        word = next((word for word, used in enumerate(used_bits) if used + bits <= WORD), len(used_bits))
+        if word == len(used_bits):
+            used_bits.append(0)
+        offsets[name] = word * WORD + used_bits[word]
+        used_bits[word] += bits
+    return offsets, max(1, len(used_bits))
 
 
 @dataclass(frozen=True)
 class StateLayout:
-    """The first bit of each variable in a state, and the words of a state. Variables that are `shared` have others in
-    their last word."""
+    """The bit offset of each variable in a packed state, and the state's size in words. `shared` names the wide sets
+    whose last word also holds other variables."""
 
-    firsts: dict[str, int]
+    offsets: dict[str, int]
     words: int
     shared: frozenset[str]
 
-    def bits(self, name: str, kind: Type) -> dict[int, int]:
-        """The bits that a variable takes, by word."""
-        return by_word(self.firsts[name], own_bits(kind))
+    def masks(self, name: str, kind: Type) -> dict[int, int]:
+        """Return the bits that a variable occupies, as a mask per word index."""
+        return word_masks(self.offsets[name], occupied_bits(kind))
 
 
 def state_layout(variables: tuple[tuple[str, Type], ...]) -> StateLayout:
-    """Pack the variables of a model into a state. Raises TooWide for a type without a packed form."""
-    firsts, size = _pack(variables, shares=True)
-    begun = {firsts[name] // WORD for name, kind in variables if narrow(kind)}
-    roomy = [(name, kind) for name, kind in variables if not narrow(kind) and own_bits(kind) % WORD]
-    shared = frozenset(name for name, kind in roomy if firsts[name] // WORD + words(kind) - 1 in begun)
-    return StateLayout(firsts, size, shared)
+    """Lay out a model's variables in a packed state. Raise TypeTooWide if a type has no packed encoding."""
+    offsets, size = _pack_fields(variables, share_words=True)
+    narrow_words = {offsets[name] // WORD for name, kind in variables if is_narrow(kind)}
+    padded = [(name, kind) for name, kind in variables if not is_narrow(kind) and occupied_bits(kind) % WORD]
+    shared = frozenset(name for name, kind in padded if offsets[name] // WORD + word_count(kind) - 1 in narrow_words)
+    return StateLayout(offsets, size, shared)
 
 
 @dataclass(frozen=True)
 class LayoutField:
-    """One variable in the packed state: its type in words, its bits, the word it starts in and the bit there."""
+    """One variable in a layout report: its type as text, its size in bits, and its starting word and bit offset."""
 
     name: str
     type_text: str
@@ -285,17 +282,17 @@ class LayoutField:
 
 @dataclass(frozen=True)
 class LayoutReport:
-    """The layout of a state: 64-bit words and the variables in them."""
+    """A description of a packed state for display: its size in 64-bit words and its variables."""
 
     words: int
     fields: tuple[LayoutField, ...]
 
 
-def report(variables: tuple[tuple[str, Type], ...]) -> LayoutReport:
-    """The packed layout for `--show-layout`."""
+def describe_layout(variables: tuple[tuple[str, Type], ...]) -> LayoutReport:
+    """Return the layout report that `--show-layout` prints."""
     layout = state_layout(variables)
     fields = (
-        LayoutField(name, kind.describe(), own_bits(kind), *divmod(layout.firsts[name], WORD))
+        LayoutField(name, kind.describe(), occupied_bits(kind), *divmod(layout.offsets[name], WORD))
         for name, kind in variables
     )
     return LayoutReport(layout.words, tuple(sorted(fields, key=lambda field: (field.word, field.offset))))

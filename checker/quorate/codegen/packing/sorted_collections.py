@@ -1,7 +1,7 @@
-"""Emission of what keeps bags, and sets with a capacity, in order: one encoding for each value.
+"""Code generation for bags and bounded sets, whose slots are kept sorted so that each value has one encoding.
 
-Their slots are filled from the first on, in the order of the elements. Putting an element in and taking one out are
-functions of their own in the emitted module, one for each type: models do both in many places.
+Occupied slots come first, in element order. Insertion and removal are emitted as one function per collection type,
+because models use them in many places.
 """
 
 from __future__ import annotations
@@ -12,190 +12,195 @@ from functools import reduce
 
 from quorate.codegen.llvm.builder import MutableLocal, begin_function
 from quorate.codegen.llvm.module import I1, I64, POINTER, BasicBlock, Value, boolean, i64
-from quorate.codegen.packing.access import MemoryEmitter, PackedPlace
-from quorate.codegen.packing.layout import TooWide, cells, narrow, slot, words
+from quorate.codegen.packing.access import MemoryEmitter, PackedRef
+from quorate.codegen.packing.layout import TypeTooWide, cell_layout, is_narrow, slot_kind, word_count
 from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
 FEW_SLOTS = 6
-"""So many slots are all looked at, each time: that takes less than one jump that the processor did not expect."""
+"""Up to this many slots, processing all of them costs less than one mispredicted branch."""
 
 
 def has_few_slots(kind: Type) -> bool:
-    """True for a bag, or a set with a capacity, whose slots are few and a number each."""
-    return isinstance(kind, SetType | BagType) and not kind.has_bits and kind.slots <= FEW_SLOTS and narrow(slot(kind))
+    """Return True for a bag or bounded set whose slots are narrow and few enough for branchless code."""
+    return (
+        isinstance(kind, SetType | BagType)
+        and not kind.has_bits
+        and kind.slots <= FEW_SLOTS
+        and is_narrow(slot_kind(kind))
+    )
 
 
-class OrderedEmitter(MemoryEmitter):
-    """Emits comparisons of values, and changes of slots."""
+class SortedSlotEmitter(MemoryEmitter):
+    """Emitter of value comparisons, and of insertion into and removal from sorted slots."""
 
     def equal(self, kind: Type, left: Value, right: Value) -> Value:
         b = self.b
-        if narrow(kind):
+        if is_narrow(kind):
             return b.icmp_unsigned("==", left, right)
         same = boolean(True)
-        for word in range(words(kind)):
+        for word in range(word_count(kind)):
             same = b.and_(same, b.icmp_unsigned("==", b.load_at(left, word), b.load_at(right, word)))
         return same
 
-    def precedes(self, kind: Type, left: Value, right: Value) -> Value:
-        """Whether one value comes before another in the order of their type."""
-        if narrow(kind):
-            # codes are ordered like their values
-            return self.b.icmp_unsigned("<", self.code(kind, left), self.code(kind, right))
-        before = self.b.variable(boolean(True).type, boolean(False))
+    def less_than(self, kind: Type, left: Value, right: Value) -> Value:
+        """Emit a test that `left` precedes `right` in the order of their type."""
+        if is_narrow(kind):
+            # Codes are ordered like their values.
+            return self.b.icmp_unsigned("<", self.to_code(kind, left), self.to_code(kind, right))
+        is_less = self.b.variable(boolean(True).type, boolean(False))
         with self.b.region("compared") as done:
-            self._compare(kind, left, right, before, done)
-        return before.get()
+            self._compare(kind, left, right, is_less, done)
+        return is_less.get()
 
-    def _compare(self, kind: Type, left: Value, right: Value, before: MutableLocal, done: BasicBlock) -> None:
-        """Jump to `done` where two values differ, having noted whether the left one comes first."""
+    def _compare(self, kind: Type, left: Value, right: Value, is_less: MutableLocal, done: BasicBlock) -> None:
+        """Emit a lexicographic comparison that sets `is_less` and branches to `done` at the first difference."""
         b = self.b
-        if narrow(kind):
-            return self._compare_words(self.code(kind, left), self.code(kind, right), before, done)
-        one, other = PackedPlace(kind, left), PackedPlace(kind, right)
+        if is_narrow(kind):
+            return self._compare_words(self.to_code(kind, left), self.to_code(kind, right), is_less, done)
+        left_ref, right_ref = PackedRef(kind, left), PackedRef(kind, right)
         match kind:
             case OptionType():
-                self._compare_words(b.load(left), b.load(right), before, done)
+                self._compare_words(b.load(left), b.load(right), is_less, done)
                 with b.if_(self.is_some(kind, left)):
-                    self._compare(kind.of, self.inside(kind, left), self.inside(kind, right), before, done)
+                    self._compare(kind.of, self.unwrap(kind, left), self.unwrap(kind, right), is_less, done)
             case UnionType():
-                self._compare_words(b.load(left), b.load(right), before, done)
+                self._compare_words(b.load(left), b.load(right), is_less, done)
                 for position, option in enumerate(kind.options):
-                    with b.if_(self.tagged(kind, position, left)):
+                    with b.if_(self.has_tag(kind, position, left)):
                         pair = self.payload(kind, position, left), self.payload(kind, position, right)
-                        self._compare(option, *pair, before, done)
+                        self._compare(option, *pair, is_less, done)
             case RecordType():
                 for name, field in kind.fields.items():
-                    pair = self.load(self.field(one, name)), self.load(self.field(other, name))
-                    self._compare(field, *pair, before, done)
+                    pair = self.load(self.field(left_ref, name)), self.load(self.field(right_ref, name))
+                    self._compare(field, *pair, is_less, done)
             case SetType(capacity=None):
-                # the greatest element in which they differ decides
-                for word in reversed(range(words(kind))):
-                    self._compare_words(b.load_at(left, word), b.load_at(right, word), before, done)
+                # The greatest element in which the sets differ decides the order.
+                for word in reversed(range(word_count(kind))):
+                    self._compare_words(b.load_at(left, word), b.load_at(right, word), is_less, done)
             case MapType():
-                self._compare_cells(one, other, i64(kind.key_type.cardinality), before, done)
+                self._compare_cells(left_ref, right_ref, i64(kind.key_type.cardinality), is_less, done)
             case SeqType():
-                length = self.seq_length(one)
-                self._compare_words(length, self.seq_length(other), before, done)
-                self._compare_cells(one, other, length, before, done)
+                length = self.seq_length(left_ref)
+                self._compare_words(length, self.seq_length(right_ref), is_less, done)
+                self._compare_cells(left_ref, right_ref, length, is_less, done)
             case _:
-                raise TooWide(f"{kind.describe()} has no order")
+                raise TypeTooWide(f"{kind.describe()} has no order")
         return None
 
-    def _compare_words(self, left: Value, right: Value, before: MutableLocal, done: BasicBlock) -> None:
+    def _compare_words(self, left: Value, right: Value, is_less: MutableLocal, done: BasicBlock) -> None:
         with self.b.if_(self.b.icmp_unsigned("!=", left, right)):
-            before.set(self.b.icmp_unsigned("<", left, right))
+            is_less.set(self.b.icmp_unsigned("<", left, right))
             self.b.branch(done)
 
     def _compare_cells(
-        self, one: PackedPlace, other: PackedPlace, count: Value, before: MutableLocal, done: BasicBlock
+        self, left: PackedRef, right: PackedRef, count: Value, is_less: MutableLocal, done: BasicBlock
     ) -> None:
         with self.b.for_range(i64(0), count) as index:
-            pair = self.load(self.cell(one, index)), self.load(self.cell(other, index))
-            self._compare(cells(one.type).kind, *pair, before, done)
+            pair = self.load(self.cell(left, index)), self.load(self.cell(right, index))
+            self._compare(cell_layout(left.type).kind, *pair, is_less, done)
 
     # -- slots
 
     @contextmanager
-    def each_slot(self, place: PackedPlace) -> Iterator[tuple[Value, Value]]:
-        """A loop over the used slots: position, and what is in it, which is not nothing."""
-        kind = place.type
+    def each_slot(self, ref: PackedRef) -> Iterator[tuple[Value, Value]]:
+        """Emit a loop over the occupied slots, yielding each slot's index and its contents as an option."""
+        kind = ref.type
         assert isinstance(kind, SetType | BagType)
         with self.b.region("slots") as done, self.b.for_range(0, kind.slots) as index:
-            held = self.load(self.cell(place, index))
-            self.b.if_leave(self.b.not_(self.is_some(slot(kind), held)), done)
-            yield index, held
+            entry = self.load(self.cell(ref, index))
+            self.b.branch_if(self.b.not_(self.is_some(slot_kind(kind), entry)), done)
+            yield index, entry
 
-    def slots(self, place: PackedPlace) -> list[Value]:
-        """The codes in all of few slots; 0 is nothing."""
-        return [self.load(self.cell(place, i64(index))) for index in range(cells(place.type).count)]
+    def load_slots(self, ref: PackedRef) -> list[Value]:
+        """Load the codes in all slots of a small collection. An empty slot has code 0."""
+        return [self.load(self.cell(ref, i64(index))) for index in range(cell_layout(ref.type).count)]
 
-    def insert(self, place: PackedPlace, item: Value) -> Value:
-        """Put an element in, unless it is in a set already; whether there was no room for it."""
-        return self._call("insert", OrderedEmitter._insert, place, item)
+    def insert(self, ref: PackedRef, item: Value) -> Value:
+        """Insert `item`, unless a set already contains it; return an i1 that is true if the collection overflowed."""
+        return self._call_helper("insert", SortedSlotEmitter._emit_insert, ref, item)
 
-    def remove(self, place: PackedPlace, item: Value) -> None:
-        """Take an element out, once, if it is there."""
-        self._call("remove", OrderedEmitter._remove, place, item)
+    def remove(self, ref: PackedRef, item: Value) -> None:
+        """Remove one occurrence of `item`, if it is present."""
+        self._call_helper("remove", SortedSlotEmitter._emit_remove, ref, item)
 
-    def _call(
-        self, name: str, body: Callable[[OrderedEmitter, PackedPlace, Value], None], place: PackedPlace, item: Value
+    def _call_helper(
+        self, name: str, emit_body: Callable[[SortedSlotEmitter, PackedRef, Value], None], ref: PackedRef, item: Value
     ) -> Value:
-        """Call a function of the module that works on a place of this type and a filled slot; emit it if it is new."""
-        kind, module = place.type, self.b.module
-        holder = slot(kind)
+        """Call the helper function `name` for this collection type on `ref` and `item`, emitting it on first use."""
+        kind, module = ref.type, self.b.module
+        entry_type = slot_kind(kind)
         label = f"{name}.{digest(repr(kind))[:16]}"
         if label not in module.functions:
-            held = I64 if narrow(holder) else POINTER
-            b, (address, shift, filled) = begin_function(module, label, I1, address=POINTER, shift=I64, filled=held)
+            llvm_type = I64 if is_narrow(entry_type) else POINTER
+            b, (address, shift, entry) = begin_function(module, label, I1, address=POINTER, shift=I64, filled=llvm_type)
             b.function.internal = True
             if has_few_slots(kind):
-                # else the state would have to lie in memory for it
+                # A real call would force the state out of registers and into memory.
                 b.function.attributes.append("alwaysinline")
-            body(OrderedEmitter(b), PackedPlace(kind, address, shift), filled)
-        offset = i64(place.shift) if isinstance(place.shift, int) else place.shift
-        return self.b.call(module.functions[label], [place.address, offset, self.some(holder, item)])
+            emit_body(SortedSlotEmitter(b), PackedRef(kind, address, shift), entry)
+        offset = i64(ref.shift) if isinstance(ref.shift, int) else ref.shift
+        return self.b.call(module.functions[label], [ref.address, offset, self.wrap_some(entry_type, item)])
 
-    def _insert(self, place: PackedPlace, filled: Value) -> None:
-        kind, b = place.type, self.b
+    def _emit_insert(self, ref: PackedRef, entry: Value) -> None:
+        kind, b = ref.type, self.b
         assert isinstance(kind, SetType | BagType)
         if not kind.slots:
             b.ret(boolean(True))
             return
         if has_few_slots(kind):
-            self._insert_among_few(place, filled)
+            self._emit_branchless_insert(ref, entry)
             return
-        holder, last = slot(kind), i64(kind.slots - 1)
+        entry_type, last = slot_kind(kind), i64(kind.slots - 1)
         position = b.variable(I64, last)
-        with b.region("place") as found, b.for_range(0, kind.slots) as index:
-            here = self.load(self.cell(place, index))
+        with b.region("place") as search_end, b.for_range(0, kind.slots) as index:
+            current = self.load(self.cell(ref, index))
             if isinstance(kind, SetType):
-                with b.if_(self.equal(holder, here, filled)):
+                with b.if_(self.equal(entry_type, current, entry)):
                     b.ret(boolean(False))
             position.set(index)
-            b.if_leave(b.not_(self.is_some(holder, here)), found)
-            b.if_leave(self.precedes(holder, filled, here), found)
-        with b.if_(self.is_some(holder, self.load(self.cell(place, last)))):
+            b.branch_if(b.not_(self.is_some(entry_type, current)), search_end)
+            b.branch_if(self.less_than(entry_type, entry, current), search_end)
+        with b.if_(self.is_some(entry_type, self.load(self.cell(ref, last)))):
             b.ret(boolean(True))
         with b.for_range(position.get(), last) as moved:
-            # those behind it move up a slot, the last one first
+            # Shift the later elements up by one slot, starting with the last.
             above = b.sub(b.add(last, position.get()), moved)
-            self.store(self.cell(place, above), self.load(self.cell(place, b.sub(above, i64(1)))))
-        self.store(self.cell(place, position.get()), filled)
+            self.store(self.cell(ref, above), self.load(self.cell(ref, b.sub(above, i64(1)))))
+        self.store(self.cell(ref, position.get()), entry)
         b.ret(boolean(False))
 
-    def _insert_among_few(self, place: PackedPlace, filled: Value) -> None:
-        b, held = self.b, self.slots(place)
-        if isinstance(place.type, SetType):
-            with b.if_(reduce(b.or_, (b.icmp_unsigned("==", one, filled) for one in held))):
+    def _emit_branchless_insert(self, ref: PackedRef, entry: Value) -> None:
+        b, codes = self.b, self.load_slots(ref)
+        if isinstance(ref.type, SetType):
+            with b.if_(reduce(b.or_, (b.icmp_unsigned("==", code, entry) for code in codes))):
                 b.ret(boolean(False))
-        with b.if_(b.icmp_unsigned("!=", held[-1], i64(0)), likely=False):
+        with b.if_(b.icmp_unsigned("!=", codes[-1], i64(0)), likely=False):
             b.ret(boolean(True))
-        for index, one in enumerate(held):
-            # less one, nothing is the greatest; each slot keeps the lesser, and hands the other on
-            stays = b.icmp_unsigned("<", b.sub(one, i64(1)), b.sub(filled, i64(1)))
-            self.store(self.cell(place, i64(index)), b.select(stays, one, filled))
-            filled = b.select(stays, filled, one)
+        for index, code in enumerate(codes):
+            # Subtracting 1 makes an empty slot sort last. Each slot keeps the smaller code and passes on the larger.
+            stays = b.icmp_unsigned("<", b.sub(code, i64(1)), b.sub(entry, i64(1)))
+            self.store(self.cell(ref, i64(index)), b.select(stays, code, entry))
+            entry = b.select(stays, entry, code)
         b.ret(boolean(False))
 
-    def _remove_among_few(self, place: PackedPlace, filled: Value) -> None:
-        b, held, is_behind = self.b, self.slots(place), boolean(False)
-        for index, (one, following) in enumerate(zip(held, [*held[1:], i64(0)], strict=False)):
-            is_behind = b.or_(is_behind, b.icmp_unsigned("==", one, filled))
-            self.store(self.cell(place, i64(index)), b.select(is_behind, following, one))
+    def _emit_branchless_remove(self, ref: PackedRef, entry: Value) -> None:
+        b, codes, is_shifted = self.b, self.load_slots(ref), boolean(False)
+        for index, (code, following) in enumerate(zip(codes, [*codes[1:], i64(0)], strict=False)):
+            is_shifted = b.or_(is_shifted, b.icmp_unsigned("==", code, entry))
+            self.store(self.cell(ref, i64(index)), b.select(is_shifted, following, code))
         b.ret(boolean(False))
 
-    def _remove(self, place: PackedPlace, filled: Value) -> None:
-        kind, b = place.type, self.b
+    def _emit_remove(self, ref: PackedRef, entry: Value) -> None:
+        kind, b = ref.type, self.b
         assert isinstance(kind, SetType | BagType)
         if has_few_slots(kind):
-            self._remove_among_few(place, filled)
+            self._emit_branchless_remove(ref, entry)
             return
-        holder, last = slot(kind), i64(kind.slots - 1)
-        with b.for_range(0, kind.slots) as index, b.if_(self.equal(holder, self.load(self.cell(place, index)), filled)):
-            with b.for_range(index, last) as behind:
-                self.store(self.cell(place, behind), self.load(self.cell(place, b.add(behind, i64(1)))))
-            self.clear(self.cell(place, last))
+        option, last = slot_kind(kind), i64(kind.slots - 1)
+        with b.for_range(0, kind.slots) as index, b.if_(self.equal(option, self.load(self.cell(ref, index)), entry)):
+            with b.for_range(index, last) as later:
+                self.store(self.cell(ref, later), self.load(self.cell(ref, b.add(later, i64(1)))))
+            self.clear(self.cell(ref, last))
             b.ret(boolean(False))
         b.ret(boolean(False))

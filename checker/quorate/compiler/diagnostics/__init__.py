@@ -1,19 +1,32 @@
-"""Every kind of mistake that Quorate finds in a model: one table, from which docs/reference/errors.md is made."""
+"""The catalog of compile errors and warnings, from which docs/reference/errors.md is generated.
+
+Read `entry` first: it defines the format of the entries, which the other modules list by topic.
+"""
 
 from __future__ import annotations
 
-from quorate.compiler.diagnostics.database import DATABASE
-from quorate.compiler.diagnostics.declarations import DECLARATIONS
+from quorate.compiler.diagnostics.database import DATABASE_ERRORS
+from quorate.compiler.diagnostics.declarations import DECLARATION_ERRORS
 from quorate.compiler.diagnostics.entry import Entry
-from quorate.compiler.diagnostics.methods import METHODS
-from quorate.compiler.diagnostics.names import CONSTRUCTS, NAMES
-from quorate.compiler.diagnostics.processes import PROCESSES
-from quorate.compiler.diagnostics.proofs import PROOFS
-from quorate.compiler.diagnostics.values import LOOPS, TYPES, WRITES
+from quorate.compiler.diagnostics.methods import METHOD_ERRORS
+from quorate.compiler.diagnostics.names import CONSTRUCT_ERRORS, NAME_ERRORS
+from quorate.compiler.diagnostics.processes import PROCESS_ERRORS
+from quorate.compiler.diagnostics.proofs import PROOF_ERRORS
+from quorate.compiler.diagnostics.values import LOOP_ERRORS, TYPE_ERRORS, WRITE_ERRORS
 from quorate.compiler.diagnostics.warnings import WARNINGS
 
-_METHODS = (*METHODS, *PROCESSES, *DATABASE)
-_FOUND = (*DECLARATIONS, *_METHODS, *CONSTRUCTS, *NAMES, *TYPES, *LOOPS, *WRITES, *PROOFS, *WARNINGS)
-ENTRIES: tuple[Entry, ...] = tuple(sorted(_FOUND, key=lambda entry: entry.code))
+_METHOD_ENTRIES = (*METHOD_ERRORS, *PROCESS_ERRORS, *DATABASE_ERRORS)
+_UNSORTED = (
+    *DECLARATION_ERRORS,
+    *_METHOD_ENTRIES,
+    *CONSTRUCT_ERRORS,
+    *NAME_ERRORS,
+    *TYPE_ERRORS,
+    *LOOP_ERRORS,
+    *WRITE_ERRORS,
+    *PROOF_ERRORS,
+    *WARNINGS,
+)
+ENTRIES: tuple[Entry, ...] = tuple(sorted(_UNSORTED, key=lambda entry: entry.code))
 
 __all__ = ["ENTRIES", "Entry"]

@@ -1,10 +1,10 @@
-"""Mistakes in a model with a database."""
+"""Catalog entries for errors in database tables and transactions (Q7xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-SHOP = """\
+SHOP_MODEL = """\
 from quorate import F, Postgres, autocommit, table, transaction
 
 
@@ -16,13 +16,13 @@ class Shop(Model):
 """
 
 
-def _method(text: str) -> str:
-    """A method of the shop."""
-    lines = (f"    {line}" if line else "" for line in text.splitlines())
-    return SHOP + "\n" + "\n".join(lines) + "\n"
+def _shop_example(method: str) -> str:
+    """Return the source of `SHOP_MODEL` with `method` added to the class."""
+    lines = (f"    {line}" if line else "" for line in method.splitlines())
+    return SHOP_MODEL + "\n" + "\n".join(lines) + "\n"
 
 
-DATABASE = (
+DATABASE_ERRORS = (
     Entry(
         "Q701",
         "an isolation level that there is not",
@@ -76,7 +76,7 @@ class Shop(Model):
         "a statement that there is not",
         "A table has the words of Django, as far as the language lists them.",
         "Write it with one that it has.",
-        _method("""\
+        _shop_example("""\
 @transaction(c=Customer)
 def buy(self, c):
     item = self.items.order_by("stock").first()
@@ -89,7 +89,7 @@ def buy(self, c):
         "a column or a value that a table does not have",
         "Every row has the fields of the Record, with values of their types.",
         "Correct the name; or add the column to the Record.",
-        _method("""\
+        _shop_example("""\
 @transaction(c=Customer)
 def buy(self, c):
     self.items.filter(stok=1).update(stock=0)
@@ -101,7 +101,7 @@ def buy(self, c):
         "a method that cannot be cut into steps",
         "Others take steps between two statements, and an error leads elsewhere.",
         "Say the same with if, while, try and except.",
-        _method("""\
+        _shop_example("""\
 @transaction(c=Customer)
 def buy(self, c):
     try:
@@ -116,7 +116,7 @@ def buy(self, c):
         "a statement inside of an expression",
         "How often a comprehension asks the database, and whether an `or` does, nobody sees at a glance.",
         "Give the statement a line of its own, and its answer a name.",
-        _method("""\
+        _shop_example("""\
 @transaction(c=Customer)
 def buy(self, c):
     if any(self.items.filter(stock=n).exists() for n in range(2)):
@@ -131,7 +131,7 @@ def buy(self, c):
         "MySQL a deadlock ends the whole transaction.",
         "Put the statement into `with self.db.atomic():`, which is a savepoint there; with MySQL, put the `try` around "
         "the transaction.",
-        _method("""\
+        _shop_example("""\
 @transaction(c=Customer)
 def buy(self, c):
     try:
@@ -146,7 +146,7 @@ def buy(self, c):
         "a row that is used after its transaction",
         "What was read in a transaction may have changed once that is over.",
         "Take out what you need before it ends, or read the row again.",
-        _method("""\
+        _shop_example("""\
 @autocommit(c=Customer)
 def buy(self, c):
     with self.db.atomic():
@@ -162,7 +162,7 @@ def buy(self, c):
         "A plain action has no client who waits for a lock, and would change a row under the hands of those who do.",
         "Make the method a transaction, or `@autocommit`. A plain action can read what is committed: "
         "`self.items[i].stock`.",
-        _method("""\
+        _shop_example("""\
 @action
 def refill(self):
     self.items.update(stock=2)

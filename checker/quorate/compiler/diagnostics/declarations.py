@@ -1,10 +1,10 @@
-"""Mistakes in files and in declarations."""
+"""Catalog entries for errors in model files and declarations (Q0xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-DECLARATIONS = (
+DECLARATION_ERRORS = (
     Entry(
         "Q001",
         "the file is not Python",

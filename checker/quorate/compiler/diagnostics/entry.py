@@ -1,13 +1,12 @@
-"""What the catalogue of mistakes knows of each."""
+"""The entry type of the diagnostics catalog, and the source code shared by its examples."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-HEADER = "import random\nfrom enum import Enum\nfrom quorate import *\n\n\n"
-"""What every example begins with."""
+EXAMPLE_IMPORTS = "import random\nfrom enum import Enum\nfrom quorate import *\n\n\n"
 
-MODEL = """\
+EXAMPLE_MODEL = """\
 class Role(Enum):
     FOLLOWER = 0
     LEADER = 1
@@ -28,38 +27,38 @@ class Election(Model):
     def quorum(self, nodes):
         return 2 * len(nodes) > self.servers
 """
-"""The model that the methods among the examples belong to."""
+"""The model that encloses the examples that consist only of methods."""
 
 
 @dataclass(frozen=True)
 class Entry:
-    """One kind of mistake: its code, what is wrong in a few words, why, the cure, and an example.
+    """The documentation of one diagnostic code: a title, the reason, a hint and an example.
 
-    The example is a file, or methods of `MODEL`. A line `# ^^^` marks what is wrong in the line above it. `free` is
-    the parameter for whose every value there is no formula; the example is no mistake otherwise.
+    The example is a whole file, or methods of `EXAMPLE_MODEL`. A `# ^^^` line marks the reported span in the line above
+    it. If `free_parameter` is set, the example fails only in a proof for every value of that parameter.
     """
 
     code: str
     title: str
     reason: str
-    cure: str
+    hint: str
     example: str
-    free: str | None = None
+    free_parameter: str | None = None
 
     @property
     def severity(self) -> str:
-        """Mistakes must be put right before a check; Q9 are warnings, which stop nothing."""
+        """The severity: "warning" for Q9xx codes, which do not block a check, and "error" for all others."""
         return "warning" if self.code.startswith("Q9") else "error"
 
     @property
-    def is_method(self) -> bool:
-        """True if the example is methods of `MODEL`, not a file."""
+    def is_method_example(self) -> bool:
+        """True if the example consists of methods of `EXAMPLE_MODEL` instead of a whole file."""
         return "\nclass " not in f"\n{self.example}"
 
     def source(self) -> str:
-        """The example as a whole file."""
-        if not self.is_method:
-            return HEADER + self.example
+        """Return the example as a complete source file."""
+        if not self.is_method_example:
+            return EXAMPLE_IMPORTS + self.example
         indented = "".join(f"    {line}\n" if line else "\n" for line in self.example.splitlines())
-        # the line of a mark has room for its sign whatever stands above it
-        return f"{HEADER}{MODEL}\n{indented}"
+        # Marker lines are indented with the code, so their carets stay aligned.
+        return f"{EXAMPLE_IMPORTS}{EXAMPLE_MODEL}\n{indented}"

@@ -1,10 +1,10 @@
-"""Mistakes in how actions, properties and other methods are declared."""
+"""Catalog entries for errors in the declarations of actions, properties and other methods (Q6xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-METHODS = (
+METHOD_ERRORS = (
     Entry(
         "Q601",
         "an action argument without a type",

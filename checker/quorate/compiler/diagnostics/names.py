@@ -1,10 +1,10 @@
-"""Mistakes in constructs and names in the bodies of actions, properties and helpers."""
+"""Catalog entries for unsupported constructs (Q1xx) and for errors in names and calls (Q2xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-CONSTRUCTS = (
+CONSTRUCT_ERRORS = (
     Entry(
         "Q101",
         "outside the modelling language",
@@ -160,7 +160,7 @@ def lead(self, i):
     ),
 )
 
-NAMES = (
+NAME_ERRORS = (
     Entry(
         "Q201",
         "a name that is not defined",

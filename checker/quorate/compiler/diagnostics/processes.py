@@ -1,10 +1,10 @@
-"""Mistakes in a process: a generator method that is cut at its yields."""
+"""Catalog entries for errors in processes, the generator methods that are split into steps at each `yield`."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-QUEUE = """\
+QUEUE_MODEL = """\
 class Queue(Model):
     Worker = Node(2)
     Job = Node(2)
@@ -14,18 +14,18 @@ class Queue(Model):
 """
 
 
-def _method(text: str) -> str:
-    """A method of the queue."""
-    return QUEUE + "".join(f"    {line}\n" if line else "\n" for line in text.splitlines())
+def _queue_example(method: str) -> str:
+    """Return the source of `QUEUE_MODEL` with `method` added to the class."""
+    return QUEUE_MODEL + "".join(f"    {line}\n" if line else "\n" for line in method.splitlines())
 
 
-PROCESSES = (
+PROCESS_ERRORS = (
     Entry(
         "Q610",
         "a process with other arguments",
         "A process has one argument, the node that it belongs to; or none, if there is only one such process.",
         "Name the type in the decorator, and the argument in the method.",
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self):
 #   ^^^^
@@ -38,7 +38,7 @@ def work(self):
         "A yield names the place where a process waits, and so the step that goes on there. Each place needs a name "
         "that nothing else in the model has.",
         'Write yield "take", or j = yield "take", self.Job to choose a job.',
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self, i):
     while True:
@@ -53,7 +53,7 @@ def work(self, i):
         "the next are a single step, and nobody can come between them. A process begins with a yield for the same "
         "reason.",
         "Begin the loop, or the process, with a yield.",
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self, i):
     yield "begin"
@@ -70,7 +70,7 @@ def work(self, i):
         "a yield where a process cannot wait",
         "A yield may stand in the method itself, in an `if` or in a `while`, and nowhere else.",
         "Instead of a `for`, write a `while`, and keep what is left to do in a variable of the model.",
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self, i):
     yield "begin"
@@ -85,7 +85,7 @@ def work(self, i):
         "a local variable that is lost at a yield",
         "While a process waits, only the variables of the model keep their values.",
         "Make it a variable of the model.",
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self, i):
     while True:
@@ -102,7 +102,7 @@ def work(self, i):
         "Only the process itself goes from place to place. Other steps can only send it back to its beginning, as a "
         "crash does.",
         "Write its first place, or write the whole process anew in a subclass.",
-        _method("""\
+        _queue_example("""\
 @process(i=Worker)
 def work(self, i):
     yield "take"

@@ -1,10 +1,10 @@
-"""The catalogue of mistakes: what a proof for every value of a parameter has no formula for."""
+"""Catalog entries for constructs that a parameterized proof cannot encode (Q8xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-PROOFS = (
+PROOF_ERRORS = (
     Entry(
         "Q801",
         "no formula",
@@ -26,6 +26,6 @@ class Cake(Model):
         require(self.pieces[a] > 0)
         self.pieces[a] -= 1
 """,
-        free="people",
+        free_parameter="people",
     ),
 )

@@ -1,10 +1,10 @@
-"""Mistakes in types, loops and writes in the bodies of actions, properties and helpers."""
+"""Catalog entries for errors in types (Q3xx), loops (Q4xx) and writes to the state (Q5xx)."""
 
 from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
-TYPES = (
+TYPE_ERRORS = (
     Entry(
         "Q301",
         "a value of another type",
@@ -206,7 +206,7 @@ def look(self):
     ),
 )
 
-LOOPS = (
+LOOP_ERRORS = (
     Entry(
         "Q401",
         "not a collection",
@@ -273,7 +273,7 @@ def elect(self):
     ),
 )
 
-WRITES = (
+WRITE_ERRORS = (
     Entry(
         "Q501",
         "a write to a parameter",

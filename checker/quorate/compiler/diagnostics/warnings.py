@@ -1,4 +1,4 @@
-"""Models that can be checked, and are hardly meant."""
+"""Catalog entries for warnings (Q9xx) about models that compile but are probably not what the author intended."""
 
 from __future__ import annotations
 

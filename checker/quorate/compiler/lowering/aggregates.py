@@ -7,174 +7,175 @@ from typing import TypeVar
 
 from quorate.compiler import ir
 from quorate.compiler.lowering import type_error_hints
-from quorate.compiler.lowering.coercion import BOOL, integers, is_int_enum, join
-from quorate.compiler.lowering.comprehensions import DomainLowerer
+from quorate.compiler.lowering.coercion import BOOL, int_range, is_int_enum, join
+from quorate.compiler.lowering.comprehensions import ComprehensionLowerer
 from quorate.compiler.lowering.scope import Static
 from quorate.language.types import BoolType, IntType, MapType, NodeType, OptionType, Type, VersionType
 
 Node = TypeVar("Node", bound=ast.AST)
-WHOLE, BEST = "what is chosen from", "the best key"
-"""Names that no text can have."""
+CANDIDATES_NAME, BEST_KEY_NAME = "what is chosen from", "the best key"
+"""Names for temporaries. They are not identifiers, so they cannot clash with user names."""
 
 
-class ExtremeLowerer(DomainLowerer):
-    """Lowers what makes one value of many."""
-
-    def single(self, node: ast.Call) -> ast.expr:
+class AggregateLowerer(ComprehensionLowerer):
+    def sole_argument(self, node: ast.Call) -> ast.expr:
         if len(node.args) != 1 or node.keywords:
-            raise self.mistake("Q210", "this takes one argument", node)
+            raise self.error("Q210", "this takes one argument", node)
         return node.args[0]
 
-    def fold(self, kind: str, node: ast.Call, default: ast.expr | None = None) -> ir.Expr:
-        """`sum`, `min` or `max` of one iterable."""
+    def lower_fold(self, kind: str, node: ast.Call, default: ast.expr | None = None) -> ir.Expr:
+        """Lower `sum`, `min` or `max` over a single iterable."""
         source = node.args[0]
-        with self.names():
+        with self.nested_scope():
             if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp):
                 if isinstance(source, ast.SetComp) and kind == "sum":
-                    values = self.comprehension_of(set, source, None)
-                    loop, element = self.elements_of(values, source)
+                    values = self.collect_into(set, source, None)
+                    loop, element = self.loop_over_value(values, source)
                     loops: tuple[ir.Loop, ...] = (loop,)
                 else:
-                    loops = tuple(self.loops(source.generators))
-                    element = self.value(source.elt)
+                    loops = tuple(self.lower_loops(source.generators))
+                    element = self.lower_value(source.elt)
             else:
-                loop, element = self.ranging(source)
+                loop, element = self.loop_over(source)
                 loops = (loop,)
         is_boolean = isinstance(element.type, BoolType)
         if is_boolean:
-            element = self.operate("int", (element,), node)
+            element = self.apply_op("int", (element,), node)
         if isinstance(element.type, OptionType) and isinstance(element.type.of, IntType):
-            element = ir.Convert(element.type.of, element, self.site("none", node))
+            element = ir.Convert(element.type.of, element, self.new_site("none", node))
         if isinstance(element.type, VersionType) and kind == "sum":
-            what = f"only the order of a {element.type.describe()} matters: a sum has no meaning"
-            raise self.mistake("Q305", what, node, "a number to compute with is an Int(lo, hi)")
-        if kind != "sum" and _has_order(element.type):
+            message = f"only the order of a {element.type.describe()} matters: a sum has no meaning"
+            raise self.error("Q305", message, node, "a number to compute with is an Int(lo, hi)")
+        if kind != "sum" and _is_ordered(element.type):
             if isinstance(source, ast.SetComp):
-                # its order does not matter: no two nodes have one number
-                source = _at(source, ast.ListComp(source.elt, source.generators))
-            return self.by_key(kind, source, _number(source, element.type), default, node)
+                # Iteration order is irrelevant, because distinct elements have distinct keys.
+                source = _locate(source, ast.ListComp(source.elt, source.generators))
+            return self.min_max_by_key(kind, source, _ordinal_key(source, element.type), default, node)
         if not isinstance(element.type, IntType):
-            place = source.elt if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp) else source
-            cure = type_error_hints.for_number(element.type)
-            if self.is_map(source):
-                cure = "a map is gone through by its keys; write .values() for what it holds"
-            raise self.mistake("Q305", f"{kind} needs integers, and this is {self.words(element)}", place, cure)
-        other = None if default is None else self.value(default)
-        is_boolean &= kind != "sum" and (other is None or other.type == BOOL)
-        if is_boolean and other is not None:
-            other = self.operate("int", (other,), node)
+            location = source.elt if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp) else source
+            hint = type_error_hints.for_arithmetic(element.type)
+            if self.is_state_map(source):
+                hint = "a map is gone through by its keys; write .values() for what it holds"
+            raise self.error("Q305", f"{kind} needs integers, and this is {self.describe(element)}", location, hint)
+        fallback = None if default is None else self.lower_value(default)
+        is_boolean &= kind != "sum" and (fallback is None or fallback.type == BOOL)
+        if is_boolean and fallback is not None:
+            fallback = self.apply_op("int", (fallback,), node)
         result: Type = element.type
         if kind == "sum":
             lo, hi = element.type.lo, element.type.hi
-            turns = self.turns(loops)
-            result = integers(min(0, lo * turns), max(0, hi * turns))
-        elif other is not None:
-            result = join(result, other.type) or result
-            element, other = self.convert(element, result, node), self.convert(other, result, node)
-        site = self.site("overflow" if kind == "sum" else "empty", node)
-        folded = ir.Fold(result, kind, loops, element, other, site)
-        # the least or greatest of some booleans is a boolean
-        return self.not_equal(folded, ir.Const(IntType(0, 0), 0)) if is_boolean else folded
+            iterations = self.max_iterations(loops)
+            result = int_range(min(0, lo * iterations), max(0, hi * iterations))
+        elif fallback is not None:
+            result = join(result, fallback.type) or result
+            element, fallback = self.convert(element, result, node), self.convert(fallback, result, node)
+        site = self.new_site("overflow" if kind == "sum" else "empty", node)
+        folded = ir.Fold(result, kind, loops, element, fallback, site)
+        # The minimum or maximum of booleans is a boolean.
+        return self.not_equals(folded, ir.Const(IntType(0, 0), 0)) if is_boolean else folded
 
-    def extreme(self, kind: str, node: ast.Call) -> ir.Expr:
-        """`min` and `max`, of several arguments or of one iterable with an optional default."""
+    def lower_min_max(self, kind: str, node: ast.Call) -> ir.Expr:
+        """Lower `min` or `max` of several arguments, or of one iterable with an optional default."""
         keywords = {keyword.arg: keyword.value for keyword in node.keywords}
         if keywords.keys() - {"default", "key"}:
-            raise self.mistake("Q210", f"{kind} takes no keyword but default and key", node)
+            raise self.error("Q210", f"{kind} takes no keyword but default and key", node)
         if not node.args or (len(node.args) > 1 and "default" in keywords):
-            raise self.mistake("Q210", f"{kind} takes values, or something to iterate over and a default", node)
+            raise self.error("Q210", f"{kind} takes values, or something to iterate over and a default", node)
         if "key" in keywords:
-            source = node.args[0] if len(node.args) == 1 else _at(node, ast.Tuple(node.args, ast.Load()))
-            return self.by_key(kind, source, keywords["key"], keywords.get("default"), node)
+            source = node.args[0] if len(node.args) == 1 else _locate(node, ast.Tuple(node.args, ast.Load()))
+            return self.min_max_by_key(kind, source, keywords["key"], keywords.get("default"), node)
         if len(node.args) == 1:
-            return self.fold(kind, node, keywords.get("default"))
-        values = [self.value(argument) for argument in node.args]
-        if any(is_int_enum(value.type) for value in values) or all(_has_order(value.type) for value in values):
-            source = _at(node, ast.Tuple(node.args, ast.Load()))
-            return self.by_key(kind, source, _number(node, values[0].type), None, node)
+            return self.lower_fold(kind, node, keywords.get("default"))
+        values = [self.lower_value(argument) for argument in node.args]
+        if any(is_int_enum(value.type) for value in values) or all(_is_ordered(value.type) for value in values):
+            source = _locate(node, ast.Tuple(node.args, ast.Load()))
+            return self.min_max_by_key(kind, source, _ordinal_key(node, values[0].type), None, node)
         result = values[0]
         for value in values[1:]:
-            result = self.operate(f"{kind}2", (result, value), node)
+            result = self.apply_op(f"{kind}2", (result, value), node)
         return result
 
-    def is_map(self, node: ast.expr) -> bool:
-        """True if something is a map of the state."""
-        found = self.lower(node) if isinstance(node, ast.Attribute | ast.Subscript) else None
-        return isinstance(found, ir.Expr) and isinstance(found.type, MapType)
+    def is_state_map(self, node: ast.expr) -> bool:
+        lowered = self.lower(node) if isinstance(node, ast.Attribute | ast.Subscript) else None
+        return isinstance(lowered, ir.Expr) and isinstance(lowered.type, MapType)
 
-    def by_key(self, kind: str, source: ast.expr, key: ast.expr, default: ast.expr | None, node: ast.AST) -> ir.Expr:
-        """`max(entries, key=lambda e: e.term)`: of all with the greatest key the first one, as in Python."""
+    def min_max_by_key(
+        self, kind: str, source: ast.expr, key: ast.expr, default: ast.expr | None, node: ast.AST
+    ) -> ir.Expr:
+        """Lower `min` or `max` with `key=`. As in Python, the first element wins a tie."""
         if isinstance(source, ast.GeneratorExp):
-            source = _at(source, ast.ListComp(source.elt, source.generators))
-        with self.names():
+            source = _locate(source, ast.ListComp(source.elt, source.generators))
+        with self.nested_scope():
             lowered = self.lower(source)
             if isinstance(lowered, Static):
-                return self._chosen(kind, source, _keys(key), node)
-            whole = self.present(self.as_value(lowered, source), source)
-            return self.once(whole, lambda known: self._or_default(kind, known, key, default, node))
+                return self._select_best(kind, source, _split_key(key), node)
+            iterable = self.unwrap(self.as_value(lowered, source), source)
+            return self.eval_once(iterable, lambda items: self._best_or_default(kind, items, key, default, node))
 
-    def _or_default(self, kind: str, known: ir.Expr, key: ast.expr, default: ast.expr | None, node: ast.AST) -> ir.Expr:
-        self.scope.names[WHOLE] = known
-        whole = _at(node, ast.Name(WHOLE, ast.Load()))
-        chosen = self._chosen(kind, whole, _keys(key), node)
+    def _best_or_default(
+        self, kind: str, items: ir.Expr, key: ast.expr, default: ast.expr | None, node: ast.AST
+    ) -> ir.Expr:
+        self.scope.names[CANDIDATES_NAME] = items
+        candidates = _locate(node, ast.Name(CANDIDATES_NAME, ast.Load()))
+        best = self._select_best(kind, candidates, _split_key(key), node)
         if default is None:
-            return chosen
-        other = self.value(default, chosen.type)
-        both = self.joined(chosen, other, node)
-        is_empty = ir.Operate(BOOL, "eq", (self.length(known), ir.Const(IntType(0, 0), 0)))
-        return ir.Choose(both, is_empty, self.convert(other, both, node), self.convert(chosen, both, node))
+            return best
+        fallback = self.lower_value(default, best.type)
+        common = self.common_type(best, fallback, node)
+        is_empty = ir.Operate(BOOL, "eq", (self.length_of(items), ir.Const(IntType(0, 0), 0)))
+        return ir.Choose(common, is_empty, self.convert(fallback, common, node), self.convert(best, common, node))
 
-    def _chosen(self, kind: str, whole: ast.expr, keys: list[tuple[str, ast.expr]], node: ast.AST) -> ir.Expr:
-        """The first element with the best keys; each key decides between those that the ones before it leave."""
+    def _select_best(self, kind: str, items: ast.expr, keys: list[tuple[str, ast.expr]], node: ast.AST) -> ir.Expr:
+        """Select the first element with the best keys. Each key breaks the ties left by the previous keys."""
         if not keys:
-            return self.value(_at(node, ast.Subscript(whole, _at(node, ast.Constant(0)), ast.Load())))
+            return self.lower_value(_locate(node, ast.Subscript(items, _locate(node, ast.Constant(0)), ast.Load())))
         (name, key), *rest = keys
-        every = ast.comprehension(_at(node, ast.Name(name, ast.Store())), whole, [], 0)
-        best = self.fold(kind, _at(node, ast.Call(whole, [_at(node, ast.GeneratorExp(key, [every]))], [])))
+        loop = ast.comprehension(_locate(node, ast.Name(name, ast.Store())), items, [], 0)
+        best = self.lower_fold(kind, _locate(node, ast.Call(items, [_locate(node, ast.GeneratorExp(key, [loop]))], [])))
 
-        def among(best: ir.Expr) -> ir.Expr:
-            self.scope.names[BEST] = best
-            same = _at(node, ast.Compare(key, [ast.Eq()], [_at(node, ast.Name(BEST, ast.Load()))]))
-            alike = ast.comprehension(every.target, whole, [same], 0)
-            left = self.value(_at(node, ast.ListComp(_at(node, ast.Name(name, ast.Load())), [alike])))
-            return self.once(left, narrowed)
+        def keep_ties(best: ir.Expr) -> ir.Expr:
+            self.scope.names[BEST_KEY_NAME] = best
+            is_best = _locate(node, ast.Compare(key, [ast.Eq()], [_locate(node, ast.Name(BEST_KEY_NAME, ast.Load()))]))
+            ties = ast.comprehension(loop.target, items, [is_best], 0)
+            remaining = self.lower_value(_locate(node, ast.ListComp(_locate(node, ast.Name(name, ast.Load())), [ties])))
+            return self.eval_once(remaining, break_ties)
 
-        def narrowed(left: ir.Expr) -> ir.Expr:
-            self.scope.names[WHOLE] = left
-            return self._chosen(kind, _at(node, ast.Name(WHOLE, ast.Load())), rest, node)
+        def break_ties(remaining: ir.Expr) -> ir.Expr:
+            self.scope.names[CANDIDATES_NAME] = remaining
+            return self._select_best(kind, _locate(node, ast.Name(CANDIDATES_NAME, ast.Load())), rest, node)
 
-        return self.once(best, among)
+        return self.eval_once(best, keep_ties)
 
 
-def _keys(key: ast.expr) -> list[tuple[str, ast.expr]]:
-    """The parts of a key, each with the name that it has for an element."""
-    if isinstance(key, ast.Lambda) and _takes_one(key.args):
+def _split_key(key: ast.expr) -> list[tuple[str, ast.expr]]:
+    """Split a key function into (parameter name, expression) pairs, one per component of a tuple key."""
+    if isinstance(key, ast.Lambda) and _has_single_parameter(key.args):
         name = key.args.args[0].arg
         return [(name, part) for part in (key.body.elts if isinstance(key.body, ast.Tuple) else [key.body])]
     element = "an element"
-    return [(element, _at(key, ast.Call(key, [_at(key, ast.Name(element, ast.Load()))], [])))]
+    return [(element, _locate(key, ast.Call(key, [_locate(key, ast.Name(element, ast.Load()))], [])))]
 
 
-def _takes_one(parameters: ast.arguments) -> bool:
+def _has_single_parameter(parameters: ast.arguments) -> bool:
     others = parameters.posonlyargs or parameters.kwonlyargs or parameters.vararg or parameters.kwarg
     return len(parameters.args) == 1 and not others
 
 
-def _has_order(kind: Type) -> bool:
-    """Return True for ordered nodes and members of an IntEnum, also for optional ones."""
+def _is_ordered(kind: Type) -> bool:
+    """Return True for non-symmetric node types and IntEnums, including optional ones."""
     kind = kind.of if isinstance(kind, OptionType) else kind
     return is_int_enum(kind) or (isinstance(kind, NodeType) and not kind.symmetric)
 
 
-def _number(place: ast.AST, kind: Type) -> ast.expr:
+def _ordinal_key(location: ast.AST, kind: Type) -> ast.expr:
     """Build the sort key of ordered nodes (`lambda n: n.index`) or of an IntEnum (`lambda n: n + 0`)."""
     name = "a node"
-    value = _at(place, ast.Name(name, ast.Load()))
-    as_integer = ast.BinOp(value, ast.Add(), _at(place, ast.Constant(0)))
-    number = _at(place, as_integer if is_int_enum(kind) else ast.Attribute(value, "index", ast.Load()))
+    value = _locate(location, ast.Name(name, ast.Load()))
+    as_integer = ast.BinOp(value, ast.Add(), _locate(location, ast.Constant(0)))
+    number = _locate(location, as_integer if is_int_enum(kind) else ast.Attribute(value, "index", ast.Load()))
     arguments = ast.arguments([], [ast.arg(name)], None, [], [], None, [])
-    return _at(place, ast.Lambda(arguments, number))
+    return _locate(location, ast.Lambda(arguments, number))
 
 
-def _at(place: ast.AST, made: Node) -> Node:
-    return ast.copy_location(made, place)
+def _locate(location: ast.AST, node: Node) -> Node:
+    return ast.copy_location(node, location)

@@ -1,4 +1,4 @@
-"""Lowering of calls: built-in functions, methods of collections, helpers inlined, quantifiers."""
+"""Lowering of calls: built-in functions, collection methods, record constructors and inlined helpers."""
 
 from __future__ import annotations
 
@@ -8,21 +8,20 @@ import types
 from abc import abstractmethod
 from typing import Any
 
-from quorate.compiler import ir
-from quorate.compiler.compile_error import Mistake
-from quorate.compiler.diagnostics import builtin_hints
-from quorate.compiler.lowering.aggregates import ExtremeLowerer
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, bounds, in_words, set_made, united
-from quorate.compiler.lowering.constant_tables import is_dict
-from quorate.compiler.lowering.expressions import READS
+from quorate.compiler import builtin_hints, ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering.aggregates import AggregateLowerer
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, infer_set_type, int_bounds, set_op_type
+from quorate.compiler.lowering.constant_tables import is_dict_table
+from quorate.compiler.lowering.expressions import VIEW_METHODS
 from quorate.compiler.lowering.names import Lowered
-from quorate.compiler.lowering.python_containers import made_as
+from quorate.compiler.lowering.python_containers import tag_native
 from quorate.compiler.lowering.scope import Method, Self, Static
-from quorate.data.errors import nearest
+from quorate.data.errors import did_you_mean
 from quorate.language.actions import require, within
-from quorate.language.declaration_hints import fields_of
+from quorate.language.declaration_hints import field_names
 from quorate.language.declarations import Declaration
-from quorate.language.enabled import EnabledError, guard_of
+from quorate.language.enabled import EnabledError, derive_guard
 from quorate.language.properties.base import Property
 from quorate.language.types import (
     BagType,
@@ -35,9 +34,8 @@ from quorate.language.types import (
     Type,
 )
 
-BUILTINS = (any, all, sum, min, max, len, set, frozenset, list, tuple, abs, int, bool, isinstance)
-"""The built-in functions of the language."""
-UPDATES = {
+SUPPORTED_BUILTINS = (any, all, sum, min, max, len, set, frozenset, list, tuple, abs, int, bool, isinstance)
+MUTATING_METHODS = {
     "add": SetType | BagType,
     "discard": SetType | BagType,
     "append": SeqType,
@@ -45,329 +43,329 @@ UPDATES = {
     "clear": SetType | BagType | SeqType,
     "extend": SeqType,
 }
-"""The methods that change a collection of the state, and which have them."""
+"""The methods that mutate a state collection, mapped to the types that have them."""
 
 
-class CallLowerer(ExtremeLowerer):
-    """Lowers calls of functions and of methods of collections."""
-
+class CallLowerer(AggregateLowerer):
     @abstractmethod
-    def inline(self, method: Method, node: ast.Call) -> tuple[tuple[ir.Statement, ...], ir.Expr | None]:
-        """Inline a helper: its statements and its value (in `functions`)."""
+    def inline_call(self, method: Method, node: ast.Call) -> tuple[tuple[ir.Statement, ...], ir.Expr | None]:
+        """Inline a helper call, and return its statements and result (implemented in `functions`)."""
 
-    def call(self, node: ast.Call, expected: Type | None) -> Lowered:
-        if isinstance(node.func, ast.Attribute) and not _is_super(node.func.value):
-            found = self.collection_method(node, node.func)
-            if found is not None:
-                return found
+    def lower_call(self, node: ast.Call, expected: Type | None) -> Lowered:
+        if isinstance(node.func, ast.Attribute) and not _is_super_call(node.func.value):
+            result = self.lower_collection_method(node, node.func)
+            if result is not None:
+                return result
             if node.func.attr == "enabled" and not hasattr(type(self.model), "enabled"):
                 owner = self.lower(node.func.value)
                 if isinstance(owner, Self):
-                    return self.is_enabled(node, owner)
-        function = self.callee(node)
+                    return self.lower_enabled(node, owner)
+        function = self.resolve_callee(node)
         match function:
             case Method():
-                return self.helper(function, node)
+                return self.call_helper(function, node)
             case Static(RecordType() as record):
-                return self.make(record, node)
+                return self.construct_record(record, node)
             case Static(value) if value in (require, within):
-                raise self.mistake(
+                raise self.error(
                     "Q505", f"{value.__name__} is a statement of its own", node, "put it on a line by itself"
                 )
-            case Static(types.FunctionType() as plain) if not builtin_hints.is_pythons(plain):
-                return self.helper(Method(plain, None), node)
+            case Static(types.FunctionType() as helper) if not builtin_hints.is_stdlib_function(helper):
+                return self.call_helper(Method(helper, None), node)
             case Static(Property() as prop):
-                return self.helper(Method(prop.predicate, None), node)
+                return self.call_helper(Method(prop.predicate, None), node)
             case Static(value):
-                return self.builtin(value, node, expected)
-        raise self.mistake("Q211", "this cannot be called", node.func)
+                return self.lower_builtin(value, node, expected)
+        raise self.error("Q211", "this cannot be called", node.func)
 
-    def is_enabled(self, node: ast.Call, owner: Self) -> ir.Expr:
-        """Lowers `self.enabled(step, ...)` to a call of a helper that is made of the step's method."""
-        cure = "name a step of the model, and its arguments: self.enabled(self.enter, i)"
+    def lower_enabled(self, node: ast.Call, owner: Self) -> ir.Expr:
+        """Lower `self.enabled(step, ...)` to a call of the guard function derived from the step's method."""
+        hint = "name a step of the model, and its arguments: self.enabled(self.enter, i)"
         if not node.args:
-            raise self.mistake("Q616", "enabled needs a step", node, cure)
-        asked = ast.copy_location(ast.Call(node.args[0], node.args[1:], node.keywords), node)
-        step = self.callee(asked) if isinstance(node.args[0], ast.Attribute) else None
+            raise self.error("Q616", "enabled needs a step", node, hint)
+        step_call = ast.copy_location(ast.Call(node.args[0], node.args[1:], node.keywords), node)
+        step = self.resolve_callee(step_call) if isinstance(node.args[0], ast.Attribute) else None
         if not isinstance(step, Method) or step.owner is None:
-            raise self.mistake("Q616", f"{ast.unparse(node.args[0])} is no step", node.args[0], cure)
-        taken = {id(one.body): one for one in self.model.actions}.get(id(step.function))
-        kinds = {} if taken is None else taken.kinds
-        given = dict(zip(taken.names if taken else (), asked.args, strict=False))
-        for name, argument in (given | {str(one.arg): one.value for one in asked.keywords}).items():
+            raise self.error("Q616", f"{ast.unparse(node.args[0])} is no step", node.args[0], hint)
+        action = {id(action.body): action for action in self.model.actions}.get(id(step.function))
+        kinds = {} if action is None else action.arg_types
+        positional = dict(zip(action.arg_names if action else (), step_call.args, strict=False))
+        for name, argument in (positional | {str(kw.arg): kw.value for kw in step_call.keywords}).items():
             if name in kinds:
-                # reports an argument of the wrong type
-                self.converted(argument, kinds[name])
+                # Called only to report an argument of the wrong type.
+                self.lower_as(argument, kinds[name])
         try:
-            return self.helper(Method(guard_of(self.model, step.function), owner), asked)
+            return self.call_helper(Method(derive_guard(self.model, step.function), owner), step_call)
         except EnabledError as error:
-            raise self.mistake("Q616", error.message, node, error.hint) from None
+            raise self.error("Q616", error.message, node, error.hint) from None
 
-    def callee(self, node: ast.Call) -> Lowered:
-        """What a call calls; `super().name` is the method of the next class."""
+    def resolve_callee(self, node: ast.Call) -> Lowered:
+        """Resolve the target of a call. `super().name` follows the method resolution order."""
         function = node.func
-        if isinstance(function, ast.Attribute) and _is_super(function.value):
-            above, owner = self.above(function.value)
-            for base in above:
+        if isinstance(function, ast.Attribute) and _is_super_call(function.value):
+            bases, owner = self.resolve_super(function.value)
+            for base in bases:
                 if function.attr in vars(base):
-                    return self.bound(vars(base)[function.attr], owner)
-            raise self.mistake("Q203", f"no base class has a method {function.attr}", function)
+                    return self.bind_class_attribute(vars(base)[function.attr], owner)
+            raise self.error("Q203", f"no base class has a method {function.attr}", function)
         if isinstance(function, ast.Attribute) and isinstance(self.lower(function.value), Self):
             model = type(self.model)
             if not hasattr(model, function.attr):
-                known = [name for name, value in vars(model).items() if callable(value)]
-                cure = nearest(function.attr, known) or f"write def {function.attr}(self, ...) in the model"
-                raise self.mistake("Q203", f"{model.__name__} has no method {function.attr}", function, cure)
+                methods = [name for name, value in vars(model).items() if callable(value)]
+                hint = did_you_mean(function.attr, methods) or f"write def {function.attr}(self, ...) in the model"
+                raise self.error("Q203", f"{model.__name__} has no method {function.attr}", function, hint)
         return self.lower(function)
 
-    def above(self, node: ast.expr) -> tuple[tuple[type, ...], Self]:
-        """The classes in which `super()` looks, and the model in the state that it is bound to."""
+    def resolve_super(self, node: ast.expr) -> tuple[tuple[type, ...], Self]:
+        """Return the classes that `super()` searches, and the model reference that it is bound to."""
         function, model_class = self.scope.function, type(self.model)
-        # where Python itself keeps the class whose body a method stands in
-        own = self.closure(self.scope).get("__class__")
+        # Python stores a method's defining class in the `__class__` cell.
+        cls = self.closure_variables(self.scope).get("__class__")
         owner = self.scope.names.get(function.parameters[0]) if function.parameters else None
         arguments = isinstance(node, ast.Call) and node.args
-        if own is None or arguments or not isinstance(owner, Self) or function.in_comprehension(node):
-            what = "super() has no arguments, and stands in a method, outside of comprehensions"
-            raise self.mistake("Q210", what, node, "call it in a statement of its own, and use the value")
-        if own not in model_class.__mro__:
-            what = f"super() works in {own.__name__} and its subclasses, and {model_class.__name__} is none of them"
-            raise self.mistake("Q203", what, node, f"derive {model_class.__name__} from {own.__name__}")
-        order = model_class.__mro__
-        return order[order.index(own) + 1 :], owner
+        if cls is None or arguments or not isinstance(owner, Self) or function.in_comprehension(node):
+            message = "super() has no arguments, and stands in a method, outside of comprehensions"
+            raise self.error("Q210", message, node, "call it in a statement of its own, and use the value")
+        if cls not in model_class.__mro__:
+            message = f"super() works in {cls.__name__} and its subclasses, and {model_class.__name__} is none of them"
+            raise self.error("Q203", message, node, f"derive {model_class.__name__} from {cls.__name__}")
+        mro = model_class.__mro__
+        return mro[mro.index(cls) + 1 :], owner
 
-    # -- methods of collections
+    # -- collection methods
 
-    def collection_method(self, node: ast.Call, function: ast.Attribute) -> ir.Expr | None:
-        """A reading method of a collection in the state, or None if the call is something else."""
+    def lower_collection_method(self, node: ast.Call, function: ast.Attribute) -> ir.Expr | None:
+        """Lower a call of a read-only collection method, or return None for any other call."""
         owner = self.lower(function.value)
-        if isinstance(owner, Static) and is_dict(owner.value):
-            return self.of_table(owner.value, function, node)
+        if isinstance(owner, Static) and is_dict_table(owner.value):
+            return self.lower_dict_method(owner.value, function, node)
         if isinstance(owner, Static | Self | Method):
             return None
-        owner = self.present(owner, function.value)
+        owner = self.unwrap(owner, function.value)
         kind = owner.type
-        if node.keywords and builtin_hints.of_method(kind, function.attr, "", ""):
-            raise self.no_method(function, kind, node)
-        arguments = self.positional(node)
-        network = self.network_of(owner) is not None
-        if function.attr == "count" and len(arguments) == 1 and (network or isinstance(kind, SeqType | BagType)):
-            return self.count(owner, self.value(arguments[0], self.element_type(kind, node)), node)
+        if node.keywords and builtin_hints.for_method(kind, function.attr, "", ""):
+            raise self.unknown_method_error(function, kind, node)
+        arguments = self.positional_args(node)
+        is_network = self.network_type(owner) is not None
+        if function.attr == "count" and len(arguments) == 1 and (is_network or isinstance(kind, SeqType | BagType)):
+            return self.lower_count(owner, self.lower_value(arguments[0], self.element_type(kind, node)), node)
         if function.attr == "index" and len(arguments) == 1 and isinstance(kind, SeqType):
-            return self.index(owner, self.value(arguments[0], kind.element), node)
+            return self.lower_index_of(owner, self.lower_value(arguments[0], kind.element), node)
         if function.attr == "isdisjoint" and len(arguments) == 1 and isinstance(kind, SetType):
-            return self.disjoint(owner, self.value(arguments[0], kind), node)
+            return self.lower_isdisjoint(owner, self.lower_value(arguments[0], kind), node)
         if function.attr in ("issubset", "issuperset") and len(arguments) == 1 and isinstance(kind, SetType):
             op = ast.LtE() if function.attr == "issubset" else ast.GtE()
-            return self.subset(owner, op, self.value(arguments[0], kind), node)
-        if function.attr in ("of", *READS):
-            raise self.mistake(
+            return self.compare_sets(owner, op, self.lower_value(arguments[0], kind), node)
+        if function.attr in ("of", *VIEW_METHODS):
+            raise self.error(
                 "Q405", f".{function.attr}() is only for iterating over", node, "use it in a `for` or comprehension"
             )
         if function.attr in ("add", "append", "discard", "send", "clear", "extend", "pop", "remove", "update"):
-            cure = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on a line by itself"
-            what = f".{function.attr}() changes the state and is a statement of its own"
-            raise self.mistake("Q505", what, node, cure)
-        raise self.no_method(function, kind, node)
+            hint = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on a line by itself"
+            message = f".{function.attr}() changes the state and is a statement of its own"
+            raise self.error("Q505", message, node, hint)
+        raise self.unknown_method_error(function, kind, node)
 
-    def no_method(self, function: ast.Attribute, kind: Type, node: ast.Call) -> Mistake:
-        """A method of Python's collections that those of a state do not have."""
+    def unknown_method_error(self, function: ast.Attribute, kind: Type, node: ast.Call) -> CompileError:
         argument = ast.unparse(node.args[0]) if node.args else "x"
-        cure = builtin_hints.of_method(kind, function.attr, ast.unparse(function.value), argument)
-        known = [name for name, kinds in UPDATES.items() if isinstance(kind, kinds)]
-        hint = cure or nearest(function.attr, known) or (f"it has {', '.join(known)}" if known else "assign it a value")
-        return self.mistake("Q212", f"{in_words(kind)} has no method {function.attr}", node, hint)
+        fix = builtin_hints.for_method(kind, function.attr, ast.unparse(function.value), argument)
+        names = [name for name, kinds in MUTATING_METHODS.items() if isinstance(kind, kinds)]
+        hint = (
+            fix
+            or did_you_mean(function.attr, names)
+            or (f"it has {', '.join(names)}" if names else "assign it a value")
+        )
+        return self.error("Q212", f"{describe_type(kind)} has no method {function.attr}", node, hint)
 
-    def disjoint(self, left: ir.Expr, right: ir.Expr, node: ast.Call) -> ir.Expr:
-        """Whether two sets have no element in common."""
-        both = (
-            united(left.type, right.type)
+    def lower_isdisjoint(self, left: ir.Expr, right: ir.Expr, node: ast.Call) -> ir.Expr:
+        common = (
+            set_op_type(left.type, right.type)
             if isinstance(left.type, SetType) and isinstance(right.type, SetType)
             else None
         )
-        if both is None:
-            raise self.mistake("Q301", f"this is {self.words(right)}, not a set of such elements", node)
-        pair = (self.convert(left, both, node), self.convert(right, both, node))
-        common = ir.Operate(both, "intersection", pair, self.site("capacity", node))
-        return ir.Operate(BOOL, "eq", (self.length(common), ir.Const(IntType(0, 0), 0)))
+        if common is None:
+            raise self.error("Q301", f"this is {self.describe(right)}, not a set of such elements", node)
+        pair = (self.convert(left, common, node), self.convert(right, common, node))
+        overlap = ir.Operate(common, "intersection", pair, self.new_site("capacity", node))
+        return ir.Operate(BOOL, "eq", (self.length_of(overlap), ir.Const(IntType(0, 0), 0)))
 
-    def index(self, whole: ir.Expr, item: ir.Expr, node: ast.Call) -> ir.Expr:
-        """The first place of an item in a sequence; that there is none is a fault."""
-        element = self.element_type(whole.type, node)
-        places = IntType(0, max(0, bounds(self.length(whole).type)[1] - 1))
+    def lower_index_of(self, sequence: ir.Expr, item: ir.Expr, node: ast.Call) -> ir.Expr:
+        """Lower `sequence.index(item)`. A missing item is a runtime error."""
+        element = self.element_type(sequence.type, node)
+        indices = IntType(0, max(0, int_bounds(self.length_of(sequence).type)[1] - 1))
 
-        def first(known: ir.Expr) -> ir.Expr:
-            place = ir.Local(places, self.slot(places))
-            same = self.equal(ir.Index(element, known, place, self.site("index", node)), sought, node)
-            loop = ir.Loop(place.slot, ir.Range(places, ir.Const(IntType(0, 0), 0), self.length(known)), (), (same,))
-            return ir.Fold(places, "min", (loop,), place, None, self.site("empty", node))
+        def first_match(items: ir.Expr) -> ir.Expr:
+            i = ir.Local(indices, self.new_slot(indices))
+            matches = self.equals(ir.Index(element, items, i, self.new_site("index", node)), sought, node)
+            loop = ir.Loop(i.slot, ir.Range(indices, ir.Const(IntType(0, 0), 0), self.length_of(items)), (), (matches,))
+            return ir.Fold(indices, "min", (loop,), i, None, self.new_site("empty", node))
 
-        before: list[ir.Assign] = []
-        whole, sought = self.held(whole, before), self.held(item, before)
-        found = first(whole)
-        return ir.Do(places, tuple(before), found) if before else found
+        prelude: list[ir.Assign] = []
+        sequence, sought = self.hoist(sequence, prelude), self.hoist(item, prelude)
+        result = first_match(sequence)
+        return ir.Do(indices, tuple(prelude), result) if prelude else result
 
-    def positional(self, node: ast.Call) -> list[ast.expr]:
+    def positional_args(self, node: ast.Call) -> list[ast.expr]:
         if node.keywords:
-            raise self.mistake("Q210", "this is called without keywords", node)
+            raise self.error("Q210", "this is called without keywords", node)
         return node.args
 
     # -- records
 
-    def make(self, record: RecordType, node: ast.Call) -> ir.Expr:
+    def construct_record(self, record: RecordType, node: ast.Call) -> ir.Expr:
         if node.args:
-            raise self.mistake("Q207", f"{record.name} is made with its fields by name", node.args[0], _by_name(record))
-        given = {keyword.arg: keyword.value for keyword in node.keywords}
+            raise self.error("Q207", f"{record.name} is made with its fields by name", node.args[0], _call_hint(record))
+        values = {keyword.arg: keyword.value for keyword in node.keywords}
         for keyword in node.keywords:
             if keyword.arg not in record.fields:
-                hint = nearest(str(keyword.arg), record.fields) or f"its fields are {', '.join(record.fields)}"
-                raise self.mistake("Q205", f"{record.name} has no field {keyword.arg}", keyword, hint)
-        missing = [name for name in record.fields if name not in given]
+                hint = did_you_mean(str(keyword.arg), record.fields) or f"its fields are {', '.join(record.fields)}"
+                raise self.error("Q205", f"{record.name} has no field {keyword.arg}", keyword, hint)
+        missing = [name for name in record.fields if name not in values]
         if missing:
-            raise self.mistake("Q206", f"{record.name} is made without {_fields(missing)}", node, _by_name(record))
-        return ir.Make(record, tuple(self.converted(given[name], kind) for name, kind in record.fields.items()))
+            raise self.error("Q206", f"{record.name} is made without {_list_fields(missing)}", node, _call_hint(record))
+        return ir.Make(record, tuple(self.lower_as(values[name], kind) for name, kind in record.fields.items()))
 
     # -- built-in functions
 
-    def builtin(self, function: Any, node: ast.Call, expected: Type | None) -> ir.Expr:
+    def lower_builtin(self, function: Any, node: ast.Call, expected: Type | None) -> ir.Expr:
         if function in (any, all):
-            return self.quantifier(function.__name__, node)
+            return self.lower_any_all(function.__name__, node)
         if function is sum:
-            self.single(node)
-            return self.fold("sum", node)
+            self.sole_argument(node)
+            return self.lower_fold("sum", node)
         if function in (min, max):
-            return self.extreme(function.__name__, node)
-        if function not in BUILTINS:
-            raise self.no_function(function, node)
-        arguments = self.positional(node)
+            return self.lower_min_max(function.__name__, node)
+        if function not in SUPPORTED_BUILTINS:
+            raise self.uncallable_error(function, node)
+        arguments = self.positional_args(node)
         if function is len and len(arguments) == 1:
-            return self.len(arguments[0])
+            return self.lower_len(arguments[0])
         if function is isinstance and len(arguments) == 2:
-            names = self.asked_for(arguments[1])
+            names = self.isinstance_names(arguments[1])
             if names is None:
-                what = f"isinstance needs a Record or Message, and {ast.unparse(arguments[1])} is neither"
-                raise self.mistake("Q211", what, node, builtin_hints.of_function(function))
-            return self.once(self.value(arguments[0]), lambda value: self.is_of(value, names, node))
+                message = f"isinstance needs a Record or Message, and {ast.unparse(arguments[1])} is neither"
+                raise self.error("Q211", message, node, builtin_hints.for_function(function))
+            return self.eval_once(self.lower_value(arguments[0]), lambda value: self.is_instance(value, names, node))
         if function in (set, frozenset) and len(arguments) <= 1:
-            return self.as_set(function, node, arguments, expected)
+            return self.lower_set(function, node, arguments, expected)
         if function in (list, tuple) and len(arguments) <= 1:
-            return self.as_sequence(function, node, arguments, expected)
+            return self.lower_list(function, node, arguments, expected)
         if function is abs and len(arguments) == 1:
-            return self.operate("abs", (self.value(arguments[0]),), node)
+            return self.apply_op("abs", (self.lower_value(arguments[0]),), node)
         if function in (int, bool) and len(arguments) == 1:
             if function is bool:
-                return self.condition(arguments[0])
-            value = self.value(arguments[0])
+                return self.lower_condition(arguments[0])
+            value = self.lower_value(arguments[0])
             if value.type == BOOL:
-                return self.operate("int", (value,), node)
+                return self.apply_op("int", (value,), node)
             if isinstance(value.type, OptionType) and isinstance(value.type.of, IntType):
-                value = ir.Convert(value.type.of, value, self.site("none", node))
+                value = ir.Convert(value.type.of, value, self.new_site("none", node))
             if not isinstance(value.type, IntType):
-                raise self.mistake("Q305", f"{self.words(value)} is no number", arguments[0])
+                raise self.error("Q305", f"{self.describe(value)} is no number", arguments[0])
             return value
-        raise self.mistake("Q210", f"{function.__name__} takes one argument here", node)
+        raise self.error("Q210", f"{function.__name__} takes one argument here", node)
 
-    def no_function(self, function: Any, node: ast.Call) -> Mistake:
-        """What is called is no part of the language: a function of Python's, a type, a class."""
-        written = ast.unparse(node.func)
-        if isinstance(function, type) and (fields := fields_of(function)):
-            form = ", ".join(f"{field}=..." for field in fields)
-            cure = f"declare {written} = Record({form}) in the class body, and write self.{written}({form})"
+    def uncallable_error(self, function: Any, node: ast.Call) -> CompileError:
+        """Return the compile error for calling a Python function, type or class that models cannot use."""
+        name = ast.unparse(node.func)
+        if isinstance(function, type) and (fields := field_names(function)):
+            keywords = ", ".join(f"{field}=..." for field in fields)
+            hint = f"declare {name} = Record({keywords}) in the class body, and write self.{name}({keywords})"
         elif isinstance(function, type) and issubclass(function, Declaration):
-            cure = "types are declared in the class body; a value of a Record E is self.E(...)"
+            hint = "types are declared in the class body; a value of a Record E is self.E(...)"
         elif isinstance(function, enum.EnumMeta):
-            cure = f"write a member, such as {written}.{next(iter(function.__members__), 'WAITING')}"
+            hint = f"write a member, such as {name}.{next(iter(function.__members__), 'WAITING')}"
         else:
-            cure = (
-                builtin_hints.of_function(function) or "write it as a method of the model, with what the language has"
+            hint = (
+                builtin_hints.for_function(function) or "write it as a method of the model, with what the language has"
             )
-        return self.mistake("Q211", f"{written} cannot be called in a model", node, cure)
+        return self.error("Q211", f"{name} cannot be called in a model", node, hint)
 
-    def len(self, node: ast.expr) -> ir.Expr:
-        node = self.elements_written_out(node)
+    def lower_len(self, node: ast.expr) -> ir.Expr:
+        node = self.expand_table(node)
         lowered = self.lower(node)
         if isinstance(lowered, Static):
-            return self.number_of_values(self.domain_type(lowered, node), node)
-        return self.length(self.present(self.as_value(lowered, node), node))
+            return self.lower_cardinality(self.domain_type(lowered, node), node)
+        return self.length_of(self.unwrap(self.as_value(lowered, node), node))
 
-    def as_sequence(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:
-        """`list(...)` and `tuple(...)`."""
+    def lower_list(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:
+        """Lower `list(...)` or `tuple(...)`."""
         if not arguments:
             kind = expected if isinstance(expected, SeqType) else SeqType(NOTHING, 0)
-            return ir.Display(made_as(builtin, kind, NOTHING), (), self.site("range", node))
+            return ir.Display(tag_native(builtin, kind, NOTHING), (), self.new_site("range", node))
         if isinstance(arguments[0], ast.GeneratorExp):
-            return self.comprehension_of(builtin, arguments[0], expected)
-        with self.names():
-            loop, element = self.ranging(arguments[0])
-        self.ordered(loop.domain, arguments[0])
-        kind = made_as(builtin, SeqType(element.type, min(4096, self.turns((loop,)))), element.type)
-        return ir.Fold(kind, "seq", (loop,), element, None, self.site("capacity", node))
+            return self.collect_into(builtin, arguments[0], expected)
+        with self.nested_scope():
+            loop, element = self.loop_over(arguments[0])
+        self.check_iteration_order(loop.domain, arguments[0])
+        kind = tag_native(builtin, SeqType(element.type, min(4096, self.max_iterations((loop,)))), element.type)
+        return ir.Fold(kind, "seq", (loop,), element, None, self.new_site("capacity", node))
 
-    def as_set(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:
-        """`set(...)` and `frozenset(...)`."""
+    def lower_set(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:
+        """Lower `set(...)` or `frozenset(...)`."""
         if isinstance(expected, OptionType):
             expected = expected.of
         if not arguments:
             kind = expected if isinstance(expected, SetType) else SetType(NOTHING)
-            return ir.Display(made_as(builtin, kind, NOTHING), (), self.site("capacity", node))
+            return ir.Display(tag_native(builtin, kind, NOTHING), (), self.new_site("capacity", node))
         if isinstance(arguments[0], ast.GeneratorExp):
-            return self.comprehension_of(builtin, arguments[0], expected)
+            return self.collect_into(builtin, arguments[0], expected)
         lowered = self.lower(arguments[0])
         if isinstance(lowered, Static):
-            return self.full(builtin, self.domain_type(lowered, node), node)
-        value = self.value(arguments[0])
+            return self.universal_set(builtin, self.domain_type(lowered, node), node)
+        value = self.lower_value(arguments[0])
         if isinstance(value.type, SetType):
-            # the same elements, in a set of Python's own
-            return ir.Do(made_as(builtin, value.type, value.type.element), (), value)
+            # The elements are unchanged, but the type now records a native Python set.
+            return ir.Do(tag_native(builtin, value.type, value.type.element), (), value)
         if isinstance(value.type, MapType):
-            return self.full(builtin, value.type.key_type, node)
+            return self.universal_set(builtin, value.type.key_type, node)
         element = self.element_type(value.type, node)
-        slot = self.slot(element)
-        self.must_be_hashable(ir.Local(element, slot), "be in a set", arguments[0])
+        slot = self.new_slot(element)
+        self.check_hashable(ir.Local(element, slot), "be in a set", arguments[0])
         loop = ir.Loop(slot, ir.Elements(element, value), (), ())
-        kind = set_made(element, bounds(self.length(value).type)[1], expected)
-        made = made_as(builtin, kind, element)
-        return ir.Fold(made, "set", (loop,), ir.Local(element, slot), None, self.site("capacity", node))
+        kind = infer_set_type(element, int_bounds(self.length_of(value).type)[1], expected)
+        set_type = tag_native(builtin, kind, element)
+        return ir.Fold(set_type, "set", (loop,), ir.Local(element, slot), None, self.new_site("capacity", node))
 
-    def full(self, builtin: type, element: Type, node: ast.AST) -> ir.Expr:
-        """The set of all values of a type."""
-        return ir.Operate(made_as(builtin, self.set_of(element, node), element), "full", ())
+    def universal_set(self, builtin: type, element: Type, node: ast.AST) -> ir.Expr:
+        """Build the set of all values of the type `element`."""
+        return ir.Operate(tag_native(builtin, self.universal_set_type(element, node), element), "full", ())
 
-    # -- quantifiers and other folds
+    # -- quantifiers and helper calls
 
-    def quantifier(self, kind: str, node: ast.Call) -> ir.Expr:
-        source = self.single(node)
+    def lower_any_all(self, kind: str, node: ast.Call) -> ir.Expr:
+        source = self.sole_argument(node)
         if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp):
-            return self.quantified(kind, source)
-        with self.names():
-            loop, element = self.ranging(source)
+            return self.lower_quantifier(kind, source)
+        with self.nested_scope():
+            loop, element = self.loop_over(source)
             if element.type != BOOL:
-                cure = "write .values() for what the map holds" if self.is_map(source) else None
-                raise self.mistake("Q306", f"{kind} ranges over booleans", source, cure)
-            return ir.Fold(BOOL, kind, (loop,), element, None, self.site("range", node))
+                hint = "write .values() for what the map holds" if self.is_state_map(source) else None
+                raise self.error("Q306", f"{kind} ranges over booleans", source, hint)
+            return ir.Fold(BOOL, kind, (loop,), element, None, self.new_site("range", node))
 
-    def helper(self, method: Method, node: ast.Call) -> ir.Expr:
-        """A helper called for its value."""
-        was, self.pure = self.pure, True
+    def call_helper(self, method: Method, node: ast.Call) -> ir.Expr:
+        """Inline a helper that is called for its value. The helper may not write to the state."""
+        was_pure, self.pure = self.pure, True
         try:
-            body, result = self.inline(method, node)
+            body, result = self.inline_call(method, node)
         finally:
-            self.pure = was
+            self.pure = was_pure
         if result is None:
             name = getattr(method.function, "__name__", "this")
-            what = f"{name} returns nothing, so it has no value here"
-            raise self.mistake("Q311", what, node, "return the value, or call it as a statement")
+            message = f"{name} returns nothing, so it has no value here"
+            raise self.error("Q311", message, node, "return the value, or call it as a statement")
         return ir.Do(result.type, body, result) if body else result
 
 
-def _fields(names: list[str]) -> str:
+def _list_fields(names: list[str]) -> str:
     return f"its field{'s' if len(names) > 1 else ''} {', '.join(names)}"
 
 
-def _by_name(record: RecordType) -> str:
-    """How a record is made."""
+def _call_hint(record: RecordType) -> str:
+    """Return a hint that shows how to call the constructor of `record`."""
     return f"write {record.name}({', '.join(f'{name}=...' for name in record.fields)})"
 
 
-def _is_super(node: ast.expr) -> bool:
+def _is_super_call(node: ast.expr) -> bool:
     return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "super"

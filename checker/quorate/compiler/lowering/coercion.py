@@ -1,12 +1,12 @@
-"""Types of expressions: how two join, and when a value of one fits another."""
+"""The type lattice of expressions: joins (least upper bounds) and assignability."""
 
 from __future__ import annotations
 
 import enum
 
-from quorate.compiler.lowering.python_containers import combined, made_like
+from quorate.compiler.lowering.python_containers import inherit_tags, tag_result
 from quorate.language.types import (
-    WIDE,
+    WIDE_INT,
     BagType,
     BoolType,
     EnumType,
@@ -23,26 +23,26 @@ from quorate.language.types import (
     VersionType,
 )
 
-MOST_BITS = 4096
-"""Sets of a type with more values than this have slots."""
+MAX_BITSET_SIZE = 4096
+"""Sets over a type with more values than this store their elements in slots instead of a bitset."""
 
 
 NOTHING = NothingType()
 BOOL = BoolType()
 
 
-def integers(lo: int, hi: int) -> IntType:
-    """The integer type of a range, no wider than `WIDE`."""
-    return WIDE if lo < WIDE.lo or hi > WIDE.hi else IntType(lo, hi)
+def int_range(lo: int, hi: int) -> IntType:
+    """Return the integer type for `lo..hi`, or `WIDE_INT` if the range exceeds it."""
+    return WIDE_INT if lo < WIDE_INT.lo or hi > WIDE_INT.hi else IntType(lo, hi)
 
 
 def join(left: Type, right: Type) -> Type | None:
-    """The least type that holds the values of both, or None if no type does."""
-    both = _join(left, right)
-    return None if both is None else made_like(both, left, right)
+    """Return the least upper bound of two types, or None if they have none."""
+    common = _join_shapes(left, right)
+    return None if common is None else inherit_tags(common, left, right)
 
 
-def _join(left: Type, right: Type) -> Type | None:
+def _join_shapes(left: Type, right: Type) -> Type | None:
     if left == right:
         return left
     if isinstance(left, NothingType):
@@ -50,126 +50,133 @@ def _join(left: Type, right: Type) -> Type | None:
     if isinstance(right, NothingType):
         return left
     if isinstance(left, OptionType) or isinstance(right, OptionType):
-        inner = _join(
+        inner = _join_shapes(
             left.of if isinstance(left, OptionType) else left,
             right.of if isinstance(right, OptionType) else right,
         )
         return None if inner is None else OptionType(inner)
     if isinstance(left, VersionType) or isinstance(right, VersionType):
-        return versions(left, right)
+        return join_versions(left, right)
     match left, right:
         case IntType(), IntType():
-            return integers(min(left.lo, right.lo), max(left.hi, right.hi))
+            return int_range(min(left.lo, right.lo), max(left.hi, right.hi))
         case SetType(), SetType():
-            element = _join(left.element, right.element)
+            element = _join_shapes(left.element, right.element)
             if element is None:
                 return None
             if isinstance(left.element, NothingType) or isinstance(right.element, NothingType):
                 return right if isinstance(left.element, NothingType) else left
-            return sets(element, max(left.most_elements, right.most_elements))
+            return set_type_for(element, max(left.max_elements, right.max_elements))
         case SeqType(), SeqType():
-            element = _join(left.element, right.element)
+            element = _join_shapes(left.element, right.element)
             return None if element is None else SeqType(element, max(left.max_len, right.max_len))
         case MapType(), MapType() if left.key_type == right.key_type:
-            value = _join(left.value_type, right.value_type)
+            value = _join_shapes(left.value_type, right.value_type)
             return None if value is None else MapType(left.key_type, value)
         case ((MessageType() | UnionType()), (MessageType() | UnionType())) if UnionType in (type(left), type(right)):
-            both = of_either(left, right)
-            # what has no type in common never compares
-            return both if len(both.options) < len(names_of(left)) + len(names_of(right)) else None
+            union = union_type(left, right)
+            # Unions that share no message type are not comparable.
+            return union if len(union.options) < len(record_names(left)) + len(record_names(right)) else None
     return None
 
 
-def versions(left: Type, right: Type) -> VersionType | None:
-    """The type of versions and sums of both types. A version is no number, and none of another type."""
+def join_versions(left: Type, right: Type) -> VersionType | None:
+    """Return the join of two version types, or None unless both derive from the same `Version` declaration."""
     if not isinstance(left, VersionType) or not isinstance(right, VersionType) or left.root != right.root:
         return None
-    return left if left.free < right.free else right
+    return left if left.headroom < right.headroom else right
 
 
-def hold(left: Type, right: Type) -> Type | None:
-    """The least type that a name or a collection has for values of both. Beyond `join` that is a record of either type,
-    which they never compare as."""
-    both = join(left, right)
-    bare = [kind.of if isinstance(kind, OptionType) else kind for kind in (left, right)]
-    records = [kind for kind in bare if isinstance(kind, MessageType | UnionType)]
-    if both is not None or len(records) < 2:
-        return both
-    either = of_either(*records)
-    return OptionType(either) if isinstance(left, OptionType) or isinstance(right, OptionType) else either
+def storage_join(left: Type, right: Type) -> Type | None:
+    """Return the least type that can store values of both types, or None.
+
+    Unlike `join`, this combines unrelated message types into a union: they can be stored together but not compared.
+    """
+    common = join(left, right)
+    unwrapped = [kind.of if isinstance(kind, OptionType) else kind for kind in (left, right)]
+    records = [kind for kind in unwrapped if isinstance(kind, MessageType | UnionType)]
+    if common is not None or len(records) < 2:
+        return common
+    union = union_type(*records)
+    return OptionType(union) if isinstance(left, OptionType) or isinstance(right, OptionType) else union
 
 
-def of_either(left: MessageType | UnionType, right: MessageType | UnionType) -> UnionType:
-    """The type of records that are of one type or the other: one of both, where it has all."""
-    if isinstance(right, UnionType) and right.names >= names_of(left):
+def union_type(left: MessageType | UnionType, right: MessageType | UnionType) -> UnionType:
+    """Return the union of two record types, reusing an operand that already covers both."""
+    if isinstance(right, UnionType) and right.variant_names >= record_names(left):
         return right
     options = (kind.options if isinstance(kind, UnionType) else (kind,) for kind in (left, right))
-    either = UnionType(tuple({option.name: option for some in options for option in some}.values()))
-    return left if isinstance(left, UnionType) and left.names == either.names else either
+    union = UnionType(tuple({option.name: option for group in options for option in group}.values()))
+    return left if isinstance(left, UnionType) and left.variant_names == union.variant_names else union
 
 
-def names_of(kind: RecordType | UnionType) -> frozenset[str | None]:
-    """The names of the types that a record may have."""
-    return kind.names if isinstance(kind, UnionType) else frozenset({kind.name})
+def record_names(kind: RecordType | UnionType) -> frozenset[str | None]:
+    """Return the names of a union's record types, or the name of a single record type."""
+    return kind.variant_names if isinstance(kind, UnionType) else frozenset({kind.name})
 
 
-def in_words(kind: Type, constant: object = None) -> str:
-    """A value of a type in a message, or a number that is known."""
-    return f"the number {constant}" if isinstance(kind, IntType) and isinstance(constant, int) else kind.in_words()
+def describe_type(kind: Type, constant: object = None) -> str:
+    """Describe a value of type `kind` for an error message, quoting `constant` if it is an integer."""
+    return f"the number {constant}" if isinstance(kind, IntType) and isinstance(constant, int) else kind.noun_phrase()
 
 
 def is_int_enum(kind: Type) -> bool:
-    """Return True for an IntEnum, also for an optional one."""
+    """Return True for an IntEnum type, including an optional one."""
     kind = kind.of if isinstance(kind, OptionType) else kind
     return isinstance(kind, EnumType) and issubclass(kind.enum, enum.IntEnum)
 
 
-def bounds(kind: Type) -> tuple[int, int]:
-    """The least and the greatest integer of a type."""
+def int_bounds(kind: Type) -> tuple[int, int]:
     assert isinstance(kind, IntType)
     return kind.lo, kind.hi
 
 
-def sets(element: Type, most: int) -> SetType:
-    """The type of sets of at most so many elements: a bit for each possible one, or slots where those are many."""
-    return SetType(element) if element.cardinality <= MOST_BITS else SetType(element, capacity=most)
+def set_type_for(element: Type, capacity: int) -> SetType:
+    """Return a bitset type if `element` has few enough values, or else a set type with `capacity` slots."""
+    return SetType(element) if element.cardinality <= MAX_BITSET_SIZE else SetType(element, capacity=capacity)
 
 
-def set_made(element: Type, most: int, expected: Type | None) -> SetType:
-    """The type of a set that a body makes of at most so many elements: the expected one if they surely fit into it.
+def infer_set_type(element: Type, max_size: int, expected: Type | None) -> SetType:
+    """Return the type of a new set of up to `max_size` elements, preferring `expected` if they are sure to fit.
 
-    What is expected may be no more than the type of the other side of a comparison.
+    `expected` is only a hint: it may just be the type of the other operand of a comparison.
     """
-    fits = isinstance(expected, SetType) and expected.element == element and expected.most_elements >= most
-    return expected if isinstance(expected, SetType) and fits else sets(element, most)
+    fits = isinstance(expected, SetType) and expected.element == element and expected.max_elements >= max_size
+    return expected if isinstance(expected, SetType) and fits else set_type_for(element, max_size)
 
 
-def united(left: SetType, right: SetType, *, is_union: bool = False) -> SetType | None:
-    """The type of what set operators make of two sets. A union may have records of several types, which only one of
-    them has: the others compare elements, and none of these is ever equal."""
-    element = (hold if is_union else join)(left.element, right.element)
-    return None if element is None else combined(sets(element, left.most_elements + right.most_elements), left, right)
+def set_op_type(left: SetType, right: SetType, *, is_union: bool = False) -> SetType | None:
+    """Return the result type of a binary set operator, or None if the element types are incompatible.
+
+    Only a union may mix unrelated record types. The other operators compare elements, which would never be equal.
+    """
+    element = (storage_join if is_union else join)(left.element, right.element)
+    return (
+        None
+        if element is None
+        else tag_result(set_type_for(element, left.max_elements + right.max_elements), left, right)
+    )
 
 
-def fits(source: Type, target: Type) -> bool:
-    """True if values of `source` may be used where `target` is wanted, with a check of range where needed."""
+def is_assignable(source: Type, target: Type) -> bool:
+    """Return True if `source` values may be used as `target`, possibly after a runtime range check."""
     if source == target or isinstance(source, NothingType):
         return True
     if isinstance(target, OptionType):
-        return fits(source.of if isinstance(source, OptionType) else source, target.of)
+        return is_assignable(source.of if isinstance(source, OptionType) else source, target.of)
     if isinstance(source, OptionType):
-        return fits(source.of, target)
+        return is_assignable(source.of, target)
     if isinstance(source, VersionType) or isinstance(target, VersionType):
-        return versions(source, target) == target
+        return join_versions(source, target) == target
     match source, target:
         case IntType(), IntType():
             return True
         case (SetType(), SetType()) | (SeqType(), SeqType()) | (BagType(), BagType()):
-            return fits(source.element, target.element)  # type: ignore[attr-defined]
+            return is_assignable(source.element, target.element)  # type: ignore[attr-defined]
         case MapType(), MapType():
-            return source.key_type == target.key_type and fits(source.value_type, target.value_type)
+            return source.key_type == target.key_type and is_assignable(source.value_type, target.value_type)
         case ((RecordType() | UnionType()), (RecordType() | UnionType())) if UnionType in (type(source), type(target)):
-            return not names_of(source).isdisjoint(names_of(target))
+            return not record_names(source).isdisjoint(record_names(target))
         case RecordType(), RecordType():
             return source.name == target.name and source.name is not None
     return False

@@ -1,4 +1,4 @@
-"""Lowering of comprehensions, and of what loops go over."""
+"""Lowering of comprehensions, dict displays and the iterables of `for` loops."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from contextlib import contextmanager
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.compile_error import Mistake
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, bounds, integers, set_made
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_bounds, int_range
 from quorate.compiler.lowering.constant_lookups import LookupLowerer
-from quorate.compiler.lowering.expressions import READS
-from quorate.compiler.lowering.python_containers import made_as, made_like
+from quorate.compiler.lowering.expressions import VIEW_METHODS
+from quorate.compiler.lowering.python_containers import inherit_tags, tag_native
 from quorate.compiler.lowering.scope import Static
 from quorate.language.types import (
     BoolType,
@@ -28,292 +28,290 @@ from quorate.language.types import (
 )
 
 Comprehension = ast.GeneratorExp | ast.SetComp | ast.ListComp
-Generator = ast.GeneratorExp | ast.SetComp | ast.ListComp | ast.DictComp
+AnyComprehension = ast.GeneratorExp | ast.SetComp | ast.ListComp | ast.DictComp
 
 
-class DomainLowerer(LookupLowerer):
-    """Lowers comprehensions and the domains of loops."""
-
+class ComprehensionLowerer(LookupLowerer):
     # -- comprehensions
 
-    def comprehension(self, node: Generator, expected: Type | None) -> ir.Expr:
+    def lower_comprehension(self, node: AnyComprehension, expected: Type | None) -> ir.Expr:
         if isinstance(node, ast.GeneratorExp):
-            raise self.mistake("Q403", "a bare generator is no value", node, "use any, all, sum, min, max, set or list")
+            raise self.error("Q403", "a bare generator is no value", node, "use any, all, sum, min, max, set or list")
         if isinstance(node, ast.DictComp):
-            return self.map_comprehension(node, expected)
-        return self.comprehension_of(set if isinstance(node, ast.SetComp) else list, node, expected)
+            return self.lower_dict_comprehension(node, expected)
+        return self.collect_into(set if isinstance(node, ast.SetComp) else list, node, expected)
 
-    def comprehension_of(self, builtin: type, node: Comprehension, expected: Type | None) -> ir.Expr:
-        """A list, tuple, set or frozenset of what a comprehension gives."""
+    def collect_into(self, builtin: type, node: Comprehension, expected: Type | None) -> ir.Expr:
+        """Lower a comprehension whose elements are collected into `builtin`: list, tuple, set or frozenset."""
         if isinstance(expected, OptionType):
             expected = expected.of
-        with self.names():
-            loops = tuple(self.loops(node.generators))
+        with self.nested_scope():
+            loops = tuple(self.lower_loops(node.generators))
             hint = expected.element if isinstance(expected, SetType | SeqType) else None
-            element = self.value(node.elt, hint)
-            if hint is not None and self.always_fits(element.type, hint):
+            element = self.lower_value(node.elt, hint)
+            if hint is not None and self.is_subtype(element.type, hint):
                 element = self.convert(element, hint, node.elt)
-            most = min(4096, self.turns(loops))
-            result: Type = SeqType(element.type, most)
+            max_size = min(4096, self.max_iterations(loops))
+            result: Type = SeqType(element.type, max_size)
             if builtin in (set, frozenset):
-                self.must_be_hashable(element, "be in a set", node.elt)
-                result = set_made(element.type, most, expected)
+                self.check_hashable(element, "be in a set", node.elt)
+                result = infer_set_type(element.type, max_size, expected)
             else:
                 for loop in loops:
-                    self.ordered(loop.domain, node)
+                    self.check_iteration_order(loop.domain, node)
         kind = "seq" if isinstance(result, SeqType) else "set"
-        made = made_as(builtin, result, element.type)
-        return ir.Fold(made, kind, loops, element, None, self.site("capacity", node))
+        native_type = tag_native(builtin, result, element.type)
+        return ir.Fold(native_type, kind, loops, element, None, self.new_site("capacity", node))
 
-    def quantified(self, kind: str, node: Comprehension) -> ir.Expr:
-        """`any` and `all`. Of a list or set all elements are computed, of a generator no more than needed."""
-        with self.names():
-            loops = tuple(self.loops(node.generators))
-            condition = self.condition(node.elt)
+    def lower_quantifier(self, kind: str, node: Comprehension) -> ir.Expr:
+        """Lower `any` or `all`. As in Python, only a generator short-circuits; a list or set is fully evaluated."""
+        with self.nested_scope():
+            loops = tuple(self.lower_loops(node.generators))
+            condition = self.lower_condition(node.elt)
         if isinstance(node, ast.GeneratorExp):
-            return ir.Fold(BOOL, kind, loops, condition, None, self.site("range", node))
+            return ir.Fold(BOOL, kind, loops, condition, None, self.new_site("range", node))
         counted = condition if kind == "any" else ir.Operate(BOOL, "not", (condition,))
-        one = ir.Operate(IntType(0, 1), "int", (counted,))
-        count = ir.Fold(integers(0, self.turns(loops)), "sum", loops, one, None, self.site("overflow", node))
-        return ir.Operate(BOOL, "gt" if kind == "any" else "eq", (count, ir.Const(IntType(0, 0), 0)))
+        hit = ir.Operate(IntType(0, 1), "int", (counted,))
+        n = ir.Fold(int_range(0, self.max_iterations(loops)), "sum", loops, hit, None, self.new_site("overflow", node))
+        return ir.Operate(BOOL, "gt" if kind == "any" else "eq", (n, ir.Const(IntType(0, 0), 0)))
 
-    def map_comprehension(self, node: ast.DictComp, expected: Type | None) -> ir.Expr:
-        with self.names():
-            loops = self.loops(node.generators)
-            key = self.value(node.key)
-            plain = len(loops) == 1 and not loops[0].conditions and isinstance(loops[0].domain, ir.AllOf)
-            if not plain or key != ir.Local(key.type, loops[0].slot):
-                raise self.mistake(
+    def lower_dict_comprehension(self, node: ast.DictComp, expected: Type | None) -> ir.Expr:
+        with self.nested_scope():
+            loops = self.lower_loops(node.generators)
+            key = self.lower_value(node.key)
+            covers_type = len(loops) == 1 and not loops[0].conditions and isinstance(loops[0].domain, ir.AllOf)
+            if not covers_type or key != ir.Local(key.type, loops[0].slot):
+                raise self.error(
                     "Q404", "a map has a value for every key", node, "write {k: ... for k in self.Keys} over all keys"
                 )
             value_type = expected.value_type if isinstance(expected, MapType) else None
-            value = self.value(node.value, value_type)
-            if value_type is not None and self.always_fits(value.type, value_type):
+            value = self.lower_value(node.value, value_type)
+            if value_type is not None and self.is_subtype(value.type, value_type):
                 value = self.convert(value, value_type, node.value)
-            made = made_as(dict, MapType(key.type, value.type), value.type)
-            return ir.Fold(made, "map", tuple(loops), value, None, self.site("range", node))
+            map_type = tag_native(dict, MapType(key.type, value.type), value.type)
+            return ir.Fold(map_type, "map", tuple(loops), value, None, self.new_site("range", node))
 
-    def map_display(self, node: ast.Dict, expected: Type | None) -> ir.Expr:
-        """A map whose keys are written out: constants, and all that there are."""
+    def lower_dict_display(self, node: ast.Dict, expected: Type | None) -> ir.Expr:
+        """Lower a dict display, whose keys must be constants that cover the whole key type."""
         expected = expected.of if isinstance(expected, OptionType) else expected
-        wanted = expected if isinstance(expected, MapType) else None
-        keys = [self.value(key, wanted and wanted.key_type) for key in node.keys if key is not None]
-        kind = wanted.key_type if wanted else keys[0].type if keys else NOTHING
-        known = {key.value for key in keys if isinstance(key, ir.Const) and self.always_fits(key.type, kind)}
-        # which numbers there are is not known without a map that it is for
-        is_known = isinstance(kind, BoolType | EnumType) or (wanted is not None and kind.is_scalar)
-        if not is_known or len(known) < len(node.keys) or len(known) < kind.cardinality:
-            cure = "write self.m[key] = value for one key, and {k: ... for k in self.Worker} for all"
-            raise self.mistake("Q404", "a map has a value for every key, written as a constant", node, cure)
-        before: list[ir.Assign] = []
-        values = [self.held(self.value(value, wanted and wanted.value_type), before) for value in node.values]
+        target = expected if isinstance(expected, MapType) else None
+        keys = [self.lower_value(key, target and target.key_type) for key in node.keys if key is not None]
+        kind = target.key_type if target else keys[0].type if keys else NOTHING
+        constant_keys = {key.value for key in keys if isinstance(key, ir.Const) and self.is_subtype(key.type, kind)}
+        # Only an expected map type can determine the range of integer keys.
+        has_key_type = isinstance(kind, BoolType | EnumType) or (target is not None and kind.is_scalar)
+        if not has_key_type or len(constant_keys) < len(node.keys) or len(constant_keys) < kind.cardinality:
+            hint = "write self.m[key] = value for one key, and {k: ... for k in self.Worker} for all"
+            raise self.error("Q404", "a map has a value for every key, written as a constant", node, hint)
+        prelude: list[ir.Assign] = []
+        values = [self.hoist(self.lower_value(value, target and target.value_type), prelude) for value in node.values]
         value_type = values[0].type
         for value in values:
-            value_type = self.joined(ir.Local(value_type, 0), value, node)
-        if wanted is not None and self.always_fits(value_type, wanted.value_type):
-            value_type = made_like(wanted.value_type, value_type)
+            value_type = self.common_type(ir.Local(value_type, 0), value, node)
+        if target is not None and self.is_subtype(value_type, target.value_type):
+            value_type = inherit_tags(target.value_type, value_type)
         *others, last = [self.convert(value, value_type, node) for value in values]
-        place = ir.Local(kind, self.slot(kind))
+        loop_key = ir.Local(kind, self.new_slot(kind))
         for key, value in reversed([*zip(keys, others, strict=False)]):
-            last = ir.Choose(value_type, self.equal(place, key, node), value, last)
-        made = made_as(dict, MapType(kind, value_type), value_type)
-        loop = ir.Loop(place.slot, ir.AllOf(kind), (), ())
-        whole = ir.Fold(made, "map", (loop,), last, None, self.site("range", node))
-        return ir.Do(made, tuple(before), whole) if before else whole
+            last = ir.Choose(value_type, self.equals(loop_key, key, node), value, last)
+        map_type = tag_native(dict, MapType(kind, value_type), value_type)
+        loop = ir.Loop(loop_key.slot, ir.AllOf(kind), (), ())
+        result = ir.Fold(map_type, "map", (loop,), last, None, self.new_site("range", node))
+        return ir.Do(map_type, tuple(prelude), result) if prelude else result
 
-    def turns(self, loops: tuple[ir.Loop, ...]) -> int:
-        """The most turns that nested loops can take."""
-        most = 1
+    def max_iterations(self, loops: tuple[ir.Loop, ...]) -> int:
+        count = 1
         for loop in loops:
             match loop.domain:
                 case ir.AllOf(kind):
-                    most *= kind.cardinality
+                    count *= kind.cardinality
                 case ir.Range(_, start, stop):
-                    most *= max(0, bounds(stop.type)[1] - bounds(start.type)[0])
+                    count *= max(0, int_bounds(stop.type)[1] - int_bounds(start.type)[0])
                 case ir.Elements(_, container, _):
-                    most *= bounds(self.length(container).type)[1]
-        return most
+                    count *= int_bounds(self.length_of(container).type)[1]
+        return count
 
-    def loops(self, generators: list[ast.comprehension]) -> list[ir.Loop]:
-        found = []
+    def lower_loops(self, generators: list[ast.comprehension]) -> list[ir.Loop]:
+        loops = []
         for generator in generators:
-            slot, domain, lets = self.bind(generator.target, generator.iter)
+            slot, domain, lets = self.bind_loop_target(generator.target, generator.iter)
             conditions: tuple[ir.Expr, ...] = ()
             for condition in generator.ifs:
-                conditions = (*conditions, self.condition(condition))
-                self.learn(condition, True)
-            found.append(ir.Loop(slot, domain, lets, conditions))
-        return found
+                conditions = (*conditions, self.lower_condition(condition))
+                self.narrow_types(condition, True)
+            loops.append(ir.Loop(slot, domain, lets, conditions))
+        return loops
 
     @contextmanager
-    def names(self) -> Iterator[None]:
-        """A region whose names end with it."""
+    def nested_scope(self) -> Iterator[None]:
+        """Discard the name bindings and type narrowings made inside the `with` block on exit."""
         names, assigned = dict(self.scope.names), set(self.scope.assigned)
         try:
-            with self.knowing():
+            with self.narrowing_scope():
                 yield
         finally:
             self.scope.names, self.scope.assigned = names, assigned
 
-    # -- domains
+    # -- loop domains
 
-    def bind(
-        self, target: ast.expr, source: ast.expr, before: list[ir.Assign] | None = None
+    def bind_loop_target(
+        self, target: ast.expr, source: ast.expr, prelude: list[ir.Assign] | None = None
     ) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
-        """Let the target of a `for` range over a source: the local, its domain, and locals computed from it.
+        """Bind a `for` target to `source`, and return the loop's slot, domain and per-iteration assignments.
 
-        A loop whose body may change the state has a list `before` for what must be computed before it begins.
+        Pass `prelude` if the loop body may write to the state. It receives the snapshots to take before the loop.
         """
-        if isinstance(target, ast.Tuple) and (columns := self.columns(len(target.elts), source)):
-            return self._bind_rows(target, columns, source, before)
-        domain, lets = self.domain(source)
-        if before is not None and lets != "keys":
-            whole = lets if isinstance(lets, ir.Expr) else lets[0]
-            snapshot = self.slot(whole.type)
-            before.append(ir.Assign(snapshot, whole))
-            held = ir.Local(whole.type, snapshot)
-            lets = held if isinstance(lets, ir.Expr) else [held]
-        slot = self.slot(domain.type)
+        if isinstance(target, ast.Tuple) and (columns := self.table_columns(len(target.elts), source)):
+            return self._bind_rows(target, columns, source, prelude)
+        domain, view = self.lower_iterable(source)
+        if prelude is not None and view != "keys":
+            mapping = view if isinstance(view, ir.Expr) else view[0]
+            snapshot = self.new_slot(mapping.type)
+            prelude.append(ir.Assign(snapshot, mapping))
+            frozen = ir.Local(mapping.type, snapshot)
+            view = frozen if isinstance(view, ir.Expr) else [frozen]
+        slot = self.new_slot(domain.type)
         value: ir.Expr = ir.Local(domain.type, slot)
-        if lets == "keys" and isinstance(target, ast.Tuple) and self.has_pairs(len(target.elts), source):
+        if view == "keys" and isinstance(target, ast.Tuple) and self.is_set_of_rows(len(target.elts), source):
             assert isinstance(domain.type, SeqType)
-            kind, places = domain.type.element, _places(target)
-            values = [ir.Index(kind, value, place, self.site("index", source)) for place in places]
+            kind, indices = domain.type.element, _column_indices(target)
+            values = [ir.Index(kind, value, index, self.new_site("index", source)) for index in indices]
             return self._bind_names(target, values, slot, domain)
-        if lets == "keys":
+        if view == "keys":
             return self._bind_names(target, [value], slot, domain)
-        if isinstance(lets, ir.Expr):
-            assert isinstance(lets.type, MapType)
-            item = ir.Index(lets.type.value_type, lets, value, self.site("key", source))
+        if isinstance(view, ir.Expr):
+            assert isinstance(view.type, MapType)
+            item = ir.Index(view.type.value_type, view, value, self.new_site("key", source))
             return self._bind_names(target, [item], slot, domain)
-        whole = lets[0]
-        assert isinstance(whole.type, MapType)
-        item = ir.Index(whole.type.value_type, whole, value, self.site("key", source))
+        mapping = view[0]
+        assert isinstance(mapping.type, MapType)
+        item = ir.Index(mapping.type.value_type, mapping, value, self.new_site("key", source))
         return self._bind_names(target, [value, item], slot, domain)
 
     def _bind_rows(
-        self, target: ast.Tuple, columns: list[list[ast.expr]], source: ast.expr, before: list[ir.Assign] | None
+        self, target: ast.Tuple, columns: list[list[ast.expr]], source: ast.expr, prelude: list[ir.Assign] | None
     ) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
-        """Go through the rows of a table by their number: what stands in one need not be of one type."""
-        most = len(columns[0])
-        numbers = IntType(0, most - 1)
-        slot = self.slot(numbers)
+        """Iterate over a table by row index, so that its columns may have different types."""
+        row_count = len(columns[0])
+        indices = IntType(0, row_count - 1)
+        slot = self.new_slot(indices)
         cells: list[ir.Expr] = []
         for column in columns:
-            whole = self.display(ast.Tuple(column, ast.Load()), column, None)
-            if before is not None:
-                # the body may change what the rows are made of
-                held = self.slot(whole.type)
-                before.append(ir.Assign(held, whole))
-                whole = ir.Local(whole.type, held)
-            place = ir.Local(numbers, slot)
-            cells.append(ir.Index(self.element_type(whole.type, source), whole, place, self.site("index", source)))
-        ends = ir.Const(IntType(0, 0), 0), ir.Const(IntType(most, most), most)
-        return self._bind_names(target, cells, slot, ir.Range(numbers, *ends))
+            values = self.lower_display(ast.Tuple(column, ast.Load()), column, None)
+            if prelude is not None:
+                # The loop body may change the values in the rows.
+                snapshot = self.new_slot(values.type)
+                prelude.append(ir.Assign(snapshot, values))
+                values = ir.Local(values.type, snapshot)
+            row = ir.Local(indices, slot)
+            cells.append(ir.Index(self.element_type(values.type, source), values, row, self.new_site("index", source)))
+        ends = ir.Const(IntType(0, 0), 0), ir.Const(IntType(row_count, row_count), row_count)
+        return self._bind_names(target, cells, slot, ir.Range(indices, *ends))
 
     def _bind_names(
         self, target: ast.expr, values: Sequence[ir.Expr], slot: int, domain: ir.Domain
     ) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
         targets = target.elts if isinstance(target, ast.Tuple) else [target]
         if len(targets) != len(values) or not all(isinstance(name, ast.Name) for name in targets):
-            raise self.refuse(target, "this loop variable", "use one name; two only over map.items()", "Q107")
+            raise self.unsupported(target, "this loop variable", "use one name; two only over map.items()", "Q107")
         lets = []
         for name, value in zip(targets, values, strict=True):
             assert isinstance(name, ast.Name)
             if isinstance(value, ir.Local):
                 self.scope.names[name.id] = value.slot
             else:
-                own = self.slot(value.type)
-                lets.append(ir.Assign(own, value))
-                self.scope.names[name.id] = own
+                value_slot = self.new_slot(value.type)
+                lets.append(ir.Assign(value_slot, value))
+                self.scope.names[name.id] = value_slot
             self.scope.assigned.add(name.id)
         return slot, domain, tuple(lets)
 
-    def domain(self, source: ast.expr) -> tuple[ir.Domain, Any]:
-        """What a `for` goes over, and how its values come from it: "keys" (the element itself), a map (its value at
-        the element), or a list with a map (element and value)."""
-        source = self.elements_written_out(source)
+    def lower_iterable(self, source: ast.expr) -> tuple[ir.Domain, Any]:
+        """Return the domain of an iterable, and a view that selects the values bound in each iteration.
+
+        The view is "keys" (the element itself), a map (its value at the element), or `[map]` (element and value).
+        """
+        source = self.expand_table(source)
         if isinstance(source, ast.Call):
             if isinstance(source.func, ast.Name) and self.lower(source.func) == Static(range):
                 return self.range_domain(source), "keys"
-            if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *READS):
-                return self.method_domain(source, source.func)
-            if (endless := self._endless(source.func)) is not None:
-                cure = "range(...) has a beginning and an end"
-                raise self.mistake("Q402", f"{endless} may go on for ever", source, cure)
+            if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *VIEW_METHODS):
+                return self.view_domain(source, source.func)
+            if (endless := self._infinite_iterator_name(source.func)) is not None:
+                hint = "range(...) has a beginning and an end"
+                raise self.error("Q402", f"{endless} may go on for ever", source, hint)
         if isinstance(source, ast.Tuple | ast.List) and source.elts:
-            value: ir.Expr = self.display(source, source.elts, None)
+            value: ir.Expr = self.lower_display(source, source.elts, None)
             return ir.Elements(self.element_type(value.type, source), value), "keys"
         lowered = self.lower(source)
         if isinstance(lowered, Static):
             return ir.AllOf(self.domain_type(lowered, source)), "keys"
-        value = self.present(self.value(source), source)
+        value = self.unwrap(self.lower_value(source), source)
         if isinstance(value.type, MapType):
             return ir.AllOf(value.type.key_type), "keys"
         if isinstance(value.type, IntType):
-            raise self.mistake("Q401", "a number cannot be iterated over", source, "write range(...)")
+            raise self.error("Q401", "a number cannot be iterated over", source, "write range(...)")
         return ir.Elements(self.element_type(value.type, source), value), "keys"
 
-    def _endless(self, function: ast.expr) -> str | None:
-        """The name of a function of Python that makes an iterator without end, if this is one."""
+    def _infinite_iterator_name(self, function: ast.expr) -> str | None:
+        """Return the name of `function` if it may create an infinite iterator, like `itertools.count`."""
         if isinstance(function, ast.Name) and function.id in self.scope.names:
             return None
         try:
-            called = self.lower(function)
-        except Mistake:
+            callee = self.lower(function)
+        except CompileError:
             return None
         endless = {itertools.count: "count", itertools.cycle: "cycle", itertools.repeat: "repeat", iter: "iter"}
-        if isinstance(called, Static):
-            return next((name for known, name in endless.items() if called.value is known), None)
+        if isinstance(callee, Static):
+            return next((name for factory, name in endless.items() if callee.value is factory), None)
         return None
 
     def range_domain(self, source: ast.Call) -> ir.Range:
         arguments = source.args
         if source.keywords or not 1 <= len(arguments) <= 2:
-            raise self.refuse(source, "a range with a step", "multiply inside the loop")
-        values = [self._number(argument) for argument in arguments]
+            raise self.unsupported(source, "a range with a step", "multiply inside the loop")
+        values = [self._range_bound(argument) for argument in arguments]
         start: ir.Expr = values[0] if len(values) == 2 else ir.Const(IntType(0, 0), 0)
         stop = values[-1]
-        lo, hi = bounds(start.type)[0], bounds(stop.type)[1]
-        return ir.Range(integers(lo, max(lo, hi - 1)), start, stop)
+        lo, hi = int_bounds(start.type)[0], int_bounds(stop.type)[1]
+        return ir.Range(int_range(lo, max(lo, hi - 1)), start, stop)
 
-    def _number(self, node: ast.expr) -> ir.Expr:
-        value = self.value(node)
+    def _range_bound(self, node: ast.expr) -> ir.Expr:
+        value = self.lower_value(node)
         if isinstance(value.type, OptionType) and isinstance(value.type.of, IntType):
-            value = ir.Convert(value.type.of, value, self.site("none", node))
+            value = ir.Convert(value.type.of, value, self.new_site("none", node))
         if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
-            cure = "go through a variable that holds some" if isinstance(value.type, VersionType) else None
-            raise self.mistake("Q305", f"a range goes over integers, not {self.words(value)}", node, cure)
+            hint = "go through a variable that holds some" if isinstance(value.type, VersionType) else None
+            raise self.error("Q305", f"a range goes over integers, not {self.describe(value)}", node, hint)
         return value
 
-    def method_domain(self, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
-        whole = self.as_value(self.lower(function.value), function.value)
+    def view_domain(self, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
+        owner = self.as_value(self.lower(function.value), function.value)
         if function.attr in ("values", "items"):
-            whole = self.present(whole, function.value, MapType)
+            owner = self.unwrap(owner, function.value, MapType)
         if function.attr == "of":
-            kind = self.network_of(whole)
+            kind = self.network_type(owner)
             message = self.lower(source.args[0]) if len(source.args) == 1 else None
             if kind is None or not isinstance(message, Static) or message.value not in kind.messages:
-                raise self.mistake("Q405", ".of(...) takes a message type of a network", source)
+                raise self.error("Q405", ".of(...) takes a message type of a network", source)
             option = kind.messages.index(message.value)
-            return ir.Elements(kind.messages[option], whole, option), "keys"
-        if not isinstance(whole.type, MapType) or self.queues(whole) or source.args:
-            raise self.mistake("Q212", f"{self.words(whole)} has no {function.attr}()", source)
-        keys = ir.AllOf(whole.type.key_type)
-        return keys, {"keys": "keys", "values": whole, "items": [whole]}[function.attr]
+            return ir.Elements(kind.messages[option], owner, option), "keys"
+        if not isinstance(owner.type, MapType) or self.is_fifo_network(owner) or source.args:
+            raise self.error("Q212", f"{self.describe(owner)} has no {function.attr}()", source)
+        keys = ir.AllOf(owner.type.key_type)
+        return keys, {"keys": "keys", "values": owner, "items": [owner]}[function.attr]
 
-    def ranging(self, source: ast.expr) -> tuple[ir.Loop, ir.Expr]:
-        """A loop over a source, and its element."""
+    def loop_over(self, source: ast.expr) -> tuple[ir.Loop, ir.Expr]:
+        """Return a loop over the iterable `source`, and the expression for its current element."""
         name = ast.copy_location(ast.Name("·", ast.Load()), source)
-        slot, domain, lets = self.bind(name, source)
-        return ir.Loop(slot, domain, lets, ()), self.value(name)
+        slot, domain, lets = self.bind_loop_target(name, source)
+        return ir.Loop(slot, domain, lets, ()), self.lower_value(name)
 
-    def elements_of(self, value: ir.Expr, node: ast.AST) -> tuple[ir.Loop, ir.Expr]:
+    def loop_over_value(self, value: ir.Expr, node: ast.AST) -> tuple[ir.Loop, ir.Expr]:
         element = self.element_type(value.type, node)
-        slot = self.slot(element)
+        slot = self.new_slot(element)
         return ir.Loop(slot, ir.Elements(element, value), (), ()), ir.Local(element, slot)
 
 
-def _places(row: ast.Tuple) -> list[ir.Expr]:
-    """The numbers of what stands in a row."""
-    return [ir.Const(IntType(place, place), place) for place in range(len(row.elts))]
+def _column_indices(row: ast.Tuple) -> list[ir.Expr]:
+    return [ir.Const(IntType(i, i), i) for i in range(len(row.elts))]

@@ -1,6 +1,6 @@
-"""Tables of a module: tuples, lists, sets, frozensets, ranges and dicts of constants, which a model may read.
+"""Constant tables: the module-level tuples, lists, sets, frozensets, ranges and dicts that a model may read.
 
-A table means what it would mean if it were written out where its name stands.
+A reference to a table is compiled as if the table's literal appeared in its place.
 """
 
 from __future__ import annotations
@@ -8,36 +8,35 @@ from __future__ import annotations
 import ast
 from typing import Any, cast
 
-TABLES = (tuple, list, set, frozenset)
-LONGEST = 4096
-"""A longer range is not written out."""
+TABLE_TYPES = (tuple, list, set, frozenset)
+MAX_RANGE_LENGTH = 4096
+"""Longer ranges are not expanded into literals."""
 
 
-def written_out(value: Any, place: ast.AST) -> ast.expr | None:
-    """The expression that makes a table, at a place in the source; None if the value is none."""
-    value = tuple(value) if isinstance(value, range) and len(value) <= LONGEST else value
-    if type(value) not in TABLES or not value:
+def table_literal(value: Any, location: ast.AST) -> ast.expr | None:
+    """Return the syntax tree of a literal for `value`, or None if `value` is not a non-empty table."""
+    value = tuple(value) if isinstance(value, range) and len(value) <= MAX_RANGE_LENGTH else value
+    if type(value) not in TABLE_TYPES or not value:
         return None
-    made: ast.expr
+    literal: ast.expr
     if isinstance(value, tuple | list):
-        parts = [entry(one, place) for one in value]
-        made = ast.List(parts, ast.Load()) if type(value) is list else ast.Tuple(parts, ast.Load())
+        parts = [item_literal(item, location) for item in value]
+        literal = ast.List(parts, ast.Load()) if type(value) is list else ast.Tuple(parts, ast.Load())
     else:
-        # sets have another order in each process
-        made = ast.Set([entry(one, place) for one in sorted(value, key=repr)])
-    ast.copy_location(made, place)
+        # Sort, because set order differs between processes.
+        literal = ast.Set([item_literal(item, location) for item in sorted(value, key=repr)])
+    ast.copy_location(literal, location)
     if type(value) is frozenset:
-        # the function itself, whatever its name means in the file
-        function = ast.copy_location(ast.Constant(cast("Any", frozenset)), place)
-        return ast.copy_location(ast.Call(function, [made], []), place)
-    return made
+        # Embed the builtin itself, in case the model's file shadows its name.
+        function = ast.copy_location(ast.Constant(cast("Any", frozenset)), location)
+        return ast.copy_location(ast.Call(function, [literal], []), location)
+    return literal
 
 
-def entry(value: Any, place: ast.AST) -> ast.expr:
-    """The expression for what stands in a table."""
-    return written_out(value, place) or ast.copy_location(ast.Constant(value), place)
+def item_literal(value: Any, location: ast.AST) -> ast.expr:
+    """Return the syntax tree for a table item, which is a nested table or a constant."""
+    return table_literal(value, location) or ast.copy_location(ast.Constant(value), location)
 
 
-def is_dict(value: Any) -> bool:
-    """True for a table with keys."""
+def is_dict_table(value: Any) -> bool:
     return type(value) is dict and bool(value)

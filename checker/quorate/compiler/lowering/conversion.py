@@ -1,5 +1,4 @@
-"""Values in another type. The engines convert numbers, options and messages; a collection is made anew out of what is
-in it, as by a comprehension."""
+"""IR for type conversions. Engines convert numbers, options and messages; collections are rebuilt elementwise."""
 
 from __future__ import annotations
 
@@ -10,74 +9,75 @@ from quorate.compiler.lowering.coercion import BOOL
 from quorate.language.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type, UnionType
 
 
-def conversion(value: ir.Expr, target: Type, site: int, slot: Callable[[Type], int]) -> ir.Expr:
-    """A value as one of a type that it fits into; a fault at the site where it turns out not to. `slot` makes a local
-    of a type."""
+def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable[[Type], int]) -> ir.Expr:
+    """Convert `value` to the assignable type `target`. A value that does not fit is a runtime error at `site`."""
     source = value.type
     if source == target:
         return value
-    inside = source.of if isinstance(source, OptionType) else source
-    wanted = target.of if isinstance(target, OptionType) else target
-    if not isinstance(inside, SetType | SeqType | BagType | MapType) and not (
-        isinstance(inside, UnionType) and isinstance(wanted, UnionType) and inside != wanted
+    inner = source.of if isinstance(source, OptionType) else source
+    inner_target = target.of if isinstance(target, OptionType) else target
+    if not isinstance(inner, SetType | SeqType | BagType | MapType) and not (
+        isinstance(inner, UnionType) and isinstance(inner_target, UnionType) and inner != inner_target
     ):
         return ir.Convert(target, value, site)
     if isinstance(source, OptionType):
-        held = ir.Local(source, slot(source))
-        found = conversion(ir.Convert(inside, held, site), target, site, slot)
+        option = ir.Local(source, new_slot(source))
+        result = build_conversion(ir.Convert(inner, option, site), target, site, new_slot)
         if isinstance(target, OptionType):
-            found = ir.Choose(target, is_none(held), ir.Const(target, None), found)
-        return ir.Do(target, (ir.Assign(held.slot, value),), found)
+            result = ir.Choose(target, is_none(option), ir.Const(target, None), result)
+        return ir.Do(target, (ir.Assign(option.slot, value),), result)
     if isinstance(target, OptionType):
-        return ir.Convert(target, conversion(value, target.of, site, slot), site)
-    if isinstance(inside, UnionType):
-        whole = ir.Local(inside, slot(inside))
-        both = [one for one in inside.options if one.name in wanted.names]  # type: ignore[attr-defined]
-        # that it is one of the others is a fault of the last one
-        made = by_type(whole, both, lambda one: ir.Convert(target, one, site), site)
-        return ir.Do(target, (ir.Assign(whole.slot, value),), made)
-    if isinstance(inside, MapType):
+        return ir.Convert(target, build_conversion(value, target.of, site, new_slot), site)
+    if isinstance(inner, UnionType):
+        temp = ir.Local(inner, new_slot(inner))
+        shared = [member for member in inner.options if member.name in inner_target.variant_names]  # type: ignore[attr-defined]
+        # A record of any other type fails the conversion to the last shared type.
+        rebuilt = dispatch_on_type(temp, shared, lambda member: ir.Convert(target, member, site), site)
+        return ir.Do(target, (ir.Assign(temp.slot, value),), rebuilt)
+    if isinstance(inner, MapType):
         assert isinstance(target, MapType)
-        whole, key = ir.Local(inside, slot(inside)), ir.Local(inside.key_type, slot(inside.key_type))
-        cell = ir.Index(inside.value_type, whole, key, site)
+        temp, key = ir.Local(inner, new_slot(inner)), ir.Local(inner.key_type, new_slot(inner.key_type))
+        cell = ir.Index(inner.value_type, temp, key, site)
         loop = ir.Loop(key.slot, ir.AllOf(key.type), (), ())
-        made = ir.Fold(target, "map", (loop,), conversion(cell, target.value_type, site, slot), None, site)
-        return ir.Do(target, (ir.Assign(whole.slot, value),), made)
+        rebuilt = ir.Fold(target, "map", (loop,), build_conversion(cell, target.value_type, site, new_slot), None, site)
+        return ir.Do(target, (ir.Assign(temp.slot, value),), rebuilt)
     assert isinstance(target, SetType | SeqType | BagType)
-    if not inside.element.cardinality:
-        return ir.Do(target, (ir.Assign(slot(source), value),), ir.Display(target, (), site))
-    item = ir.Local(inside.element, slot(inside.element))
+    if not inner.element.cardinality:
+        return ir.Do(target, (ir.Assign(new_slot(source), value),), ir.Display(target, (), site))
+    item = ir.Local(inner.element, new_slot(inner.element))
     loop = ir.Loop(item.slot, ir.Elements(item.type, value), (), ())
     kind = "seq" if isinstance(target, SeqType) else "set"
-    return ir.Fold(target, kind, (loop,), conversion(item, target.element, site, slot), None, site)
+    return ir.Fold(target, kind, (loop,), build_conversion(item, target.element, site, new_slot), None, site)
 
 
-def by_type(value: ir.Expr, options: Sequence[Type], use: Callable[[ir.Expr], ir.Expr], site: int) -> ir.Expr:
-    """Applies `use` to a record of several types, where it has one of these; a fault at the site where it has none.
-    Each result has the same type."""
+def dispatch_on_type(value: ir.Expr, options: Sequence[Type], use: Callable[[ir.Expr], ir.Expr], site: int) -> ir.Expr:
+    """Apply `use` to a union value downcast to whichever of `options` it has, failing at `site` if none matches.
+
+    `use` must return the same type for every option.
+    """
     *others, last = options
-    made = use(ir.Convert(last, value, site))
-    for one in reversed(others):
-        made = ir.Choose(made.type, has_type(value, one), use(ir.Convert(one, value, site)), made)
-    return made
+    result = use(ir.Convert(last, value, site))
+    for option in reversed(others):
+        result = ir.Choose(result.type, has_type(value, option), use(ir.Convert(option, value, site)), result)
+    return result
 
 
 def has_type(value: ir.Expr, kind: Type) -> ir.Expr:
-    """The condition that a record of several types has this one."""
+    """Build the condition that a union value has the record type `kind`."""
     union = value.type
     assert isinstance(union, UnionType)
     tags = IntType(0, len(union.options) - 1)
     tag = ir.Operate(tags, "tag", (value,))
-    return ir.Operate(BOOL, "eq", (tag, ir.Const(tags, union.position(kind.name))))
+    return ir.Operate(BOOL, "eq", (tag, ir.Const(tags, union.variant_index(kind.name))))
 
 
 def is_none(value: ir.Expr) -> ir.Expr:
-    """The condition that an option is None."""
+    """Build the condition that an optional value is None."""
     return ir.Operate(BOOL, "eq", (value, ir.Const(value.type, None)))
 
 
-def converted(value: ir.Expr) -> ir.Expr | None:
-    """The value that an expression only puts into another type; None if it does more than that."""
+def conversion_operand(value: ir.Expr) -> ir.Expr | None:
+    """Return the operand if `value` is only a type conversion, or else None."""
     match value:
         case ir.Convert(_, inner):
             return inner

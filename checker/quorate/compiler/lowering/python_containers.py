@@ -1,9 +1,8 @@
-"""What native Python has where the compiler has a collection: a value of the state, or a list, tuple, set, frozenset or
-dict that a body has made.
+"""Tracking of the native Python container (list, tuple, set, frozenset or dict) behind each collection type.
 
-Python tells them apart: a list never equals a tuple and cannot be put into a set, and a set that a body makes has no
-order. So the type of an expression says what its value may be made as (`Type.made_as`). The engines do not care: types
-that differ in nothing else are equal.
+Python distinguishes them: a list is unhashable and never equals a tuple, and a native set has no defined order. An
+expression's type therefore records its possible containers in `Type.made_as`, which is empty for state values. The
+engines ignore this tag, and it does not affect type equality.
 """
 
 from __future__ import annotations
@@ -16,72 +15,71 @@ from quorate.language.types import MapType, OptionType, SeqType, SetType, Type
 Kind = TypeVar("Kind", bound=Type)
 
 
-def made_as(builtin: type, shape: Kind, parts: Type) -> Kind:
-    """The type `shape` for collections that Python makes as a list, tuple, set, frozenset or dict, with parts of the
-    other type."""
-    part = _part(shape)
-    assert part is not None
-    made = copy.copy(shape)
-    setattr(made, part, made_like(getattr(shape, part), parts))
-    made.made_as = frozenset({builtin})
-    return made
+def tag_native(builtin: type, shape: Kind, item_type: Type) -> Kind:
+    """Return a copy of `shape` tagged as the container `builtin`, whose items take their tags from `item_type`."""
+    attribute = _item_attribute(shape)
+    assert attribute is not None
+    tagged = copy.copy(shape)
+    setattr(tagged, attribute, inherit_tags(getattr(shape, attribute), item_type))
+    tagged.made_as = frozenset({builtin})
+    return tagged
 
 
-def made_like(shape: Kind, *sources: Type) -> Kind:
-    """The type `shape` for values that are made, with all their parts, like those of the other types."""
-    bare = [source.of if isinstance(source, OptionType) else source for source in sources]
-    part = _part(shape)
-    if part is None:
+def inherit_tags(shape: Kind, *sources: Type) -> Kind:
+    """Return `shape` with the native container tags of `sources`, merged at every nesting level."""
+    unwrapped = [source.of if isinstance(source, OptionType) else source for source in sources]
+    attribute = _item_attribute(shape)
+    if attribute is None:
         return shape
     if isinstance(shape, OptionType):
-        inner, builtins = made_like(shape.of, *bare), shape.made_as
+        inner, builtins = inherit_tags(shape.of, *unwrapped), shape.made_as
     else:
-        same = [source for source in bare if type(source) is type(shape)]
-        inner = made_like(getattr(shape, part), *(getattr(source, part) for source in same))
-        builtins = frozenset[type]().union(*(source.made_as for source in same))
-    if inner is getattr(shape, part) and builtins == shape.made_as:
+        matching = [source for source in unwrapped if type(source) is type(shape)]
+        inner = inherit_tags(getattr(shape, attribute), *(getattr(source, attribute) for source in matching))
+        builtins = frozenset[type]().union(*(source.made_as for source in matching))
+    if inner is getattr(shape, attribute) and builtins == shape.made_as:
         return shape
-    made = copy.copy(shape)
-    setattr(made, part, inner)
-    made.made_as = builtins
-    return made
+    tagged = copy.copy(shape)
+    setattr(tagged, attribute, inner)
+    tagged.made_as = builtins
+    return tagged
 
 
-def combined(result: Kind, left: Type, right: Type) -> Kind:
-    """The type of what an operator makes of two collections: a value of the state, unless Python has made both."""
-    made = copy.copy(result)
-    made.made_as = left.made_as | right.made_as if left.made_as and right.made_as else frozenset()
-    return made
+def tag_result(result: Kind, left: Type, right: Type) -> Kind:
+    """Tag the result type of a binary collection operator: it is native only if both operands are."""
+    tagged = copy.copy(result)
+    tagged.made_as = left.made_as | right.made_as if left.made_as and right.made_as else frozenset()
+    return tagged
 
 
-def makes(kind: Type) -> tuple[Any, ...]:
-    """What the values of a type, and their parts, may be made as: two types with the same are made alike."""
-    part = _part(kind)
-    return () if part is None else (kind.made_as, makes(getattr(kind, part)))
+def native_tags(kind: Type) -> tuple[Any, ...]:
+    """Return the container tags of a type at every nesting level, which type equality ignores."""
+    attribute = _item_attribute(kind)
+    return () if attribute is None else (kind.made_as, native_tags(getattr(kind, attribute)))
 
 
-def never_equal(left: Type, right: Type) -> bool:
-    """True if Python may have a list where it has a tuple in the other value; they differ, whatever is in them."""
+def has_list_tuple_mismatch(left: Type, right: Type) -> bool:
+    """Return True if, at any nesting level, one value may be a list and the other a tuple, which are never equal."""
     left, right = (kind.of if isinstance(kind, OptionType) else kind for kind in (left, right))
-    part = _part(left)
-    if part is None or type(left) is not type(right):
+    attr = _item_attribute(left)
+    if attr is None or type(left) is not type(right):
         return False
-    return list_beside_tuple(left, right) or never_equal(getattr(left, part), getattr(right, part))
+    return mixes_list_and_tuple(left, right) or has_list_tuple_mismatch(getattr(left, attr), getattr(right, attr))
 
 
-def list_beside_tuple(left: Type, right: Type) -> bool:
-    """True if of two sequences one may be a list where the other is a tuple."""
+def mixes_list_and_tuple(left: Type, right: Type) -> bool:
+    """Return True if one of two sequences may be a native list while the other is a tuple."""
     return bool(left.made_as and right.made_as) and left.made_as | right.made_as >= {list, tuple}
 
 
-def hashable(kind: Type) -> bool:
-    """True if Python can put each value of a type into a set, and use it as the key of a dict."""
-    part = _part(kind)
-    return part is None or (kind.made_as.isdisjoint({list, set, dict}) and hashable(getattr(kind, part)))
+def is_hashable(kind: Type) -> bool:
+    """Return True if Python can hash every value of the type."""
+    attribute = _item_attribute(kind)
+    return attribute is None or (kind.made_as.isdisjoint({list, set, dict}) and is_hashable(getattr(kind, attribute)))
 
 
-def _part(kind: Type) -> str | None:
-    """The attribute that holds the type of a collection's parts; None where all parts are values of the state."""
+def _item_attribute(kind: Type) -> str | None:
+    """Return the name of the attribute that holds the item type, or None if items cannot be native containers."""
     match kind:
         case OptionType():
             return "of"

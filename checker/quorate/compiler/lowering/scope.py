@@ -1,4 +1,4 @@
-"""What the lowering of one action or property keeps: locals and their types, names in scope, labels, sites."""
+"""The state of lowering one action or property: name bindings, local slots and their types, labels and sites."""
 
 from __future__ import annotations
 
@@ -7,35 +7,35 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.compile_error import Consequence, Mistake
-from quorate.compiler.lowering.coercion import hold, in_words
-from quorate.compiler.lowering.python_containers import made_like, makes
-from quorate.compiler.source import SourceFunction, Sources
+from quorate.compiler.compile_error import CascadingError, CompileError
+from quorate.compiler.lowering.coercion import describe_type, storage_join
+from quorate.compiler.lowering.python_containers import inherit_tags, native_tags
+from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import Diagnostic, Span
 from quorate.language.model import Model
-from quorate.language.types import WIDE, IntType, OptionType, SeqType, Type, VersionType
+from quorate.language.types import WIDE_INT, IntType, OptionType, SeqType, Type, VersionType
 
 PASSES_BEFORE_WIDENING = 4
-MOST_PASSES = 12
+MAX_PASSES = 12
 
 
 @dataclass(frozen=True)
 class Static:
-    """A value that is known while compiling and is not state: a type, an enum class, a function, a string."""
+    """A compile-time Python object that is not a state value, such as a type, a function or a string."""
 
     value: Any
 
 
 @dataclass(frozen=True)
 class Self:
-    """The model itself, in its current state (0) or, in a step invariant, its old one (1)."""
+    """A reference to the model, in the current state (0) or, in a step invariant, the old state (1)."""
 
     state: int = 0
 
 
 @dataclass(frozen=True)
 class Method:
-    """A method or function to be inlined; `owner` is what its first parameter is bound to, None for a function."""
+    """A method or function to inline. `owner` is bound to its first parameter, and is None for a plain function."""
 
     function: Any
     owner: Self | None
@@ -46,26 +46,26 @@ Binding = int | ir.Expr | Static | Self | Method
 
 @dataclass
 class Scope:
-    """The names of one function while it is lowered."""
+    """The name bindings and jump labels of the function being lowered."""
 
     function: SourceFunction
     names: dict[str, Binding] = field(default_factory=dict)
     assigned: set[str] = field(default_factory=set)
     poisoned: set[str] = field(default_factory=set)
     is_result_poisoned: bool = False
-    """True if a statement that returns has a mistake, so that the type of the result is unknown."""
+    """True if a statement containing `return` failed to compile, so the result type is unknown."""
     return_label: int = -1
     result: int | None = None
-    breaks: list[int] = field(default_factory=list)
-    continues: list[int] = field(default_factory=list)
+    break_labels: list[int] = field(default_factory=list)
+    continue_labels: list[int] = field(default_factory=list)
 
 
 @dataclass
 class SharedScope:
-    """What all actions and properties of one model share while it is compiled."""
+    """Compilation state shared by all actions and properties of one model."""
 
     model: Model
-    sources: Sources
+    sources: SourceCache
     sites: list[ir.Site] = field(default_factory=list)
     diagnostics: dict[Diagnostic, None] = field(default_factory=dict)
 
@@ -75,116 +75,116 @@ class SharedScope:
 
 
 class Lowerer:
-    """Base of the lowering: numbering, types of locals, errors.
+    """Base class of the lowering: allocates slots, labels and sites, infers local types, and collects diagnostics.
 
-    A body is lowered again and again until the types of its locals no longer grow (`settle`).
+    Type inference is a fixpoint iteration: a body is lowered repeatedly until the types of its locals stop growing.
     """
 
     def __init__(self, shared: SharedScope, *, pure: bool) -> None:
         self.shared = shared
         self.model = shared.model
         self.pure = pure
-        # the types of named locals as the passes before found them, by the order in which the names get a local
-        self.known: dict[int, Type] = {}
+        # Types of the named locals from earlier passes, indexed by allocation order.
+        self.inferred_types: dict[int, Type] = {}
         self.passes = 0
-        self.stack: list[Any] = []
+        self.call_stack: list[Any] = []
         self.scope: Scope
-        self.restart()
+        self.start_pass()
 
-    def restart(self) -> None:
-        """Begin a pass: the same text gets the same slots, labels and sites again."""
-        self.types: list[Type | None] = []
+    def start_pass(self) -> None:
+        """Reset the per-pass state, so that the same source gets the same slots, labels and sites again."""
+        self.slot_types: list[Type | None] = []
         self.named_slots: dict[int, int] = {}
-        self.labels = 0
-        self.changed = False
+        self.label_count = 0
+        self.types_changed = False
         self.passes += 1
         self.sites: list[ir.Site] = []
-        self.mistakes: list[Diagnostic] = []
-        # the types that records in locals have here, of the several that they may have
-        self.learned: dict[int, Type] = {}
+        self.diagnostics: list[Diagnostic] = []
+        # Union-typed locals that `isinstance` has narrowed at this point, by slot.
+        self.narrowed: dict[int, Type] = {}
 
-    def note(self, mistake: Mistake) -> None:
-        """Keep a mistake, unless it only follows from another."""
-        if not isinstance(mistake, Consequence):
-            self.mistakes.append(mistake.diagnostic)
+    def record_error(self, error: CompileError) -> None:
+        """Record a compile error, unless it is a consequence of an earlier one."""
+        if not isinstance(error, CascadingError):
+            self.diagnostics.append(error.diagnostic)
 
-    def commit(self) -> None:
-        """Keep what the last pass found."""
+    def commit_pass(self) -> None:
+        """Add the sites and diagnostics of the final pass to the shared scope."""
         self.shared.sites += self.sites
-        self.shared.diagnostics |= dict.fromkeys(self.mistakes)
+        self.shared.diagnostics |= dict.fromkeys(self.diagnostics)
 
-    def site(self, kind: str, node: ast.AST | None, *, is_written: bool = True) -> int:
-        """A new site at a node, or at the name of the function."""
+    def new_site(self, kind: str, node: ast.AST | None, *, is_written: bool = True) -> int:
+        """Register a point of possible runtime failure at `node` (None: the function name), and return its index."""
         self.sites.append(ir.Site(kind, self.span(node), is_written))
         return len(self.shared.sites) + len(self.sites) - 1
 
-    def label(self) -> int:
-        self.labels += 1
-        return self.labels
+    def new_label(self) -> int:
+        self.label_count += 1
+        return self.label_count
 
-    def slot(self, kind: Type) -> int:
-        """A new local for values of one type."""
-        self.types.append(kind)
-        return len(self.types) - 1
+    def new_slot(self, kind: Type) -> int:
+        """Allocate a local of a fixed type."""
+        self.slot_types.append(kind)
+        return len(self.slot_types) - 1
 
-    def named_slot(self) -> int:
-        """A new local whose type grows with what is assigned to it."""
-        number = len(self.named_slots)
-        self.types.append(self.known.get(number))
-        slot = len(self.types) - 1
-        self.named_slots[slot] = number
+    def new_named_slot(self) -> int:
+        """Allocate a local whose type is inferred from the values assigned to it."""
+        ordinal = len(self.named_slots)
+        self.slot_types.append(self.inferred_types.get(ordinal))
+        slot = len(self.slot_types) - 1
+        self.named_slots[slot] = ordinal
         return slot
 
-    def grow(self, slot: int, kind: Type, node: ast.AST | None) -> Type:
-        """Let a named local hold values of one more type; its type now."""
-        known = self.types[slot]
-        joined = kind if known is None else hold(known, kind)
+    def extend_slot_type(self, slot: int, new: Type, node: ast.AST | None) -> Type:
+        """Extend the type of a named local to include `new`, and return the result."""
+        old = self.slot_types[slot]
+        joined = new if old is None else storage_join(old, new)
         if joined is None:
-            raise self.mistake(
+            raise self.error(
                 "Q309",
-                f"this is {in_words(kind)}, but the same name holds {in_words(known) if known else '?'} elsewhere",
+                f"this is {describe_type(new)}, but the same name holds {describe_type(old) if old else '?'} elsewhere",
                 node,
                 "give the other value a name of its own",
             )
-        if known is None or joined != known or makes(joined) != makes(known):
-            if known is not None and joined != known and self.passes > PASSES_BEFORE_WIDENING:
-                joined = made_like(widened(joined), joined)
-            self.changed = True
-            self.types[slot] = self.known[self.named_slots[slot]] = joined
-            if self.passes >= MOST_PASSES:
-                raise self.mistake(
+        if old is None or joined != old or native_tags(joined) != native_tags(old):
+            if old is not None and joined != old and self.passes > PASSES_BEFORE_WIDENING:
+                joined = inherit_tags(widen_type(joined), joined)
+            self.types_changed = True
+            self.slot_types[slot] = self.inferred_types[self.named_slots[slot]] = joined
+            if self.passes >= MAX_PASSES:
+                raise self.error(
                     "Q312", f"this grows with every turn of a loop: {joined.describe()}", node,
                     "build it with a comprehension, or cut it with a slice",
                 )  # fmt: skip
         return joined
 
-    def local(self, slot: int, node: ast.AST) -> ir.Local:
-        kind = self.types[slot]
+    def read_slot(self, slot: int, node: ast.AST) -> ir.Local:
+        kind = self.slot_types[slot]
         if kind is None:
-            raise self.mistake("Q202", "this is read before anything is assigned to it", node)
+            raise self.error("Q202", "this is read before anything is assigned to it", node)
         return ir.Local(kind, slot)
 
     def span(self, node: ast.AST | None) -> Span:
         function = self.scope.function
         return function.name_span() if node is None else function.span(node)
 
-    def mistake(self, code: str, message: str, node: ast.AST | None, hint: str | None = None) -> Mistake:
-        return Mistake(code, message, self.span(node), hint)
+    def error(self, code: str, message: str, node: ast.AST | None, hint: str | None = None) -> CompileError:
+        return CompileError(code, message, self.span(node), hint)
 
-    def refuse(self, node: ast.AST, what: str, hint: str, code: str = "Q101") -> Mistake:
-        """A construct that is outside the language."""
-        return self.mistake(code, f"{what} is outside the modelling language", node, hint)
+    def unsupported(self, node: ast.AST, construct: str, hint: str, code: str = "Q101") -> CompileError:
+        """Return the compile error for a construct that the modeling language does not support."""
+        return self.error(code, f"{construct} is outside the modelling language", node, hint)
 
 
-def widened(kind: Type) -> Type:
-    """A type with the widest integers in it: what a type that grows with every pass ends as."""
+def widen_type(kind: Type) -> Type:
+    """Widen the integer ranges in a type to `WIDE_INT`, so that type inference converges."""
     match kind:
         case VersionType():
             return kind
         case IntType():
-            return WIDE
+            return WIDE_INT
         case OptionType():
-            return OptionType(widened(kind.of))
+            return OptionType(widen_type(kind.of))
         case SeqType():
-            return SeqType(widened(kind.element), kind.max_len)
+            return SeqType(widen_type(kind.element), kind.max_len)
     return kind

@@ -1,4 +1,4 @@
-"""Lowering of what writes to the state: places, and the methods that change a collection."""
+"""Lowering of writes to the state: assignment targets, mutating collection methods and network operations."""
 
 from __future__ import annotations
 
@@ -6,84 +6,94 @@ import ast
 from types import FunctionType
 from typing import Any
 
-from quorate.compiler import ir
-from quorate.compiler.compile_error import Consequence, Mistake
-from quorate.compiler.diagnostics import builtin_hints
+from quorate.compiler import builtin_hints, ir
+from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.lowering import desugar
-from quorate.compiler.lowering.calls import UPDATES
-from quorate.compiler.lowering.coercion import in_words, names_of
+from quorate.compiler.lowering.calls import MUTATING_METHODS
+from quorate.compiler.lowering.coercion import describe_type, record_names
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.scope import Self
 from quorate.compiler.lowering.versions import VersionLowerer
-from quorate.data.errors import nearest
+from quorate.data.errors import did_you_mean
 from quorate.language.actions import ActionDeclaration
-from quorate.language.declaration_hints import variable_for
+from quorate.language.declaration_hints import suggest_declaration
 from quorate.language.properties.base import Property
-from quorate.language.types import WIDE, MapType, NetworkType, OptionType, RecordType, SeqType, SetType, Type, UnionType
+from quorate.language.types import (
+    WIDE_INT,
+    MapType,
+    NetworkType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
 
-CHANGES = "a value that changes is a variable of the model: declare it in the class body"
+DECLARE_VARIABLE_HINT = "a value that changes is a variable of the model: declare it in the class body"
 
 
 class WriteLowerer(VersionLowerer):
-    """Lowers what writes to the state."""
-
-    def target(self, node: ast.expr) -> ir.Target:
-        """A place in the state that may be written."""
+    def lower_target(self, node: ast.expr) -> ir.Target:
+        """Lower an assignment target to a state variable and a path of fields, keys and indices into it."""
         if self.pure:
-            reads = "properties only read, and so does a helper within an expression: write x = ... of its call alone"
-            raise self.mistake("Q504", "the state cannot be changed here", node, reads)
+            advice = "properties only read, and so does a helper within an expression: write x = ... of its call alone"
+            raise self.error("Q504", "the state cannot be changed here", node, advice)
         match node:
             case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), Self):
                 if attribute not in self.model.variables:
-                    self.lower(node)  # names the mistake if there is no such thing at all
-                    raise self.not_a_variable(attribute, node)
-                index = self.shared.variables.index(attribute)
+                    self.lower(node)  # Raises a more specific error if the attribute does not exist.
+                    raise self.not_a_variable_error(attribute, node)
+                idx = self.shared.variables.index(attribute)
                 value = self.as_value(self.lower(node), node)
-                return ir.Target(value.type, index, ())
+                return ir.Target(value.type, idx, ())
             case ast.Attribute(owner, attribute):
-                below = self.target(owner)
-                if not isinstance(below.type, RecordType):
-                    cure = "store the record as a whole" if isinstance(below.type, OptionType) else None
-                    raise self.mistake("Q204", f"{below.type.describe()} has no field {attribute}", node, cure)
-                if attribute not in below.type.fields:
-                    near = nearest(attribute, below.type.fields)
-                    raise self.mistake("Q204", f"{below.type.describe()} has no field {attribute}", node, near)
-                return ir.Target(below.type.fields[attribute], below.variable, (*below.path, attribute))
-            case ast.Subscript(owner, index) if not isinstance(index, ast.Slice):
-                below = self.target(owner)
-                match below.type:
+                parent = self.lower_target(owner)
+                if not isinstance(parent.type, RecordType):
+                    fix = "store the record as a whole" if isinstance(parent.type, OptionType) else None
+                    raise self.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, fix)
+                if attribute not in parent.type.fields:
+                    suggestion = did_you_mean(attribute, parent.type.fields)
+                    raise self.error("Q204", f"{parent.type.describe()} has no field {attribute}", node, suggestion)
+                return ir.Target(parent.type.fields[attribute], parent.variable, (*parent.path, attribute))
+            case ast.Subscript(owner, idx) if not isinstance(idx, ast.Slice):
+                parent = self.lower_target(owner)
+                match parent.type:
                     case MapType(key_type=key_type, value_type=kind):
-                        key = self.convert(self.value(index, key_type), key_type, index, "key")
-                        step = (key, self.site("key", node))
+                        key = self.convert(self.lower_value(idx, key_type), key_type, idx, "key")
+                        step = (key, self.new_site("key", node))
                     case SeqType(element=kind):
-                        step = (self.convert(self.value(index), WIDE, index, "none"), self.site("index", node))
+                        step = (
+                            self.convert(self.lower_value(idx), WIDE_INT, idx, "none"),
+                            self.new_site("index", node),
+                        )
                     case _:
-                        raise self.mistake("Q308", f"{in_words(below.type)} has no elements in brackets", node)
-                return ir.Target(kind, below.variable, (*below.path, step))
-        root = next((one.id for one in ast.walk(node) if isinstance(one, ast.Name)), "")
+                        raise self.error("Q308", f"{describe_type(parent.type)} has no elements in brackets", node)
+                return ir.Target(kind, parent.variable, (*parent.path, step))
+        root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
         if root in self.scope.poisoned:
-            raise Consequence("Q503", f"{root} has no value because of the mistake above", self.span(node))
-        if root and root not in self.scope.names and root not in self.scope.function.own:
-            raise self.mistake("Q503", f"{root} of the module never changes", node, CHANGES)
+            raise CascadingError("Q503", f"{root} has no value because of the mistake above", self.span(node))
+        if root and root not in self.scope.names and root not in self.scope.function.local_names:
+            raise self.error("Q503", f"{root} of the module never changes", node, DECLARE_VARIABLE_HINT)
         hint = "values are snapshots; write to self.variable[...]"
-        raise self.mistake("Q503", "only places in the state can be changed", node, hint)
+        raise self.error("Q503", "only places in the state can be changed", node, hint)
 
-    def not_a_variable(self, name: str, node: ast.AST) -> Mistake:
-        """The mistake of writing an attribute of the model that is no state variable."""
+    def not_a_variable_error(self, name: str, node: ast.AST) -> CompileError:
+        """Return the compile error for writing to a model attribute that is not a state variable."""
         if name in self.model.parameters():
-            cure = "a value that changes is a state variable: declare it as Int(lo, hi, init=...)"
-            return self.mistake("Q501", f"{name} is a parameter, which never changes", node, cure)
+            hint = "a value that changes is a state variable: declare it as Int(lo, hi, init=...)"
+            return self.error("Q501", f"{name} is a parameter, which never changes", node, hint)
         if name in self.model.types:
-            what = f"{name} names a type, and has no value that could change"
-            return self.mistake("Q502", what, node, f"give it init=... to make {name} a state variable")
+            message = f"{name} names a type, and has no value that could change"
+            return self.error("Q502", message, node, f"give it init=... to make {name} a state variable")
         declared = type(self.model).lookup(name)
         is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
-        near = nearest(name, self.model.variables) if is_method else None
-        cure = near or f"declare it as one: {name} = {variable_for(declared)}"
-        return self.mistake("Q502", f"{name} is not a state variable", node, cure)
+        suggestion = did_you_mean(name, self.model.variables) if is_method else None
+        hint = suggestion or f"declare it as one: {name} = {suggest_declaration(declared)}"
+        return self.error("Q502", f"{name} is not a state variable", node, hint)
 
-    def is_on_condition(self, node: ast.expr) -> bool:
-        """True if a place, or one on the way to it, may hold None, or a record of several types."""
+    def has_variant_on_path(self, node: ast.expr) -> bool:
+        """Return True if an access path, or any prefix of it, has an optional or union type."""
         while isinstance(node, ast.Attribute | ast.Subscript):
             lowered = self.lower(node)
             if not isinstance(lowered, ir.Expr):
@@ -93,130 +103,130 @@ class WriteLowerer(VersionLowerer):
             node = node.value
         return False
 
-    def assign_within(self, target: ast.Attribute, value: ir.Expr, before: list[ir.Statement]) -> list[ir.Statement]:
-        """Set a field of a record that may be None, or of several types: it is made anew, and stored as a whole."""
+    def set_variant_field(self, target: ast.Attribute, value: ir.Expr, setup: list[ir.Statement]) -> list[ir.Statement]:
+        """Assign to a field of an optional or union-typed record by rebuilding and storing the whole record."""
         owner = target.value
-        record = self.value(owner)
+        record = self.lower_value(owner)
         if isinstance(record.type, OptionType):
-            record = ir.Convert(record.type.of, record, self.site("none", target))
-        held: list[ir.Assign] = []
-        record, value = self.held(record, held), self.held(value, held)
-        before += held
-        whole = self.with_field(record, target.attr, value, target)
-        if isinstance(owner, ast.Attribute) and self.is_on_condition(owner.value):
-            return self.assign_within(owner, whole, before)
-        place = self.target(owner)
-        return [*before, ir.Store(place, self.convert(whole, place.type, target))]
+            record = ir.Convert(record.type.of, record, self.new_site("none", target))
+        temps: list[ir.Assign] = []
+        record, value = self.hoist(record, temps), self.hoist(value, temps)
+        setup += temps
+        updated = self.replace_field(record, target.attr, value, target)
+        if isinstance(owner, ast.Attribute) and self.has_variant_on_path(owner.value):
+            return self.set_variant_field(owner, updated, setup)
+        lvalue = self.lower_target(owner)
+        return [*setup, ir.Store(lvalue, self.convert(updated, lvalue.type, target))]
 
-    def update(self, node: ast.Call, function: ast.Attribute) -> list[ir.Statement]:
-        """A method that changes a collection of the state."""
+    def lower_mutating_call(self, node: ast.Call, function: ast.Attribute) -> list[ir.Statement]:
+        """Lower a method call that mutates a collection or network in the state."""
         name = function.attr
-        whole = self.as_value(self.lower(function.value), function.value)
+        owner = self.as_value(self.lower(function.value), function.value)
         if isinstance(function.value, ast.Name):
-            raise self.local_change(function.value, name, node, whole.type)
-        if node.keywords and builtin_hints.of_method(whole.type, name, "", ""):
-            raise self.no_method(function, whole.type, node)
-        arguments = self.positional(node)
-        network = self.network_of(whole)
+            raise self.local_mutation_error(function.value, name, node, owner.type)
+        if node.keywords and builtin_hints.for_method(owner.type, name, "", ""):
+            raise self.unknown_method_error(function, owner.type, node)
+        arguments = self.positional_args(node)
+        network = self.network_type(owner)
         if network is not None:
-            return self.network_update(name, network, node, function.value)
-        if isinstance(whole.type, SeqType) and (several := desugar.moved(function.value, name, arguments, node)):
-            return list(self.body(several))
-        within = isinstance(function.value, ast.Attribute) and self.is_on_condition(function.value.value)
-        kind: Any = whole.type if within else self.target(function.value).type
-        if (within or isinstance(kind, OptionType)) and len(arguments) == 1:
-            changed = desugar.changed(function.value, name, arguments[0], node)
-            inside = kind.of if isinstance(kind, OptionType) else kind
-            if changed is not None and isinstance(inside, SetType | SeqType):
-                given = self.convert(self.value(changed), kind, node, "capacity")
-                if isinstance(function.value, ast.Attribute) and within:
-                    return self.assign_within(function.value, given, [])
-                return [ir.Store(self.target(function.value), given)]
-        place = self.target(function.value)
-        if name not in UPDATES or not isinstance(place.type, UPDATES[name]):
-            raise self.no_method(function, place.type, node)
-        kind = place.type
-        wanted = {"add": 1, "discard": 1, "append": 1, "extend": 1, "clear": 0}.get(name)
-        if len(arguments) != wanted and not (name == "pop" and len(arguments) <= 1):
-            raise self.mistake("Q210", f"{name} takes {wanted} argument{'s' * (wanted != 1)}", node)
+            return self.lower_network_call(name, network, node, function.value)
+        if isinstance(owner.type, SeqType) and (stmts := desugar.expand_splice(function.value, name, arguments, node)):
+            return list(self.lower_block(stmts))
+        in_variant = isinstance(function.value, ast.Attribute) and self.has_variant_on_path(function.value.value)
+        kind: Any = owner.type if in_variant else self.lower_target(function.value).type
+        if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
+            updated = desugar.mutation_as_operator(function.value, name, arguments[0], node)
+            inner = kind.of if isinstance(kind, OptionType) else kind
+            if updated is not None and isinstance(inner, SetType | SeqType):
+                stored = self.convert(self.lower_value(updated), kind, node, "capacity")
+                if isinstance(function.value, ast.Attribute) and in_variant:
+                    return self.set_variant_field(function.value, stored, [])
+                return [ir.Store(self.lower_target(function.value), stored)]
+        lvalue = self.lower_target(function.value)
+        if name not in MUTATING_METHODS or not isinstance(lvalue.type, MUTATING_METHODS[name]):
+            raise self.unknown_method_error(function, lvalue.type, node)
+        kind = lvalue.type
+        arity = {"add": 1, "discard": 1, "append": 1, "extend": 1, "clear": 0}.get(name)
+        if len(arguments) != arity and not (name == "pop" and len(arguments) <= 1):
+            raise self.error("Q210", f"{name} takes {arity} argument{'s' * (arity != 1)}", node)
         if name == "extend":
-            more = self.value(arguments[0], kind)
-            if not isinstance(more.type, SeqType):
-                raise self.mistake("Q301", f"this is {self.words(more)}, not a sequence", arguments[0])
-            return [ir.Store(place, self.convert(self.concatenated(whole, more, node), kind, node))]
+            suffix = self.lower_value(arguments[0], kind)
+            if not isinstance(suffix.type, SeqType):
+                raise self.error("Q301", f"this is {self.describe(suffix)}, not a sequence", arguments[0])
+            return [ir.Store(lvalue, self.convert(self.concatenate(owner, suffix, node), kind, node))]
         if name == "pop":
-            position = self.value(arguments[0]) if arguments else ir.Const(WIDE, -1)
-            return [ir.Update(place, "pop", (self.convert(position, WIDE, node),), self.site("index", node))]
+            position = self.lower_value(arguments[0]) if arguments else ir.Const(WIDE_INT, -1)
+            return [ir.Update(lvalue, "pop", (self.convert(position, WIDE_INT, node),), self.new_site("index", node))]
         if name == "discard":
-            return self.discard(place, whole, self.value(arguments[0], kind.element), node)
-        parts = tuple(self.converted(argument, kind.element) for argument in arguments)
-        return [ir.Update(place, name, parts, self.site("capacity", node))]
+            return self.lower_discard(lvalue, owner, self.lower_value(arguments[0], kind.element), node)
+        parts = tuple(self.lower_as(argument, kind.element) for argument in arguments)
+        return [ir.Update(lvalue, name, parts, self.new_site("capacity", node))]
 
-    def local_change(self, local: ast.Name, method: str, node: ast.Call, kind: Type) -> Mistake:
-        """The mistake of changing a local name in place, with the expression that makes the new value."""
+    def local_mutation_error(self, local: ast.Name, method: str, node: ast.Call, kind: Type) -> CompileError:
+        """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
         if local.id not in self.scope.names:
-            return self.mistake("Q503", f"{local.id} of the module never changes", local, CHANGES)
-        parts = {
+            return self.error("Q503", f"{local.id} of the module never changes", local, DECLARE_VARIABLE_HINT)
+        operands = {
             "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
             "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
         }
         operator = "|" if isinstance(kind, SetType) else "+"
-        cure = f"write {local.id} = {local.id} {operator} {parts.get(method, '...')}; or self... to change the state"
-        return self.mistake("Q503", f"{local.id} is a value, and is not changed", local, cure)
+        hint = f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}; or self... to change the state"
+        return self.error("Q503", f"{local.id} is a value, and is not changed", local, hint)
 
-    def discard(self, place: ir.Target, whole: ir.Expr, item: ir.Expr, node: ast.Call) -> list[ir.Statement]:
-        """Take an element out; one that the collection can never hold is not in it."""
-        element = self.element_type(whole.type, node)
-        before: list[ir.Assign] = []
-        if not self.always_fits(item.type, element):
-            item = self.held(item, before)
-        update = ir.Update(place, "discard", (self.convert(item, element, node),), self.site("capacity", node))
-        if self.always_fits(item.type, element):
+    def lower_discard(self, lvalue: ir.Target, container: ir.Expr, item: ir.Expr, node: ast.Call) -> list[ir.Statement]:
+        """Lower `discard(item)`. An item outside the element type is ignored instead of causing a runtime error."""
+        element = self.element_type(container.type, node)
+        prelude: list[ir.Assign] = []
+        if not self.is_subtype(item.type, element):
+            item = self.hoist(item, prelude)
+        update = ir.Update(lvalue, "discard", (self.convert(item, element, node),), self.new_site("capacity", node))
+        if self.is_subtype(item.type, element):
             return [update]
-        return [*before, ir.Branch(self.contains(whole, item, node), (update,), ())]
+        return [*prelude, ir.Branch(self.contains(container, item, node), (update,), ())]
 
-    def network_update(self, name: str, kind: NetworkType, node: ast.Call, network: ast.expr) -> list[ir.Statement]:
+    def lower_network_call(self, name: str, kind: NetworkType, node: ast.Call, network: ast.expr) -> list[ir.Statement]:
         if name not in ("send", "discard"):
-            raise self.mistake("Q212", f"a network has no method {name}", node, "it has send and discard")
-        place = self.target(network)
+            raise self.error("Q212", f"a network has no method {name}", node, "it has send and discard")
+        lvalue = self.lower_target(network)
         if len(node.args) != 1 or node.keywords:
-            raise self.mistake("Q210", f"{name} takes one message", node)
+            raise self.error("Q210", f"{name} takes one message", node)
         if kind.form == "fifo":
-            return self.queue_send(name, place, kind, node)
+            return self.lower_fifo_send(name, lvalue, kind, node)
         if name == "discard":
             contents = self.as_value(self.lower(network), network)
-            return self.discard(place, contents, self.value(node.args[0], kind.union), node)
-        message = self.converted(node.args[0], kind.union)
-        return [ir.Update(place, "add", (message,), self.site("capacity", node))]
+            return self.lower_discard(lvalue, contents, self.lower_value(node.args[0], kind.union), node)
+        message = self.lower_as(node.args[0], kind.union)
+        return [ir.Update(lvalue, "add", (message,), self.new_site("capacity", node))]
 
-    def queue_send(self, name: str, place: ir.Target, kind: Any, node: ast.Call) -> list[ir.Statement]:
+    def lower_fifo_send(self, name: str, lvalue: ir.Target, kind: Any, node: ast.Call) -> list[ir.Statement]:
         if name != "send":
-            raise self.mistake("Q212", "a message is taken out of a queue only by receiving it", node)
-        bare = self.value(node.args[0])
-        slot = self.slot(bare.type)
-        message = ir.Local(bare.type, slot)
-        if isinstance(bare.type, UnionType):
-            # a record of another type fits into no queue: it is a fault of the last one
-            carried = [one for one in bare.type.options if one.name in names_of(kind.union)]
+            raise self.error("Q212", "a message is taken out of a queue only by receiving it", node)
+        value = self.lower_value(node.args[0])
+        slot = self.new_slot(value.type)
+        message = ir.Local(value.type, slot)
+        if isinstance(value.type, UnionType):
+            # A type that the network does not carry fails the conversion to the last carried type.
+            carried = [option for option in value.type.options if option.name in record_names(kind.union)]
             if not carried:
-                what = f"this is {self.words(bare)}, which the network does not carry"
-                raise self.mistake("Q301", what, node.args[0])
+                problem = f"this is {self.describe(value)}, which the network does not carry"
+                raise self.error("Q301", problem, node.args[0])
             *others, last = carried
-            sent = self.put_into_queue(ir.Convert(last, message, self.site("range", node)), place, kind, node)
-            for one in reversed(others):
-                here = self.put_into_queue(ir.Convert(one, message, self.site("range", node)), place, kind, node)
-                sent = ir.Branch(has_type(message, one), (here,), (sent,))
-            return [ir.Assign(slot, bare), sent]
-        if not isinstance(bare.type, RecordType):
-            raise self.mistake("Q301", "a message made here is wanted", node.args[0])
-        return [ir.Assign(slot, bare), self.put_into_queue(message, place, kind, node)]
+            sent = self.enqueue(ir.Convert(last, message, self.new_site("range", node)), lvalue, kind, node)
+            for option in reversed(others):
+                enqueue = self.enqueue(ir.Convert(option, message, self.new_site("range", node)), lvalue, kind, node)
+                sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
+            return [ir.Assign(slot, value), sent]
+        if not isinstance(value.type, RecordType):
+            raise self.error("Q301", "a message made here is wanted", node.args[0])
+        return [ir.Assign(slot, value), self.enqueue(message, lvalue, kind, node)]
 
-    def put_into_queue(self, message: ir.Expr, place: ir.Target, kind: NetworkType, node: ast.Call) -> ir.Statement:
-        """Send a message of a known type on its link."""
+    def enqueue(self, message: ir.Expr, lvalue: ir.Target, kind: NetworkType, node: ast.Call) -> ir.Statement:
+        """Append a message of a single record type to the queue of its (src, dst) link."""
         record, contents = message.type, kind.contents
         assert isinstance(record, RecordType)
         assert isinstance(contents, MapType)
         ends = tuple(ir.Field(record.fields[end], message, end) for end in ("src", "dst"))
         link = self.convert(ir.Make(kind.link_type(record), ends), contents.key_type, node)
-        queue = ir.Target(contents.value_type, place.variable, ((link, self.site("key", node)),))
-        return ir.Update(queue, "append", (self.convert(message, kind.union, node),), self.site("capacity", node))
+        queue = ir.Target(contents.value_type, lvalue.variable, ((link, self.new_site("key", node)),))
+        return ir.Update(queue, "append", (self.convert(message, kind.union, node),), self.new_site("capacity", node))

@@ -1,4 +1,4 @@
-"""Cures for values that have another type than is wanted."""
+"""Hints that suggest how to fix type errors."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from quorate.language.types import (
 
 
 def for_conversion(source: Type, target: Type) -> str | None:
-    """The cure for a value of the wrong type, where Python converts by itself."""
+    """Return a hint for a `source` value that is used where `target` is required, or None."""
     target = target.of if isinstance(target, OptionType) else target
     match source, target:
         case LaterType(), VersionType():
@@ -40,14 +40,14 @@ def for_conversion(source: Type, target: Type) -> str | None:
 
 
 def for_condition(kind: Type) -> str | None:
-    """The cure for a value that is used as a condition and is none."""
+    """Return a hint for a non-boolean value that is used as a condition, or None."""
     if isinstance(kind, VersionType):
         return f"compare it with another {kind.describe()}"
     return "compare it, for example with `is not None`" if isinstance(kind, OptionType) else None
 
 
 def for_comparison(left: Type, right: Type) -> str | None:
-    """The cure for two values that cannot be compared."""
+    """Return a hint for a comparison between incompatible types, or None."""
     if {type(left), type(right)} == {BoolType, IntType}:
         return "a boolean is a condition by itself: write it alone, or with `not`"
     version = next((kind for kind in (left, right) if isinstance(kind, VersionType)), None)
@@ -56,19 +56,19 @@ def for_comparison(left: Type, right: Type) -> str | None:
         return f"compare with another {name}; where there may be none yet, declare {name} | None"
     node = next((kind for kind in (left, right) if isinstance(kind, NodeType)), None)
     if node is not None and isinstance(left if node is right else right, IntType):
-        cure = "nodes have no numbers: compare with a node"
-        return cure if node.symmetric else "write .index for the number of a node"
+        hint = "nodes have no numbers: compare with a node"
+        return hint if node.symmetric else "write .index for the number of a node"
     record = next((kind for kind in (left, right) if isinstance(kind, RecordType | UnionType)), None)
     if record is not None and record.fields:
         return f"compare one of its fields, such as .{next(iter(record.fields))}"
-    members = next((kind for kind in (left, right) if isinstance(kind, EnumType)), None)
-    if members is None:
+    enum_type = next((kind for kind in (left, right) if isinstance(kind, EnumType)), None)
+    if enum_type is None:
         return None
-    return f"compare with a member: {members.enum.__name__}.{members.members[0].name}"
+    return f"compare with a member: {enum_type.enum.__name__}.{enum_type.members[0].name}"
 
 
-def for_number(kind: Type) -> str | None:
-    """A cure where an operator is given what is no number."""
+def for_arithmetic(kind: Type) -> str | None:
+    """Return a hint for a non-integer operand of an integer operator, or None."""
     match kind:
         case BoolType():
             return "write int(...) to count a boolean as 0 or 1"

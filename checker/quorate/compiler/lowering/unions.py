@@ -1,4 +1,4 @@
-"""Lowering of records that are of one of several types: `isinstance`, what it says of a name, and fields."""
+"""Lowering of union-typed records: field access, `isinstance`, and flow-sensitive type narrowing."""
 
 from __future__ import annotations
 
@@ -9,132 +9,132 @@ from contextlib import contextmanager
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.coercion import BOOL, join, names_of
-from quorate.compiler.lowering.conversion import by_type, conversion, has_type, is_none
+from quorate.compiler.lowering.coercion import BOOL, join, record_names
+from quorate.compiler.lowering.conversion import build_conversion, dispatch_on_type, has_type, is_none
 from quorate.compiler.lowering.scope import Lowerer, Static
 from quorate.language.types import OptionType, RecordType, Type, UnionType
 
 
 class UnionLowerer(Lowerer):
-    """Lowers what asks for the type of a record."""
-
     @abstractmethod
     def lower(self, node: ast.expr, expected: Type | None = None) -> Any:
-        """Lower an expression (in `expressions`)."""
+        """Lower an expression (implemented in `expressions`)."""
 
-    def as_known(self, value: ir.Local, node: ast.AST) -> ir.Expr:
-        """A local in the type that it has here, after what was asked before."""
-        kind = self.learned.get(value.slot, value.type)
-        return value if kind == value.type else ir.Convert(kind, value, self.site("range", node))
+    def apply_narrowing(self, value: ir.Local, node: ast.AST) -> ir.Expr:
+        """Convert a local to the type that earlier `isinstance` tests have narrowed it to, if any."""
+        kind = self.narrowed.get(value.slot, value.type)
+        return value if kind == value.type else ir.Convert(kind, value, self.new_site("range", node))
 
-    def field_of_one(self, owner: ir.Expr, name: str, node: ast.AST) -> ir.Expr:
-        """A field of a record that is of several types; a fault if the one that it has lacks the field."""
+    def read_union_field(self, owner: ir.Expr, name: str, node: ast.AST) -> ir.Expr:
+        """Read a field of a union value. It is a runtime error if the actual record type lacks the field."""
         union = owner.type
         assert isinstance(union, UnionType)
-        having = [one for one in union.options if name in one.fields]
-        kind = having[0].fields[name]
-        for one in having[1:]:
-            both = join(kind, one.fields[name])
-            if both is None:
-                what = f"{name} is {kind.in_words()}, or {one.fields[name].in_words()} in {one.in_words()}"
-                raise self.mistake("Q315", what, node, asking(node, one))
-            kind = both
-        site = self.site("range", node)
+        options = [option for option in union.options if name in option.fields]
+        kind = options[0].fields[name]
+        for option in options[1:]:
+            common = join(kind, option.fields[name])
+            if common is None:
+                message = (
+                    f"{name} is {kind.noun_phrase()}, or {option.fields[name].noun_phrase()} in {option.noun_phrase()}"
+                )
+                raise self.error("Q315", message, node, isinstance_hint(node, option))
+            kind = common
+        site = self.new_site("range", node)
 
-        def field(record: ir.Expr) -> ir.Expr:
+        def read_field(record: ir.Expr) -> ir.Expr:
             assert isinstance(record.type, RecordType)
-            return conversion(ir.Field(record.type.fields[name], record, name), kind, site, self.slot)
+            return build_conversion(ir.Field(record.type.fields[name], record, name), kind, site, self.new_slot)
 
-        if len(having) == 1 or isinstance(owner, ir.Local | ir.Variable):
-            return by_type(owner, having, field, site)
-        held = ir.Local(union, self.slot(union))
-        return ir.Do(kind, (ir.Assign(held.slot, owner),), by_type(held, having, field, site))
+        if len(options) == 1 or isinstance(owner, ir.Local | ir.Variable):
+            return dispatch_on_type(owner, options, read_field, site)
+        temp = ir.Local(union, self.new_slot(union))
+        return ir.Do(kind, (ir.Assign(temp.slot, owner),), dispatch_on_type(temp, options, read_field, site))
 
-    def with_field(self, record: ir.Expr, name: str, value: ir.Expr, node: ast.AST) -> ir.Expr:
-        """The same record with another value of a field; a fault if it is of a type that lacks the field."""
+    def replace_field(self, record: ir.Expr, name: str, value: ir.Expr, node: ast.AST) -> ir.Expr:
+        """Copy a record with one field replaced. It is a runtime error if the actual record type lacks the field."""
         if isinstance(record.type, UnionType):
-            union, site = record.type, self.site("range", node)
-            having = [one for one in union.options if name in one.fields]
+            union, site = record.type, self.new_site("range", node)
+            options = [option for option in union.options if name in option.fields]
 
-            def changed(one: ir.Expr) -> ir.Expr:
-                # a record with a single field is made without a look at the old one, which may be of another type
-                held = ir.Local(one.type, self.slot(one.type))
-                made = ir.Convert(union, self.with_field(held, name, value, node), site)
-                return ir.Do(union, (ir.Assign(held.slot, one),), made)
+            def replace_in_variant(variant: ir.Expr) -> ir.Expr:
+                # Force the checked downcast: rebuilding a single-field record never reads the old value.
+                temp = ir.Local(variant.type, self.new_slot(variant.type))
+                updated = ir.Convert(union, self.replace_field(temp, name, value, node), site)
+                return ir.Do(union, (ir.Assign(temp.slot, variant),), updated)
 
-            return by_type(record, having, changed, site)
+            return dispatch_on_type(record, options, replace_in_variant, site)
         kind = record.type
         assert isinstance(kind, RecordType)
-        given = conversion(value, kind.fields[name], self.site("range", node), self.slot)
-        fields = (given if one == name else ir.Field(part, record, one) for one, part in kind.fields.items())
+        new_value = build_conversion(value, kind.fields[name], self.new_site("range", node), self.new_slot)
+        fields = (new_value if key == name else ir.Field(part, record, key) for key, part in kind.fields.items())
         return ir.Make(kind, tuple(fields))
 
     # -- isinstance
 
-    def asked_for(self, node: ast.expr) -> frozenset[str | None] | None:
-        """The names of the records that the second argument of `isinstance` stands for; None if it is no such type."""
+    def isinstance_names(self, node: ast.expr) -> frozenset[str | None] | None:
+        """Return the record names that the second argument of `isinstance` denotes, or None for other types."""
         if isinstance(node, ast.Tuple):
-            found = [self.asked_for(one) for one in node.elts]
-            return None if None in found else frozenset[str | None]().union(*(one for one in found if one is not None))
+            groups = [self.isinstance_names(item) for item in node.elts]
+            return None if None in groups else frozenset[str | None]().union(*(g for g in groups if g is not None))
         lowered = self.lower(node)
         if isinstance(lowered, Static) and isinstance(lowered.value, RecordType | UnionType):
-            return names_of(lowered.value)
+            return record_names(lowered.value)
         return None
 
-    def is_of(self, value: ir.Expr, names: frozenset[str | None], node: ast.AST) -> ir.Expr:
-        """The condition that a value is a record of one of these types."""
+    def is_instance(self, value: ir.Expr, names: frozenset[str | None], node: ast.AST) -> ir.Expr:
+        """Build the condition that `value` is a record whose type is one of `names`."""
         match value.type:
             case OptionType(of=inner):
-                held = ir.Convert(inner, value, self.site("none", node))
-                there = ir.Operate(BOOL, "not", (is_none(value),))
-                return ir.Lazy(BOOL, "and", (there, self.is_of(held, names, node)))
+                unwrapped = ir.Convert(inner, value, self.new_site("none", node))
+                is_present = ir.Operate(BOOL, "not", (is_none(value),))
+                return ir.Lazy(BOOL, "and", (is_present, self.is_instance(unwrapped, names, node)))
             case UnionType(options=options):
-                found = [has_type(value, one) for one in options if one.name in names]
-                if len(found) in (0, len(options)):
-                    return ir.Const(BOOL, bool(found))
-                return found[0] if len(found) == 1 else ir.Lazy(BOOL, "or", tuple(found))
+                tests = [has_type(value, option) for option in options if option.name in names]
+                if len(tests) in (0, len(options)):
+                    return ir.Const(BOOL, bool(tests))
+                return tests[0] if len(tests) == 1 else ir.Lazy(BOOL, "or", tuple(tests))
             case RecordType(name=name):
                 return ir.Const(BOOL, name in names)
-        what = f"this is always {value.type.in_words()}"
-        raise self.mistake("Q304", what, node, "isinstance tells records apart, of a type such as Ask | Vote")
+        message = f"this is always {value.type.noun_phrase()}"
+        raise self.error("Q304", message, node, "isinstance tells records apart, of a type such as Ask | Vote")
 
-    # -- what is known after a test
+    # -- type narrowing
 
-    def learn(self, test: ast.expr, outcome: bool) -> None:
-        """Keep what a condition says of the types of names, if it came out like that."""
+    def narrow_types(self, test: ast.expr, outcome: bool) -> None:
+        """Narrow the types of union-typed locals, given that `test` evaluated to `outcome`."""
         match test:
             case ast.UnaryOp(ast.Not(), operand):
-                self.learn(operand, not outcome)
+                self.narrow_types(operand, not outcome)
             case ast.BoolOp(op, values) if isinstance(op, ast.And) == outcome:
-                for one in values:
-                    self.learn(one, outcome)
+                for part in values:
+                    self.narrow_types(part, outcome)
             case ast.Call(ast.Name("isinstance") | ast.Constant(), [ast.Name() as name, kind], []):
-                value, names = self.lower(name), self.asked_for(kind)
+                value, names = self.lower(name), self.isinstance_names(kind)
                 while isinstance(value, ir.Convert):
                     value = value.value
                 if not isinstance(value, ir.Local) or names is None:
                     return
                 union = value.type.of if isinstance(value.type, OptionType) else value.type
                 if isinstance(union, UnionType):
-                    left = [one for one in union.options if (one.name in names) == outcome]
-                    if len(left) == 1:
-                        # what is no Ask may still be None
-                        self.learned[value.slot] = left[0] if outcome or union is value.type else OptionType(left[0])
+                    rest = [option for option in union.options if (option.name in names) == outcome]
+                    if len(rest) == 1:
+                        # A value that fails the test may still be None.
+                        self.narrowed[value.slot] = rest[0] if outcome or union is value.type else OptionType(rest[0])
 
     @contextmanager
-    def knowing(self, test: ast.expr | None = None, *, outcome: bool = True) -> Iterator[None]:
-        """A region in which a condition came out like that: what is learned there ends with it."""
-        before = dict(self.learned)
+    def narrowing_scope(self, test: ast.expr | None = None, *, outcome: bool = True) -> Iterator[None]:
+        """Assume that `test` evaluated to `outcome` inside the `with` block, and undo all narrowing on exit."""
+        saved = dict(self.narrowed)
         if test is not None:
-            self.learn(test, outcome)
+            self.narrow_types(test, outcome)
         try:
             yield
         finally:
-            self.learned = before
+            self.narrowed = saved
 
 
-def asking(node: ast.AST, kind: Type) -> str:
-    """The cure that asks for the type of a record before its field is read."""
+def isinstance_hint(node: ast.AST, kind: Type) -> str:
+    """Return the hint to test a record's type with `isinstance` before reading its field."""
     record = ast.unparse(node.value) if isinstance(node, ast.Attribute) else "..."
-    name = "" if record.isidentifier() else f"write m = {record}, and "
-    return f"{name}ask first: if isinstance({record if record.isidentifier() else 'm'}, self.{kind.name})"
+    prefix = "" if record.isidentifier() else f"write m = {record}, and "
+    return f"{prefix}ask first: if isinstance({record if record.isidentifier() else 'm'}, self.{kind.name})"

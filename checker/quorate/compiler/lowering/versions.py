@@ -1,4 +1,4 @@
-"""Lowering of versions: they are compared, and `self.Ver.new()` makes one."""
+"""Lowering of versions (order-only counters): allocation with `self.Ver.new()`, and version-typed arguments."""
 
 from __future__ import annotations
 
@@ -11,42 +11,40 @@ from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.functions import FunctionLowerer
 from quorate.compiler.lowering.scope import Self
-from quorate.language.types import IntType, RecordType, SetType, UnionType, VersionType, versions_in
-from quorate.language.versions import counter_name
+from quorate.language.types import IntType, RecordType, SetType, UnionType, VersionType, version_types
+from quorate.language.versions import version_counter_name
 
-SIMPLE = ast.Assign | ast.AnnAssign | ast.AugAssign | ast.Expr | ast.Assert | ast.Return
-"""The statements in which a version may be made."""
-SOMETIMES = (ast.comprehension, ast.IfExp, ast.BoolOp, ast.Lambda)
-"""What may not evaluate all that is in it, or do so more than once."""
+SIMPLE_STATEMENTS = ast.Assign | ast.AnnAssign | ast.AugAssign | ast.Expr | ast.Assert | ast.Return
+"""The statements that may allocate a version."""
+LAZY_NODES = (ast.comprehension, ast.IfExp, ast.BoolOp, ast.Lambda)
+"""Syntax nodes whose children may be evaluated zero or several times, so nothing is hoisted out of them."""
 
 
 class VersionLowerer(FunctionLowerer):
-    """Lowers what makes versions, and the choice of one that is in use."""
-
-    def made_before(self, node: ast.stmt) -> tuple[list[ir.Statement], ast.stmt]:
-        """The versions that a statement makes, each under a name, and the statement with these names in it."""
-        before: list[ir.Statement] = []
-        if isinstance(node, SIMPLE) and any(map(self.version_made, ast.walk(node))):
+    def hoist_new_versions(self, node: ast.stmt) -> tuple[list[ir.Statement], ast.stmt]:
+        """Hoist the `new()` calls out of a statement, and return the allocations and the rewritten statement."""
+        prelude: list[ir.Statement] = []
+        if isinstance(node, SIMPLE_STATEMENTS) and any(map(self.new_version_type, ast.walk(node))):
             node = copy.deepcopy(node)
-            self._take_out(node, before)
-        return before, node
+            self._replace_new_calls(node, prelude)
+        return prelude, node
 
-    def _take_out(self, node: ast.AST, before: list[ir.Statement]) -> None:
-        """Put names in the place of the versions that a piece of code makes, in the order of the text."""
+    def _replace_new_calls(self, node: ast.AST, prelude: list[ir.Statement]) -> None:
+        """Replace `new()` calls with temporaries in source order, appending the allocations to `prelude`."""
         for field, part in ast.iter_fields(node):
             parts = part if isinstance(part, list) else [part]
-            for position, one in enumerate(parts):
-                if (kind := self.version_made(one)) is not None:
-                    name = ast.copy_location(ast.Name(f"_version_{len(self.types)}", ast.Load()), one)
-                    before += self.make_version(name.id, kind, one)
+            for position, child in enumerate(parts):
+                if (kind := self.new_version_type(child)) is not None:
+                    name = ast.copy_location(ast.Name(f"_version_{len(self.slot_types)}", ast.Load()), child)
+                    prelude += self.allocate_version(name.id, kind, child)
                     parts[position] = name
-                elif isinstance(one, ast.AST) and not isinstance(one, SOMETIMES):
-                    self._take_out(one, before)
+                elif isinstance(child, ast.AST) and not isinstance(child, LAZY_NODES):
+                    self._replace_new_calls(child, prelude)
             if not isinstance(part, list):
                 setattr(node, field, parts[0])
 
-    def version_made(self, node: object) -> VersionType | None:
-        """The type of which `self.Ver.new()` makes a value; None if it is something else."""
+    def new_version_type(self, node: object) -> VersionType | None:
+        """Return the version type if `node` is a call like `self.Ver.new()`, or else None."""
         match node:
             case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "new"), [], []):
                 if isinstance(self.scope.names.get(owner), Self):
@@ -54,56 +52,55 @@ class VersionLowerer(FunctionLowerer):
                     return kind if isinstance(kind, VersionType) and kind.root == kind else None
         return None
 
-    def make_version(self, name: str, kind: VersionType, node: ast.AST) -> list[ir.Statement]:
-        """The counter gives the value, and goes up."""
+    def allocate_version(self, name: str, kind: VersionType, node: ast.AST) -> list[ir.Statement]:
+        """Bind `name` to the counter's value and increment the counter. Prune the step if no version is left."""
         if self.pure:
-            raise self.mistake("Q504", f"a new {kind.describe()} changes the state", node, "make it in an action")
-        before = self.counter(kind)
-        slot = self.slot(kind)
+            raise self.error("Q504", f"a new {kind.describe()} changes the state", node, "make it in an action")
+        counter = self.version_counter(kind)
+        slot = self.new_slot(kind)
         self.scope.names[name] = ir.Local(kind, slot)
-        room = kind.cardinality - kind.plus
-        free = ir.Operate(BOOL, "lt", (before, ir.Const(IntType(room, room), room)))
-        more = ir.Operate(IntType(1, kind.cardinality + 1), "add", (before, ir.Const(IntType(1, 1), 1)))
-        site = self.site("range", node)
+        limit = kind.cardinality - kind.plus
+        has_room = ir.Operate(BOOL, "lt", (counter, ir.Const(IntType(limit, limit), limit)))
+        successor = ir.Operate(IntType(1, kind.cardinality + 1), "add", (counter, ir.Const(IntType(1, 1), 1)))
+        site = self.new_site("range", node)
         return [
-            ir.Guard("within", free, self.site("within", node, is_written=False)),
-            ir.Assign(slot, ir.Convert(kind, before, site)),
-            ir.Store(ir.Target(before.type, before.index, ()), ir.Convert(before.type, more, site)),
+            ir.Guard("within", has_room, self.new_site("within", node, is_written=False)),
+            ir.Assign(slot, ir.Convert(kind, counter, site)),
+            ir.Store(ir.Target(counter.type, counter.index, ()), ir.Convert(counter.type, successor, site)),
         ]
 
-    def counter(self, kind: VersionType) -> ir.Variable:
-        """The variable that counts the versions of a type."""
-        name = counter_name(kind)
+    def version_counter(self, kind: VersionType) -> ir.Variable:
+        """Return the state variable that counts the allocated versions of a type."""
+        name = version_counter_name(kind)
         return ir.Variable(self.model.variables[name], self.shared.variables.index(name))
 
-    def only_in_use(self, choices: list[ir.Choice]) -> Iterator[ir.Guard]:
-        """The conditions that the versions in arguments are some that are in use: when a step begins, these are the
-        ranks below the counter."""
+    def version_guards(self, choices: list[ir.Choice]) -> Iterator[ir.Guard]:
+        """Yield guards that restrict versions in arguments to those in use, which are the ranks below the counter."""
         for choice in choices:
-            for wanted in versions_in(choice.domain.type) if isinstance(choice.domain, ir.AllOf) else ():
+            for root in version_types(choice.domain.type) if isinstance(choice.domain, ir.AllOf) else ():
                 value = ir.Local(choice.domain.type, choice.slot)
-                yield ir.Guard("require", self.is_in_use(value, wanted), self.site("require", None, is_written=False))
+                yield ir.Guard("require", self.is_in_use(value, root), self.new_site("require", None, is_written=False))
 
-    def is_in_use(self, value: ir.Expr, wanted: VersionType) -> ir.Expr:
-        """Whether each version of a type in a value is below the counter."""
+    def is_in_use(self, value: ir.Expr, root: VersionType) -> ir.Expr:
+        """Build the condition that every version of type `root` inside `value` is below its counter."""
         kind = value.type
         match kind:
             case VersionType():
-                return ir.Operate(BOOL, "lt", (value, self.counter(wanted)))
+                return ir.Operate(BOOL, "lt", (value, self.version_counter(root)))
             case RecordType():
-                fields = [(name, field) for name, field in kind.fields.items() if wanted in versions_in(field)]
-                parts = [self.is_in_use(ir.Field(field, value, name), wanted) for name, field in fields]
+                fields = [(name, field) for name, field in kind.fields.items() if root in version_types(field)]
+                parts = [self.is_in_use(ir.Field(field, value, name), root) for name, field in fields]
                 return parts[0] if len(parts) == 1 else ir.Lazy(BOOL, "and", tuple(parts))
             case UnionType():
-                each = [one for one in kind.options if wanted in versions_in(one)]
-                known = [self.is_in_use(ir.Convert(one, value, self.site("range", None)), wanted) for one in each]
-                others = (ir.Operate(BOOL, "not", (has_type(value, one),)) for one in each)
-                parts = [ir.Lazy(BOOL, "or", pair) for pair in zip(others, known, strict=True)]
+                options = [t for t in kind.options if root in version_types(t)]
+                in_use = [self.is_in_use(ir.Convert(t, value, self.new_site("range", None)), root) for t in options]
+                mismatches = (ir.Operate(BOOL, "not", (has_type(value, t),)) for t in options)
+                parts = [ir.Lazy(BOOL, "or", pair) for pair in zip(mismatches, in_use, strict=True)]
                 return parts[0] if len(parts) == 1 else ir.Lazy(BOOL, "and", tuple(parts))
             case SetType():
-                slot = self.slot(kind.element)
+                slot = self.new_slot(kind.element)
                 loop = ir.Loop(slot, ir.Elements(kind.element, value), (), ())
-                inside = self.is_in_use(ir.Local(kind.element, slot), wanted)
-                return ir.Fold(BOOL, "all", (loop,), inside, None, self.site("range", None))
-        what = f"an argument cannot be {kind.in_words()}, with a {wanted.describe()} in it"
-        raise self.mistake("Q601", what, None, f"take the {wanted.describe()} alone as an argument")
+                condition = self.is_in_use(ir.Local(kind.element, slot), root)
+                return ir.Fold(BOOL, "all", (loop,), condition, None, self.new_site("range", None))
+        message = f"an argument cannot be {kind.noun_phrase()}, with a {root.describe()} in it"
+        raise self.error("Q601", message, None, f"take the {root.describe()} alone as an argument")

@@ -1,5 +1,5 @@
-"""Why an answer is what it is: what happened, as data, and beside it the sentence that people read.
+"""Structured reasons for verdicts, warnings and advice, with the functions that format them as messages.
 
-Engines return the data, which becomes words last. A sentence on the screen is found here by its words; the class above
-it says what happened, and who makes that class found it out.
+Engines return these dataclasses, and formatting happens last. To trace a message to its origin, grep for it here and
+then find where its class is constructed. Start with `inconclusive`.
 """

@@ -1,16 +1,16 @@
-"""What to do after an answer, and what else to know about it."""
+"""Follow-up commands and notes that are printed after a result."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.errors import Diagnostic, listed
+from quorate.data.errors import Diagnostic, join_names
 from quorate.data.fieldless import Fieldless
 
-# -- commands
+# -- suggested commands
 
-Goal: TypeAlias = Literal[
+CommandGoal: TypeAlias = Literal[
     "see it", "mend it", "see one", "look around", "walk through", "go on", "use disk", "walk", "walk along",
     "walk longer", "keep to steps", "go further", "go larger", "check liveness", "run suite",
     "run suite with liveness",
@@ -18,16 +18,15 @@ Goal: TypeAlias = Literal[
 
 
 @dataclass(frozen=True)
-class NextStep:
-    """The next thing to do: a command that works as it is printed."""
+class SuggestedCommand:
+    """A follow-up command that the user can run exactly as printed."""
 
-    goal: Goal
+    goal: CommandGoal
     command: str
 
 
-def lead(step: NextStep) -> str:
-    """What stands before the command."""
-    match step.goal:
+def command_label(suggestion: SuggestedCommand) -> str:
+    match suggestion.goal:
         case "see it":
             return "See it as a picture"
         case "mend it":
@@ -61,16 +60,15 @@ def lead(step: NextStep) -> str:
         case "run suite with liveness":
             return "Run its full suite, with liveness"
         case _:
-            assert_never(step.goal)
+            assert_never(suggestion.goal)
 
 
 # -- notes
 
 
 @dataclass(frozen=True)
-class BrokenOnPurpose:
-    """The model is a variant with a known bug, by which it violates `property`. That was not found: it shows `at` other
-    parameters, or should have been found at these (None)."""
+class ExpectedViolationMissed:
+    """A buggy variant whose expected violation was not found. It is expected `at` these parameters (None: current)."""
 
     model: str
     property: str
@@ -78,85 +76,79 @@ class BrokenOnPurpose:
 
 
 @dataclass(frozen=True)
-class Untaken:
-    """These actions were never taken, though no parameter switches them off."""
+class UntakenActions:
+    """Actions that were never taken, although no parameter disables them."""
 
     actions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class LacksProperty:
-    """The model says nothing that could be violated; it has this variable."""
+class SuggestInvariant:
+    """A model without properties. The note shows an example invariant over `variable`."""
 
     variable: str
 
 
 @dataclass(frozen=True)
 class LargestVariable:
-    """The variable with most values, which makes the search large."""
+    """The variable with the most distinct values, which dominates the size of the state space."""
 
     variable: str
 
 
 @dataclass(frozen=True)
-class CheckDecides:
-    """Random walks do not look at these properties of runs."""
+class TemporalNotSimulated:
+    """Temporal properties that random simulation does not check."""
 
     properties: tuple[str, ...]
 
 
-class ProveTakesLonger(Fieldless):
-    """z3 had little time beside the search."""
+class SuggestProve(Fieldless):
+    """A proof attempt that had only the short time budget of a background proof."""
 
 
 @dataclass(frozen=True)
 class NotInBaseline:
-    """The suite has so many checks that its baseline lacks."""
-
     checks: int
 
 
 class BaselineDiffers(Fieldless):
-    """Models behave otherwise than when the baseline was written, and nothing else is wrong."""
+    """A suite whose verdicts are as expected, but whose models behave differently from the baseline."""
 
 
 @dataclass(frozen=True)
-class NeverCalled:
-    """A method that looks like a step or an invariant, and lacks its decorator."""
+class MissingDecorator:
+    """A method that looks like an action or an invariant but has no decorator."""
 
     remark: Diagnostic
 
 
 @dataclass(frozen=True)
-class BigLeftOut:
-    """So many big checks of the suite did not run."""
-
+class BigChecksSkipped:
     checks: int
 
 
 @dataclass(frozen=True)
-class Stale:
-    """The baseline in `file` has a check that the suite has no longer."""
-
+class StaleBaselineEntry:
     check: str
     file: str
 
 
-Note: TypeAlias = (
-    BrokenOnPurpose
-    | Untaken
-    | LacksProperty
+AdviceNote: TypeAlias = (
+    ExpectedViolationMissed
+    | UntakenActions
+    | SuggestInvariant
     | LargestVariable
-    | CheckDecides
-    | ProveTakesLonger
+    | TemporalNotSimulated
+    | SuggestProve
     | NotInBaseline
     | BaselineDiffers
-    | NeverCalled
-    | BigLeftOut
-    | Stale
+    | MissingDecorator
+    | BigChecksSkipped
+    | StaleBaselineEntry
 )
 
-FIRST_PROPERTY = """\
+EXAMPLE_INVARIANT = """\
 Say what must always be true, for example:
 
     @invariant
@@ -164,37 +156,37 @@ Say what must always be true, for example:
         return self.{} != ..."""
 
 
-def in_words(note: Note) -> str:
-    """The note as it stands alone on a line, or on several."""
+def describe_note(note: AdviceNote) -> str:
+    """Format a note as one or more complete lines."""
     match note:
-        case BrokenOnPurpose(model, name, None):
+        case ExpectedViolationMissed(model, name, None):
             return f"{model} is said to violate {name} at these parameters, and does not"
-        case BrokenOnPurpose(model, name, at):
+        case ExpectedViolationMissed(model, name, at):
             return f"{model} is broken on purpose: it violates {name} at {at}"
-        case Untaken(actions):
-            return f"Never taken: {listed(actions)}"
-        case LacksProperty(variable):
-            return FIRST_PROPERTY.format(variable)
+        case UntakenActions(actions):
+            return f"Never taken: {join_names(actions)}"
+        case SuggestInvariant(variable):
+            return EXAMPLE_INVARIANT.format(variable)
         case LargestVariable(variable):
             return f"{variable} takes most values: bound it to make the search smaller"
-        case CheckDecides(properties):
-            what = "a property" if len(properties) == 1 else "properties"
-            return f"Not looked at: {listed(properties)}, {what} of runs, which `quorate check` decides"
-        case ProveTakesLonger():
+        case TemporalNotSimulated(properties):
+            noun = "a property" if len(properties) == 1 else "properties"
+            return f"Not looked at: {join_names(properties)}, {noun} of runs, which `quorate check` decides"
+        case SuggestProve():
             return "quorate prove gives it longer"
         case NotInBaseline(checks):
-            return f"{_checks(checks)} not in the baseline yet; `quorate test --update` puts them there"
+            return f"{_count_checks(checks)} not in the baseline yet; `quorate test --update` puts them there"
         case BaselineDiffers():
             return "every verdict is as expected, but the behavior changed; `quorate test --update` accepts that"
-        case NeverCalled(remark):
-            return f"{remark.message}: {remark.hint}"
-        case BigLeftOut(checks):
-            return f"{_checks(checks, 'big check')} left out; --all runs them too"
-        case Stale(check, file):
+        case MissingDecorator(diagnostic):
+            return f"{diagnostic.message}: {diagnostic.hint}"
+        case BigChecksSkipped(checks):
+            return f"{_count_checks(checks, 'big check')} left out; --all runs them too"
+        case StaleBaselineEntry(check, file):
             return f"{check} is in {file}, and no longer in the suite"
         case _:
             assert_never(note)
 
 
-def _checks(count: int, what: str = "check") -> str:
-    return f"{count:,} {what}{'' if count == 1 else 's'}"
+def _count_checks(count: int, noun: str = "check") -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"

@@ -1,4 +1,4 @@
-"""Why a model does not have a step that a program took, by what comes closest."""
+"""Reasons why a model rejects a step of the implementation, based on the closest matching model step."""
 
 from __future__ import annotations
 
@@ -10,50 +10,44 @@ from quorate.data.fieldless import Fieldless
 
 @dataclass(frozen=True)
 class StateDiffers:
-    """The step is possible, and leads to another state: for each variable its name, what was seen, and what the model
-    has."""
+    """An enabled step that leads to a different state. Each entry is (name, observed value, model value)."""
 
     variables: tuple[tuple[str, Any, Any], ...]
 
 
 @dataclass(frozen=True)
 class StepBlocked:
-    """The step needs a condition that is false."""
-
     condition: str
 
 
 @dataclass(frozen=True)
 class StepFails:
-    """The step raises something in the model, too."""
-
     message: str
 
 
 class NoSuchMessage(Fieldless):
-    """The step takes a message that is not on its way."""
+    """A step that receives a message that is not in transit."""
 
 
 @dataclass(frozen=True)
 class NoSuchValue:
-    """An argument of the step never has this value in the model, but one of some `kind`."""
+    """A step with an argument `value` outside its declared type `kind`."""
 
     value: Any
     kind: str
 
 
 class NoSuchArguments(Fieldless):
-    """Each argument may have its value, and not all of them there."""
+    """A step whose arguments are valid individually, but not in this combination and state."""
 
 
-WhyForbidden: TypeAlias = StateDiffers | StepBlocked | StepFails | NoSuchMessage | NoSuchValue | NoSuchArguments
+RejectionReason: TypeAlias = StateDiffers | StepBlocked | StepFails | NoSuchMessage | NoSuchValue | NoSuchArguments
 
 
-def in_words(why: WhyForbidden) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
+def describe_rejection(reason: RejectionReason) -> str:
+    match reason:
         case StateDiffers(variables):
-            return "; ".join(f"{name} is {seen!r}, and {own!r} in the model" for name, seen, own in variables)
+            return "; ".join(f"{name} is {seen!r}, and {modeled!r} in the model" for name, seen, modeled in variables)
         case StepBlocked(condition):
             return condition
         case StepFails(message):
@@ -65,4 +59,4 @@ def in_words(why: WhyForbidden) -> str:
         case NoSuchArguments():
             return "the model has no such arguments there"
         case _:
-            assert_never(why)
+            assert_never(reason)

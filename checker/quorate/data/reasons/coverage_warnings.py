@@ -1,4 +1,4 @@
-"""What makes a success suspicious: things that a model has, and that never matter."""
+"""Coverage warnings: unexercised parts of a model that cast doubt on a successful check."""
 
 from __future__ import annotations
 
@@ -10,55 +10,54 @@ from quorate.data.errors import Diagnostic, Span
 
 
 @dataclass(frozen=True)
-class NeverHappened:
-    """An action was never taken; perhaps because bounds of the model cut it each time."""
+class UncoveredAction:
+    """An action that was never taken. `is_cut` means that it was enabled but always pruned by a bound."""
 
     action: str
     is_cut: bool
 
 
 @dataclass(frozen=True)
-class NeverChanges:
-    """A variable has one value in all states."""
-
+class ConstantVariable:
     variable: str
 
 
 @dataclass(frozen=True)
-class OverNothing:
-    """A property says something of each of several things, and there never are any."""
+class EmptyQuantifier:
+    """A quantifier in a property whose range is always empty."""
 
     condition: str
     span: Span
 
 
-Suspicion: TypeAlias = NeverHappened | NeverChanges | OverNothing | Diagnostic
-"""A diagnostic is a warning about the text of the model."""
+CoverageWarning: TypeAlias = UncoveredAction | ConstantVariable | EmptyQuantifier | Diagnostic
+"""A `Diagnostic` in this union is a lint warning about the model's source."""
 
 
-def in_words(suspicion: Suspicion) -> str:
-    """The sentence, without its capital and full stop."""
-    match suspicion:
-        case NeverHappened(action, is_cut):
-            why = "a bound cut it each time" if is_cut else "it is enabled in no reachable state"
-            return f"the action {action} never happened: {why}"
-        case NeverChanges(variable):
+def describe_warning(warning: CoverageWarning) -> str:
+    match warning:
+        case UncoveredAction(action, is_cut):
+            reason = "a bound cut it each time" if is_cut else "it is enabled in no reachable state"
+            return f"the action {action} never happened: {reason}"
+        case ConstantVariable(variable):
             return f"{variable} never changes"
-        case OverNothing(condition, span):
-            return f"{_place(span)}{condition} {met('quantifier', was_true=False, was_false=True)}"
+        case EmptyQuantifier(condition, span):
+            return f"{_location(span)}{condition} {describe_coverage('quantifier', was_true=False, was_false=True)}"
         case Diagnostic():
-            return f"{_place(suspicion.span)}{suspicion.message}"
+            return f"{_location(warning.span)}{warning.message}"
         case _:
-            assert_never(suspicion)
+            assert_never(warning)
 
 
-def _place(span: Span | None) -> str:
+def _location(span: Span | None) -> str:
     return "" if span is None else f"{Path(span.path).name}:{span.line}: "
 
 
-def met(kind: str, *, was_true: bool, was_false: bool) -> str | None:
-    """What is strange about a condition that was, or was not, ever true and ever false; None if nothing is. Of a
-    quantifier they say whether it ever ranged over something, and whether it was evaluated."""
+def describe_coverage(kind: str, *, was_true: bool, was_false: bool) -> str | None:
+    """Describe a condition's coverage gap, or return None if it has none.
+
+    For a quantifier, `was_true` means that its range was ever nonempty, and `was_false` that it was evaluated.
+    """
     match kind, was_true, was_false:
         case "quantifier", False, True:
             return "always ranges over nothing"

@@ -1,4 +1,4 @@
-"""Why nothing is known: what ended a search or a proof early."""
+"""Reasons for an inconclusive verdict: the events that stop a search or a proof early."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import unproved
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
-Cause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
+StopCause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
 
 
 @dataclass(frozen=True)
 class Interrupted:
-    """By Ctrl-C, or by whoever called; perhaps while the initial states were made (`at_start`)."""
+    """An interruption by Ctrl-C or by the caller. `at_start` means during the enumeration of initial states."""
 
     at_start: bool = False
 
 
 @dataclass(frozen=True)
 class LimitReached:
-    """A limit was reached: so many states, levels, seconds or bytes. `at` says what was under way: the initial states,
-    the search, the graph of all steps that properties of runs need, or the second look at states of `--audit`."""
+    """A limit of `most` states, levels, seconds or bytes that was reached in the phase `at`: initial states, search,
+    building the transition graph for temporal properties, or `--audit`."""
 
     limit: LimitKind
     most: float
@@ -30,98 +30,94 @@ class LimitReached:
 
 
 @dataclass(frozen=True)
-class TooManyToCount:
-    """There are more states than the counters hold."""
-
+class StateCountOverflow:
     most: int
 
 
 @dataclass(frozen=True)
 class OutOfMemory:
-    """The system refused memory, and may have `said` why; perhaps to the graph of all steps."""
+    """A failed allocation, with the system's message in `said`. `for_graph` means for the transition graph."""
 
     said: str = ""
     for_graph: bool = False
 
 
 @dataclass(frozen=True)
-class DiskFails:
-    """A file of the search in the folder `path` cannot be written or read; None for `said`: the disk is full."""
+class DiskFailure:
+    """An I/O error in the search directory `path`. `said` is the system's message, or None if the disk is full."""
 
     path: str
     said: str | None = None
 
 
 class NoWorkersLeft(Fieldless):
-    """The processes or machines that searched are gone."""
+    """The loss of all worker processes or machines."""
 
 
 class StoppedAtViolation(Fieldless):
-    """Something is violated, and nobody asked to go on."""
+    """A search that stopped at the first violation, as it does by default."""
 
 
 @dataclass(frozen=True)
 class StoppedAtFault:
-    """A step by `action` fails, so that the search could not go on."""
-
     action: str
 
 
 @dataclass(frozen=True)
 class NumberTooLarge:
-    """A number at a line goes beyond what machine code computes with."""
+    """An integer at a source line that exceeds the range of the compiled kernel."""
 
     file: str
     line: int
 
 
-class NotEvaluated(Fieldless):
-    """A property cannot be evaluated in some state, so that the states after it were not looked at."""
+class EvaluationFailed(Fieldless):
+    """A property that cannot be evaluated in some state, so that later states were not checked."""
 
 
-GIVEN_STEPS = "the_given_steps"
-"""The condition that keeps a search to the steps that it is to go along."""
+SCENARIO_CONSTRAINT = "the_given_steps"
+"""The name of the constraint that restricts a search to an `--along` scenario."""
 
 
 @dataclass(frozen=True)
-class BoundsMet:
-    """Bounds of the model left out what would decide a property of runs."""
+class BoundsHit:
+    """Model bounds that pruned the states needed to decide a temporal property."""
 
     conditions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class RunsGoOn:
-    """What ended the search (`why`) leaves a property of runs open. `kind` is that of the property."""
+class TemporalUndecided:
+    """A temporal property of the given `kind` that is undecided because the search was incomplete (`why`)."""
 
-    why: WhyUnknown
+    why: InconclusiveReason
     kind: str
 
 
 class FormulaTooLong(Fieldless):
-    """A temporal formula speaks of too many things that are to come."""
+    """An LTL formula with too many temporal obligations to translate."""
 
 
 @dataclass(frozen=True)
-class StepNotSeen:
-    """A search along a sequence of steps ended (`why`) before this one happened; they are counted from 1."""
+class ScenarioUnfinished:
+    """A scenario search that stopped (`why`) before it reached the step with this 1-based `number`."""
 
-    why: WhyUnknown
+    why: InconclusiveReason
     number: int
     step: str
 
 
-class OnlyInOtherRuns(Fieldless):
-    """Something fails in runs that do not take all steps of a sequence, behind which the search could not go on."""
+class FailsOutsideScenario(Fieldless):
+    """A failure that blocked the search in executions that do not complete the scenario."""
 
 
-class NotByWalks(Fieldless):
-    """Random walks do not look at properties of whole runs."""
+class NeedsExhaustiveSearch(Fieldless):
+    """A temporal property, which random simulation cannot check."""
 
 
 @dataclass(frozen=True)
-class OnlyWalks:
-    """There were `count` random walks, which never see everything; perhaps fewer than were to be taken."""
+class OnlySimulated:
+    """A simulation of `count` random walks, which is never exhaustive and may have been interrupted."""
 
     count: int
     longest: int
@@ -130,73 +126,71 @@ class OnlyWalks:
 
 @dataclass(frozen=True)
 class SolverStopped:
-    """What ended (`why`) a search by z3, which had looked at all runs of so many states."""
+    """A bounded model check that stopped (`why`) after z3 had covered all executions of `depth` states."""
 
-    why: WhyUnknown
+    why: InconclusiveReason
     depth: int
 
 
-WhyUnknown: TypeAlias = (
+InconclusiveReason: TypeAlias = (
     Interrupted
     | LimitReached
-    | TooManyToCount
+    | StateCountOverflow
     | OutOfMemory
-    | DiskFails
+    | DiskFailure
     | NoWorkersLeft
     | StoppedAtViolation
     | StoppedAtFault
     | NumberTooLarge
-    | NotEvaluated
-    | BoundsMet
-    | RunsGoOn
+    | EvaluationFailed
+    | BoundsHit
+    | TemporalUndecided
     | FormulaTooLong
-    | StepNotSeen
-    | OnlyInOtherRuns
-    | NotByWalks
-    | OnlyWalks
+    | ScenarioUnfinished
+    | FailsOutsideScenario
+    | NeedsExhaustiveSearch
+    | OnlySimulated
     | SolverStopped
-    | unproved.WhyUnproved
+    | unproved.UnprovedReason
 )
 
 
-def cause_of(why: WhyUnknown) -> Cause:
-    """What ended it, in one word for programs."""
-    match why:
-        case Interrupted() | OnlyWalks(is_interrupted=True):
+def stop_cause(reason: InconclusiveReason) -> StopCause:
+    match reason:
+        case Interrupted() | OnlySimulated(is_interrupted=True):
             return "interrupted"
         case LimitReached(limit):
             return limit
-        case TooManyToCount():
+        case StateCountOverflow():
             return "states"
         case OutOfMemory():
             return "memory"
-        case DiskFails():
+        case DiskFailure():
             return "disk"
-        case OnlyWalks():
+        case OnlySimulated():
             return "walks"
-        case RunsGoOn(inner) | StepNotSeen(inner) | SolverStopped(inner):
-            return cause_of(inner)
+        case TemporalUndecided(inner) | ScenarioUnfinished(inner) | SolverStopped(inner):
+            return stop_cause(inner)
         case _:
             return "other"
 
 
-def in_words(why: WhyUnknown) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
+def describe_reason(reason: InconclusiveReason) -> str:
+    match reason:
         case Interrupted(at_start):
             return "interrupted while initial states were made" if at_start else "interrupted"
         case LimitReached():
-            return _spent(why)
-        case TooManyToCount(most):
-            return f"there are over {most:,} states, too many to be counted"
+            return _describe_limit(reason)
+        case StateCountOverflow(limit):
+            return f"there are over {limit:,} states, too many to be counted"
         case OutOfMemory(_, for_graph=True):
             return "out of memory for the graph of all steps"
-        case OutOfMemory(said):
-            return f"out of memory: {said}" if said else "out of memory"
-        case DiskFails(path, None):
+        case OutOfMemory(message):
+            return f"out of memory: {message}" if message else "out of memory"
+        case DiskFailure(path, None):
             return f"the disk is full ({path})"
-        case DiskFails(path, said):
-            return f"a file cannot be written or read: {said} ({path})"
+        case DiskFailure(path, message):
+            return f"a file cannot be written or read: {message} ({path})"
         case NoWorkersLeft():
             return "the workers were lost"
         case StoppedAtViolation():
@@ -205,53 +199,52 @@ def in_words(why: WhyUnknown) -> str:
             return f"the search ended where {action} fails"
         case NumberTooLarge(file, line):
             return f"a number at {file}:{line} goes beyond 2**61, which the kernel cannot hold"
-        case NotEvaluated():
+        case EvaluationFailed():
             return "it cannot be evaluated in some state, and later states were not looked at"
-        case BoundsMet(conditions):
+        case BoundsHit(conditions):
             return f"a bound was hit: {', '.join(conditions)}"
-        case RunsGoOn(BoundsMet((condition,))) if condition == GIVEN_STEPS:
+        case TemporalUndecided(BoundsHit((condition,))) if condition == SCENARIO_CONSTRAINT:
             return "the answer depends on runs that leave these steps, which were not followed"
-        case RunsGoOn(inner, kind):
-            return f"{in_words(inner)}; {_left_open(kind)}"
+        case TemporalUndecided(inner, kind):
+            return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
         case FormulaTooLong():
             return "the formula is too long; several short ones can be decided, each as a promise of its own"
-        case StepNotSeen(inner, number, step):
-            return f"{in_words(inner)}; step {number} of the sequence, {step}, did not happen"
-        case OnlyInOtherRuns():
+        case ScenarioUnfinished(inner, number, step):
+            return f"{describe_reason(inner)}; step {number} of the sequence, {step}, did not happen"
+        case FailsOutsideScenario():
             return "it fails in runs that do not take all of these steps, and the search could not go on beyond them"
-        case NotByWalks():
+        case NeedsExhaustiveSearch():
             return "random walks do not look at properties of runs; `quorate check` does"
-        case OnlyWalks(count, longest):
+        case OnlySimulated(count, longest):
             return f"{count:,} walks of up to {longest:,} steps"
-        case SolverStopped(unproved.SolverSaid(text), depth):
+        case SolverStopped(unproved.SolverGaveUp(text), depth):
             return f"z3 gave up ({text}) after runs of {depth} states"
         case SolverStopped(inner, depth):
-            return f"{in_words(inner)} after runs of {depth} states"
+            return f"{describe_reason(inner)} after runs of {depth} states"
         case _:
-            # only these are left, as mypy sees
-            return unproved.in_words(why)
+            # mypy verifies that only the reasons of `unproved` remain.
+            return unproved.describe_reason(reason)
 
 
-def _spent(why: LimitReached) -> str:
-    most = f"{why.most:g}" if why.limit == "time" else f"{int(why.most):,}"
-    match why.limit:
+def _describe_limit(reason: LimitReached) -> str:
+    amount = f"{reason.most:g}" if reason.limit == "time" else f"{int(reason.most):,}"
+    match reason.limit:
         case "states":
-            by = " by initial states alone" if why.at == "start" else ""
-            return f"the limit of {most} states was reached{by}"
+            suffix = " by initial states alone" if reason.at == "start" else ""
+            return f"the limit of {amount} states was reached{suffix}"
         case "depth":
-            return f"the depth limit of {int(why.most)} was reached"
+            return f"the depth limit of {int(reason.most)} was reached"
         case "time":
-            when = {"start": " while initial states were made", "audit": " while states were looked at again"}
-            return f"the time limit of {most} s was reached{when.get(why.at, '')}"
+            phases = {"start": " while initial states were made", "audit": " while states were looked at again"}
+            return f"the time limit of {amount} s was reached{phases.get(reason.at, '')}"
         case "memory":
-            end = "leaves no room for the graph of all steps" if why.at == "graph" else "was reached"
-            return f"the memory limit of {most} bytes {end}"
+            outcome = "leaves no room for the graph of all steps" if reason.at == "graph" else "was reached"
+            return f"the memory limit of {amount} bytes {outcome}"
         case _:
-            assert_never(why.limit)
+            assert_never(reason.limit)
 
 
-def _left_open(kind: str) -> str:
-    """What may happen behind the bounds of a search to a property of runs."""
+def _describe_undecided(kind: str) -> str:
     match kind:
         case "eventually_always":
             return "no loop up to there violates the property, but runs go on"

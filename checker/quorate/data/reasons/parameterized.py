@@ -1,4 +1,4 @@
-"""Where there is no proof for any number of nodes, and why no lemmas were found."""
+"""Reasons why a parameterized proof or invariant inference failed."""
 
 from __future__ import annotations
 
@@ -9,56 +9,48 @@ from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 from quorate.data.trace import Trace
 
-# -- for any number of nodes
+# -- parameterized proofs
 
 
 @dataclass(frozen=True)
-class NoProofAtStart:
-    """z3 has no proof that a property is true of all initial states."""
-
+class InitiationUnproved:
     property: str
-    why: inconclusive.WhyUnknown
+    why: inconclusive.InconclusiveReason
 
 
 @dataclass(frozen=True)
-class NoProofAfter:
-    """z3 has no proof that a property is true after each step by `action`."""
-
+class ConsecutionUnproved:
     property: str
     action: str
-    why: inconclusive.WhyUnknown
+    why: inconclusive.InconclusiveReason
 
 
 @dataclass(frozen=True)
 class LemmaUnproved:
-    """The proof of a property rests on a lemma that has none."""
-
     property: str
 
 
-Gap: TypeAlias = NoProofAtStart | NoProofAfter | LemmaUnproved
+ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved
 
 
-def gap_in_words(gap: Gap) -> str:
-    """Where there is no proof."""
+def describe_gap(gap: ProofGap) -> str:
     match gap:
-        case NoProofAtStart(name, why):
-            return f"{name} at the start ({inconclusive.in_words(why)})"
-        case NoProofAfter(name, action, why):
-            return f"{name} after {action} ({inconclusive.in_words(why)})"
+        case InitiationUnproved(name, reason):
+            return f"{name} at the start ({inconclusive.describe_reason(reason)})"
+        case ConsecutionUnproved(name, action, reason):
+            return f"{name} after {action} ({inconclusive.describe_reason(reason)})"
         case LemmaUnproved(name):
             return f"{name}, which rests on a lemma without a proof"
         case _:
             assert_never(gap)
 
 
-# -- lemmas
+# -- invariant inference
 
 
 @dataclass(frozen=True)
-class NothingRulesOut:
-    """`action` breaks a property in the state that `trace` begins with, and nothing in the model's own words says why
-    that state cannot be."""
+class NoLemmaBlocksCti:
+    """A counterexample to induction (`trace`) whose first state no candidate lemma excludes."""
 
     property: str
     action: str
@@ -66,8 +58,8 @@ class NothingRulesOut:
 
 
 @dataclass(frozen=True)
-class OnlyForValues:
-    """A property is proved for `model`. For any number there is no proof after `action`; empty: at the start."""
+class NotGeneralized:
+    """A property proved only for the instance `model`. The general proof fails at `action`, or initially if empty."""
 
     property: str
     model: str
@@ -75,30 +67,29 @@ class OnlyForValues:
 
 
 class LemmasTimedOut(Fieldless):
-    """The time for the search was over."""
+    """Invariant inference that ran out of time."""
 
 
 class LemmasUnconfirmed(Fieldless):
-    """What was found does not prove the properties once more in the time that is left."""
+    """Inferred lemmas with which the confirming proof did not succeed in the remaining time."""
 
 
-WhyNoLemmas: TypeAlias = NothingRulesOut | OnlyForValues | LemmasTimedOut | LemmasUnconfirmed
+InferenceFailure: TypeAlias = NoLemmaBlocksCti | NotGeneralized | LemmasTimedOut | LemmasUnconfirmed
 
 
-def in_words(why: WhyNoLemmas) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
-        case NothingRulesOut(name, action, _):
+def describe_failure(failure: InferenceFailure) -> str:
+    match failure:
+        case NoLemmaBlocksCti(name, action, _):
             return f"nothing in the model's own words rules out a state in which {action} breaks {name}"
-        case OnlyForValues(name, model, action):
-            return f"{name} is proved for {model}, and not for any number: {_after(action)} stands in the way"
+        case NotGeneralized(name, model, action):
+            return f"{name} is proved for {model}, and not for any number: {_describe_step(action)} stands in the way"
         case LemmasTimedOut():
             return "the search for what else is always true took all its time"
         case LemmasUnconfirmed():
             return "what was found does not prove the properties in the time given"
         case _:
-            assert_never(why)
+            assert_never(failure)
 
 
-def _after(action: str) -> str:
+def _describe_step(action: str) -> str:
     return f"the step {action}" if action else "the initial state"

@@ -1,4 +1,4 @@
-"""What a receipt does not say: questions that a reader may have, and to which nobody has looked for an answer."""
+"""Caveats of a receipt: questions about a design that its checks did not examine."""
 
 from __future__ import annotations
 
@@ -6,45 +6,45 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 
 
 @dataclass(frozen=True)
-class NoFault:
-    """What becomes of it when this fails: "crash", "loss", "duplication" or "partition"."""
+class FaultNotModeled:
+    """A fault that was not injected: "crash", "loss", "duplication" or "partition"."""
 
     kind: str
 
 
-class NoProgress(Fieldless):
-    """There is no promise that anything ever happens."""
+class NoLivenessProperty(Fieldless):
+    """A model that has no liveness property."""
 
 
 @dataclass(frozen=True)
-class Larger:
-    """What becomes of it with more than that."""
+class LargerSizesUnchecked:
+    """The largest parameter values that were checked."""
 
     parameters: Mapping[str, object]
 
 
 @dataclass(frozen=True)
-class BehindBounds:
-    """What happens behind these bounds, beyond a few steps."""
+class BeyondBoundsUnchecked:
+    """Bounds beyond which at most a few steps were explored."""
 
     bounds: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class SwitchedOff:
-    """A parameter keeps these actions from happening."""
+class DisabledActions:
+    """Actions that a parameter disables."""
 
     actions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class KnownLimit:
-    """The model is not meant for these values, and says so under a `name`: that of a variant or of a limit."""
+    """Parameter values at which the model declares a known violation, as the variant or limit `name`."""
 
     broken: str
     parameters: Mapping[str, object]
@@ -52,29 +52,37 @@ class KnownLimit:
 
 
 @dataclass(frozen=True)
-class OnlyLarger:
-    """These promises could be broken at larger values only."""
+class VacuousAtThisSize:
+    """Properties that could be violated only at larger parameter values."""
 
     promises: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class Unnoticed:
-    """Whether these promises notice mistakes: so many were tried, and there are more."""
+class NoKillsInSample:
+    """Properties that killed none of the `tried` mutants, which were only a sample."""
 
     promises: tuple[str, ...]
     tried: int
 
 
-class NoCode(Fieldless):
-    """Whether any code does what the design says."""
+class NoConformanceTests(Fieldless):
+    """A design whose implementation was not tested for conformance."""
 
 
-Unsaid: TypeAlias = (
-    NoFault | NoProgress | Larger | BehindBounds | SwitchedOff | KnownLimit | OnlyLarger | Unnoticed | NoCode
+ReceiptCaveat: TypeAlias = (
+    FaultNotModeled
+    | NoLivenessProperty
+    | LargerSizesUnchecked
+    | BeyondBoundsUnchecked
+    | DisabledActions
+    | KnownLimit
+    | VacuousAtThisSize
+    | NoKillsInSample
+    | NoConformanceTests
 )
 
-FAULTS = {
+FAULT_CAVEATS = {
     "crash": "what happens if somebody crashes",
     "partition": "what happens if some cannot reach the others for a while",
     "loss": "what happens if a message is lost",
@@ -82,30 +90,30 @@ FAULTS = {
 }
 
 
-def in_words(unsaid: Unsaid) -> str:
-    """The question, without its capital and mark."""
-    match unsaid:
-        case NoFault(kind):
-            return FAULTS[kind]
-        case NoProgress():
+def describe_caveat(caveat: ReceiptCaveat) -> str:
+    """Format a caveat as an indirect question, without capitalization or final punctuation."""
+    match caveat:
+        case FaultNotModeled(kind):
+            return FAULT_CAVEATS[kind]
+        case NoLivenessProperty():
             return "whether anything ever gets done"
-        case Larger(parameters):
-            return f"whether it holds with more than {_at(parameters)}"
-        case BehindBounds(bounds):
-            return f"what happens far behind the bound{'s' * (len(bounds) > 1)} {listed(bounds)}"
-        case SwitchedOff(actions):
-            return f"what {listed(actions)} would do, which a parameter switches off"
+        case LargerSizesUnchecked(parameters):
+            return f"whether it holds with more than {_format_parameters(parameters)}"
+        case BeyondBoundsUnchecked(bounds):
+            return f"what happens far behind the bound{'s' * (len(bounds) > 1)} {join_names(bounds)}"
+        case DisabledActions(actions):
+            return f"what {join_names(actions)} would do, which a parameter switches off"
         case KnownLimit(broken, parameters, name):
-            return f"what to do with {_at(parameters)}, where {broken} fails, as {name} says"
-        case OnlyLarger(promises):
-            return f"whether {listed(promises)} holds: with these parameters it cannot fail"
-        case Unnoticed(promises, tried):
-            return f"whether {listed(promises)} would notice a mistake: none of {tried} did harm to it"
-        case NoCode():
+            return f"what to do with {_format_parameters(parameters)}, where {broken} fails, as {name} says"
+        case VacuousAtThisSize(properties):
+            return f"whether {join_names(properties)} holds: with these parameters it cannot fail"
+        case NoKillsInSample(properties, tried):
+            return f"whether {join_names(properties)} would notice a mistake: none of {tried} did harm to it"
+        case NoConformanceTests():
             return "whether the code does what the design says"
         case _:
-            assert_never(unsaid)
+            assert_never(caveat)
 
 
-def _at(parameters: Mapping[str, object]) -> str:
-    return listed([f"{name}={value}" for name, value in parameters.items()])
+def _format_parameters(parameters: Mapping[str, object]) -> str:
+    return join_names([f"{name}={value}" for name, value in parameters.items()])

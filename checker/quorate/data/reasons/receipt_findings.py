@@ -1,4 +1,4 @@
-"""What speaks against a design, its promises or its tests. Each of these costs a receipt its ✓."""
+"""Findings against a design, its properties or its conformance tests. Any finding makes a receipt fail."""
 
 from __future__ import annotations
 
@@ -6,256 +6,257 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 
 # -- the design
 
 
 @dataclass(frozen=True)
-class BreaksPromise:
-    """The check of the model found a run that breaks this promise, after so many steps."""
+class PropertyViolated:
+    """A violation of the property `broken`, with a counterexample of `steps` steps."""
 
     broken: str
     steps: int
 
 
 @dataclass(frozen=True)
-class NotDecided:
-    """The check of the model came to no answer, or had nothing to look at; `why` says so."""
+class CheckUndecided:
+    """A model check that was inconclusive or vacuous. `why` is the message."""
 
     why: str
 
 
 @dataclass(frozen=True)
 class DeadActions:
-    """These actions are possible in no state."""
+    """Actions that are enabled in no reachable state."""
 
     actions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class Idle:
-    """Something in the text has no effect; `what` says so."""
+class IneffectiveCode:
+    """A part of the model's source that has no effect. `what` is the message."""
 
     what: str
 
 
 @dataclass(frozen=True)
 class HiddenByBound:
-    """Some steps beyond a bound this promise is broken, and the search ends at the bound."""
+    """A violation a few steps beyond `bound`, which the bounded search misses."""
 
     broken: str
     bound: str
 
 
 @dataclass(frozen=True)
-class BrokenAt:
-    """The promise is broken as soon as one parameter has the next value, and nobody has written that down."""
+class ViolatedAtNextValue:
+    """An undeclared violation that appears when one parameter takes its next value."""
 
     broken: str
     parameters: Mapping[str, object]
 
 
-# -- its promises
+# -- the properties
 
 
-class NothingPromised(Fieldless):
-    """No property could ever be violated."""
+class NoFalsifiableProperty(Fieldless):
+    """A model in which no property could ever be violated."""
 
 
 @dataclass(frozen=True)
 class TrueByDefinition:
-    """The types alone make these promises true, whatever the steps do."""
+    """Properties that the types alone imply, regardless of the actions."""
 
     promises: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class NoticesNothing:
-    """No small mistake in the text breaks these promises; so many were tried."""
-
-    promises: tuple[str, ...]
-    tried: int
-
-
-@dataclass(frozen=True)
-class NotAllTried:
-    """It was not found out whether these promises notice anything: so many mistakes were tried in the time."""
+class KillsNoMutants:
+    """Properties that killed none of the `tried` mutants."""
 
     promises: tuple[str, ...]
     tried: int
 
 
-# -- the tests of its code
+@dataclass(frozen=True)
+class MutationTimedOut:
+    """Properties that had killed none of `tried` mutants when time ran out."""
+
+    promises: tuple[str, ...]
+    tried: int
+
+
+# -- the conformance tests
 
 
 @dataclass(frozen=True)
-class TestEnds:
-    """A test did not pass: it "failed", was "skipped", or there was an "error"."""
+class TestNotPassed:
+    """A test whose `outcome` is "failed", "skipped" or "error"."""
 
     test: str
     outcome: str
 
 
 @dataclass(frozen=True)
-class WithoutSchedules:
-    """No test in these files has a model as its judge."""
+class NoMonitoredTests:
+    """Test files in which no test is monitored by a model."""
 
     files: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class OfAnotherModel:
-    """The judge of a test is another model."""
-
+class MonitoredByOtherModel:
     test: str
     model: str
 
 
 @dataclass(frozen=True)
-class NothingIsLate:
-    """All runs of a test are the same: nothing in it takes time."""
+class SingleSchedule:
+    """A test whose executions are all identical, because it has no point at which a delay can be injected."""
 
     test: str
 
 
 @dataclass(frozen=True)
-class TakesStepsItself:
-    """A test reports all steps itself, and none is taken by the code."""
+class StepsOnlyFromTest:
+    """A test that reports every step directly, so that none comes from the code under test."""
 
     test: str
 
 
 @dataclass(frozen=True)
-class NeverSeen:
-    """The code never took these actions."""
-
+class ActionsNotExercised:
     actions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class NobodyReports:
-    """The adapter hides these actions, nobody reported them, and a promise rests on what they do."""
+class UnreportedActions:
+    """Actions that a property depends on, but that the adapter hides and the code never reported."""
 
     actions: tuple[str, ...]
 
 
-OfCode: TypeAlias = (
-    TestEnds | WithoutSchedules | OfAnotherModel | NothingIsLate | TakesStepsItself | NeverSeen | NobodyReports
+ConformanceFinding: TypeAlias = (
+    TestNotPassed
+    | NoMonitoredTests
+    | MonitoredByOtherModel
+    | SingleSchedule
+    | StepsOnlyFromTest
+    | ActionsNotExercised
+    | UnreportedActions
 )
-Doubt: TypeAlias = (
-    BreaksPromise
-    | NotDecided
+ReceiptFinding: TypeAlias = (
+    PropertyViolated
+    | CheckUndecided
     | DeadActions
-    | Idle
+    | IneffectiveCode
     | HiddenByBound
-    | BrokenAt
-    | NothingPromised
+    | ViolatedAtNextValue
+    | NoFalsifiableProperty
     | TrueByDefinition
-    | NoticesNothing
-    | NotAllTried
-    | OfCode
+    | KillsNoMutants
+    | MutationTimedOut
+    | ConformanceFinding
 )
 
-KINDS: dict[type[Doubt], str] = {
-    BreaksPromise: "BreaksPromise",
-    NotDecided: "NotDecided",
+STORED_KINDS: dict[type[ReceiptFinding], str] = {
+    PropertyViolated: "BreaksPromise",
+    CheckUndecided: "NotDecided",
     DeadActions: "DeadActions",
-    Idle: "Idle",
+    IneffectiveCode: "Idle",
     HiddenByBound: "HiddenByBound",
-    BrokenAt: "BrokenAt",
-    NothingPromised: "NothingPromised",
+    ViolatedAtNextValue: "BrokenAt",
+    NoFalsifiableProperty: "NothingPromised",
     TrueByDefinition: "TrueByDefinition",
-    NoticesNothing: "NoticesNothing",
-    NotAllTried: "NotAllTried",
-    TestEnds: "TestEnds",
-    WithoutSchedules: "WithoutSchedules",
-    OfAnotherModel: "OfAnotherModel",
-    NothingIsLate: "NothingIsLate",
-    TakesStepsItself: "TakesStepsItself",
-    NeverSeen: "NeverSeen",
-    NobodyReports: "NobodyReports",
+    KillsNoMutants: "NoticesNothing",
+    MutationTimedOut: "NotAllTried",
+    TestNotPassed: "TestEnds",
+    NoMonitoredTests: "WithoutSchedules",
+    MonitoredByOtherModel: "OfAnotherModel",
+    SingleSchedule: "NothingIsLate",
+    StepsOnlyFromTest: "TakesStepsItself",
+    ActionsNotExercised: "NeverSeen",
+    UnreportedActions: "NobodyReports",
 }
 """The value of `doubts[].kind` in a stored receipt, which must not change when a class is renamed."""
 
 
-def in_words(doubt: Doubt) -> str:
-    """The sentence, without its capital and full stop."""
-    match doubt:
-        case BreaksPromise(broken, steps):
+def describe_finding(finding: ReceiptFinding) -> str:
+    match finding:
+        case PropertyViolated(broken, steps):
             return f"{broken} fails after {steps} step{'' if steps == 1 else 's'}"
-        case NotDecided(why):
-            return why
+        case CheckUndecided(reason):
+            return reason
         case DeadActions(actions):
-            return f"{listed(actions)} can never happen"
-        case Idle(what):
-            return what
-        case NothingPromised():
+            return f"{join_names(actions)} can never happen"
+        case IneffectiveCode(message):
+            return message
+        case NoFalsifiableProperty():
             return "nothing is promised that a step could break"
         case HiddenByBound(broken, bound):
             return f"{broken} fails right behind the bound {bound}"
-        case BrokenAt(broken, parameters):
-            at = listed([f"{name}={value}" for name, value in parameters.items()])
+        case ViolatedAtNextValue(broken, parameters):
+            values = join_names([f"{name}={value}" for name, value in parameters.items()])
             subject = {"assertions": "an assertion", "no fault": "a step"}.get(broken, broken)
-            return f"{subject} fails with {at}"
-        case TrueByDefinition(promises):
-            verb = "is" if len(promises) == 1 else "are"
-            return f"{listed(promises)} {verb} true by definition, whatever the steps do"
-        case NoticesNothing(promises, tried):
-            verb = "notices" if len(promises) == 1 else "notice"
-            return f"{listed(promises)} {verb} none of {tried} small mistakes"
-        case NotAllTried(promises, tried):
-            verb = "notices" if len(promises) == 1 else "notice"
-            return f"whether {listed(promises)} {verb} anything is not known after {tried} small mistakes"
+            return f"{subject} fails with {values}"
+        case TrueByDefinition(properties):
+            verb = "is" if len(properties) == 1 else "are"
+            return f"{join_names(properties)} {verb} true by definition, whatever the steps do"
+        case KillsNoMutants(properties, tried):
+            verb = "notices" if len(properties) == 1 else "notice"
+            return f"{join_names(properties)} {verb} none of {tried} small mistakes"
+        case MutationTimedOut(properties, tried):
+            verb = "notices" if len(properties) == 1 else "notice"
+            return f"whether {join_names(properties)} {verb} anything is not known after {tried} small mistakes"
         case _:
-            return _of_code(doubt)
+            return _describe_test_finding(finding)
 
 
-def _of_code(doubt: OfCode) -> str:
-    match doubt:
-        case TestEnds(test, outcome):
+def _describe_test_finding(finding: ConformanceFinding) -> str:
+    match finding:
+        case TestNotPassed(test, outcome):
             return f"{test} {'was ' * (outcome == 'skipped')}{'ends with an ' * (outcome == 'error')}{outcome}"
-        case WithoutSchedules(files):
-            return f"no test in {listed(files)} has a model as its judge"
-        case OfAnotherModel(test, model):
+        case NoMonitoredTests(files):
+            return f"no test in {join_names(files)} has a model as its judge"
+        case MonitoredByOtherModel(test, model):
             return f"{test} is judged by another model, {model}"
-        case NothingIsLate(test):
+        case SingleSchedule(test):
             return f"{test} runs the same each time: nothing in it takes time"
-        case TakesStepsItself(test):
+        case StepsOnlyFromTest(test):
             return f"{test} takes all steps itself, and never calls the code"
-        case NeverSeen(actions):
-            return f"the code never took {listed(actions)}"
-        case NobodyReports(actions):
-            return f"nobody says when the code takes {listed(actions)}, on which a promise rests"
+        case ActionsNotExercised(actions):
+            return f"the code never took {join_names(actions)}"
+        case UnreportedActions(actions):
+            return f"nobody says when the code takes {join_names(actions)}, on which a promise rests"
         case _:
-            assert_never(doubt)
+            assert_never(finding)
 
 
-def cure(doubt: Doubt) -> str | None:
-    """What to do about it, where that is not plain."""
-    match doubt:
+def finding_hint(finding: ReceiptFinding) -> str | None:
+    """Return a suggested fix, or None if the finding needs none."""
+    match finding:
         case DeadActions():
             return "mend its require, or take it out"
         case HiddenByBound():
             return "mend the design, or say with require why the step cannot happen"
-        case BrokenAt(broken, parameters):
-            at = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
+        case ViolatedAtNextValue(broken, parameters):
+            values = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
             return (
                 "fix the design; or, if it is not meant for that, say so in the model: "
-                f"too_many = violates({broken!r}, found_at={{{at}}})"
+                f"too_many = violates({broken!r}, found_at={{{values}}})"
             )
-        case NothingPromised() | TrueByDefinition() | NoticesNothing():
+        case NoFalsifiableProperty() | TrueByDefinition() | KillsNoMutants():
             return "say what must not happen, in words that a wrong step could break"
-        case WithoutSchedules():
+        case NoMonitoredTests():
             return "write a test with @schedules, or take it out of --code"
-        case NothingIsLate():
+        case SingleSchedule():
             return "put `await pause(...)` into the stand-ins, on each side of a read"
-        case TakesStepsItself():
+        case StepsOnlyFromTest():
             return "report steps where they take effect: in the code, or in a stand-in that the code calls"
-        case NeverSeen():
+        case ActionsNotExercised():
             return "let a test do that, too"
-        case NobodyReports():
+        case UnreportedActions():
             return "report them with step(...), and take them out of `hidden`"
         case _:
             return None

@@ -1,4 +1,4 @@
-"""What became of a saved trace: why it is blocked, no longer shows what it showed, or cannot be judged."""
+"""Outcomes of replaying a saved trace: a step is blocked, the failure is gone, or the result is undecided."""
 
 from __future__ import annotations
 
@@ -8,22 +8,20 @@ from typing import Literal, TypeAlias, assert_never
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import conformance
 
-# -- a step cannot be taken
+# -- a step is blocked
 
 
-class NoStepThere(Fieldless):
-    """The trace does not name the step, and none leads to its next state."""
+class NoMatchingStep(Fieldless):
+    """An unnamed step in the trace whose recorded state is not a successor of the current state."""
 
 
 @dataclass(frozen=True)
 class DroppedByConstraint:
-    """The step leads to a state that a constraint leaves out."""
-
     constraint: str
 
 
-WhyBlocked: TypeAlias = (
-    NoStepThere
+BlockedReason: TypeAlias = (
+    NoMatchingStep
     | DroppedByConstraint
     | conformance.StepBlocked
     | conformance.NoSuchMessage
@@ -31,71 +29,68 @@ WhyBlocked: TypeAlias = (
 )
 
 
-def blocked_in_words(why: WhyBlocked) -> str:
-    """What is in the way of a step."""
-    match why:
-        case NoStepThere():
+def describe_blocked(reason: BlockedReason) -> str:
+    match reason:
+        case NoMatchingStep():
             return "no step leads to the state that was recorded"
         case DroppedByConstraint(constraint):
             return f"the constraint {constraint} drops the state it leads to"
         case _:
-            return conformance.in_words(why)
+            return conformance.describe_rejection(reason)
 
 
-# -- it runs to its end
+# -- the trace replays, but the failure is gone
 
 
 @dataclass(frozen=True)
-class TrueNow:
-    """A property that was false is true: after the last step, in the whole run, or of a run that goes on for ever."""
+class PropertyHoldsNow:
+    """A formerly violated property that holds after the last step, throughout the trace, or on the lasso."""
 
     property: str
     where: Literal["after the step", "all along", "of it"]
 
 
 @dataclass(frozen=True)
-class FalseBefore:
-    """The step breaks nothing, for the property is false before it."""
-
+class FalseBeforeStep:
     property: str
 
 
 @dataclass(frozen=True)
 class ReachableNow:
-    """What was out of reach can be reached from the last state."""
+    """A formerly unreachable condition that is now reachable from the last state."""
 
     property: str
 
 
 @dataclass(frozen=True)
-class NotAskedFor:
-    """The last state is not one that a `@reachable` property asks for."""
+class NoLongerWitness:
+    """A trace whose last state no longer satisfies its `@reachable` property."""
 
     property: str
 
 
 @dataclass(frozen=True)
 class NoDeadlock:
-    """The last state can be left by `action`."""
+    """A former deadlock state in which `action` is now enabled."""
 
     action: str
 
 
 @dataclass(frozen=True)
 class NoLongerFails:
-    """A step by an action does not fail, or a property can be evaluated (`is_property`)."""
+    """An action, or a property if `is_property`, that no longer raises a runtime error."""
 
     name: str
     is_property: bool = False
 
 
 class ViolatesNothing(Fieldless):
-    """It was a run of which nothing was said, and no property is false of it."""
+    """A trace that was saved without a violation and still violates no property."""
 
 
 @dataclass(frozen=True)
 class LoopIsOpen:
-    """The run does not come back to the state in which its loop begins; these variables differ. States count from 1."""
+    """A lasso that no longer returns to its loop `state` (1-based), because these `variables` differ."""
 
     state: int
     variables: tuple[str, ...]
@@ -103,16 +98,14 @@ class LoopIsOpen:
 
 @dataclass(frozen=True)
 class LoopIsUnfair:
-    """The loop puts off an action that is fair."""
-
     action: str
 
 
-WhyGone: TypeAlias = (
-    TrueNow
-    | FalseBefore
+ResolvedReason: TypeAlias = (
+    PropertyHoldsNow
+    | FalseBeforeStep
     | ReachableNow
-    | NotAskedFor
+    | NoLongerWitness
     | NoDeadlock
     | NoLongerFails
     | ViolatesNothing
@@ -121,16 +114,15 @@ WhyGone: TypeAlias = (
 )
 
 
-def gone_in_words(why: WhyGone) -> str:
-    """What is so now."""
-    match why:
-        case TrueNow(name, where):
+def describe_resolved(reason: ResolvedReason) -> str:
+    match reason:
+        case PropertyHoldsNow(name, where):
             return f"{name} is true {where}"
-        case FalseBefore(name):
+        case FalseBeforeStep(name):
             return f"{name} is false before the step already"
         case ReachableNow(name):
             return f"{name} can be reached from its last state"
-        case NotAskedFor(name):
+        case NoLongerWitness(name):
             return f"its last state is not what {name} asks for"
         case NoDeadlock(action):
             return f"its last state is no deadlock: {action} can be taken there"
@@ -143,19 +135,19 @@ def gone_in_words(why: WhyGone) -> str:
         case LoopIsUnfair(action):
             return f"it is not fair: {action} is put off for ever"
         case _:
-            assert_never(why)
+            assert_never(reason)
 
 
-# -- nobody can say
+# -- the result is undecided
 
 
-class OtherModel(Fieldless):
-    """The model has none of the variables of the trace."""
+class UnrelatedModel(Fieldless):
+    """A model that has none of the trace's variables."""
 
 
 @dataclass(frozen=True)
-class LacksName:
-    """The model has no such action, property, or either of them; `near` asks whether another was meant."""
+class MissingFromModel:
+    """An action or property of the trace that the model lacks. `near` is a did-you-mean hint."""
 
     model: str
     what: Literal["property", "action", "action and no property"]
@@ -164,101 +156,96 @@ class LacksName:
 
 
 @dataclass(frozen=True)
-class OtherKind:
-    """The property is of another kind than when the trace was saved."""
-
+class PropertyKindChanged:
     property: str
     now: str
     recorded: str
 
 
 @dataclass(frozen=True)
-class LacksStart:
-    """The model has no initial state."""
-
+class ModelCannotStart:
     model: str
 
 
 @dataclass(frozen=True)
-class NoSuchState:
-    """The trace starts in a state that the model does not have: what is wrong with it."""
+class InvalidStartState:
+    """A trace whose first state is not a state of the model. `wrong` is the message."""
 
     wrong: str
 
 
 @dataclass(frozen=True)
-class UnknownTrace:
-    """Another version of Quorate made the trace, of a `kind` that this one does not know."""
+class UnknownTraceKind:
+    """A trace of a `kind` that only another version of Quorate supports."""
 
     kind: str
 
 
 @dataclass(frozen=True)
-class OnlyCutStep:
-    """The last state is left by `action` only, which a bound cuts."""
+class OnlyPrunedStep:
+    """A last state whose only enabled `action` is pruned by a bound."""
 
     action: str
 
 
 class NoFaultRecorded(Fieldless):
-    """The trace is of a failing step, and does not say of which."""
+    """A trace of a runtime error that does not record the failing step."""
 
 
-class OnlyCheckOverflows(Fieldless):
-    """Native Python computes with numbers that machine code cannot hold."""
+class OverflowNotReplayable(Fieldless):
+    """An overflow in the compiled kernel, which Python's unbounded integers cannot reproduce."""
 
 
 @dataclass(frozen=True)
-class ReachLeftOpen:
-    """Whether the property can be reached would take more than so many states, or bounds leave it open."""
+class ReachabilityUndecided:
+    """A reachability check that hit a model bound or the limit of `most` states."""
 
     property: str
     most: int
 
 
-class NoLoop(Fieldless):
-    """The trace has no loop, and the property is of whole runs."""
+class NotALasso(Fieldless):
+    """A trace without a loop, which cannot decide a temporal property."""
 
 
-WhyUndecided: TypeAlias = (
-    OtherModel
-    | LacksName
-    | OtherKind
-    | LacksStart
-    | NoSuchState
-    | UnknownTrace
-    | OnlyCutStep
+UndecidedReason: TypeAlias = (
+    UnrelatedModel
+    | MissingFromModel
+    | PropertyKindChanged
+    | ModelCannotStart
+    | InvalidStartState
+    | UnknownTraceKind
+    | OnlyPrunedStep
     | NoFaultRecorded
-    | OnlyCheckOverflows
-    | ReachLeftOpen
-    | NoLoop
+    | OverflowNotReplayable
+    | ReachabilityUndecided
+    | NotALasso
 )
 
 
-def undecided_in_words(why: WhyUndecided) -> str:
-    """Why it cannot be said what comes of the trace."""
-    match why:
-        case OtherModel():
+def describe_undecided(reason: UndecidedReason) -> str:
+    match reason:
+        case UnrelatedModel():
             return "it is the trace of another model, whose variables are all others"
-        case LacksName(model, what, name, near):
-            return f"{model} has no {what} {name}{f'; {near}' if near else ''}"
-        case OtherKind(name, now, recorded):
+        case MissingFromModel(model, category, name, hint):
+            return f"{model} has no {category} {name}{f'; {hint}' if hint else ''}"
+        case PropertyKindChanged(name, now, recorded):
             return f"{name} is of the kind {now} now, and the trace is of the kind {recorded}"
-        case LacksStart(model):
+        case ModelCannotStart(model):
             return f"{model} has no initial state"
-        case NoSuchState(wrong):
-            return wrong
-        case UnknownTrace(kind):
+        case InvalidStartState(message):
+            return message
+        case UnknownTraceKind(kind):
             return f"the trace is of the kind {kind}, which this Quorate does not know"
-        case OnlyCutStep(action):
+        case OnlyPrunedStep(action):
             return f"its last state is left by {action} only, which a bound cuts"
         case NoFaultRecorded():
             return "the trace does not say which step failed"
-        case OnlyCheckOverflows():
+        case OverflowNotReplayable():
             return "numbers beyond 2**61 fail in a check only: run `quorate check` again"
-        case ReachLeftOpen(name, most):
-            return f"bounds, or {most:,} states, leave open whether {name} can be reached"
-        case NoLoop():
+        case ReachabilityUndecided(name, limit):
+            return f"bounds, or {limit:,} states, leave open whether {name} can be reached"
+        case NotALasso():
             return "the trace has no loop, so it says nothing about runs that never end"
         case _:
-            assert_never(why)
+            assert_never(reason)

@@ -1,147 +1,145 @@
-"""Why a search looked at every state, though there may be several that differ only in which node is which."""
+"""Reasons why a search did not use symmetry reduction."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 
-# -- it was not to look at fewer
+# -- the options or properties rule it out
 
 
-class TurnedOff(Fieldless):
-    """Whoever called wants every state."""
+class SymmetryDisabled(Fieldless):
+    """Symmetry reduction that the caller turned off."""
 
 
-class KeptToSequence(Fieldless):
-    """The steps that the search was kept to may name nodes."""
+class ScenarioMayNameNodes(Fieldless):
+    """A search along a scenario, whose steps may name specific nodes."""
 
 
 @dataclass(frozen=True)
-class AskedOfRuns:
-    """These properties are of whole runs, which may come back to another state than they left."""
+class HasTemporalProperties:
+    """Temporal properties, for which a cycle of representatives need not be a cycle of concrete states."""
 
     properties: tuple[str, ...]
 
 
-class AuditsAll(Fieldless):
-    """The audit looks at the states again, each as it is."""
+class AuditNeedsAllStates(Fieldless):
+    """An audit, which rechecks concrete states rather than representatives."""
 
 
 @dataclass(frozen=True)
 class SearchIsSmall:
-    """It pays from so many states on."""
+    """A state space below the `least` states at which symmetry reduction pays off."""
 
     least: int
 
 
-# -- it does not help
+# -- it would not pay off
 
 
 class NoSymmetricNodes(Fieldless):
-    """The model has no type of nodes that are interchangeable."""
+    """A model without a type of interchangeable nodes."""
 
 
 class TooFewNodes(Fieldless):
-    """They have so few orders that it does not pay."""
+    """Node types with too few permutations for the reduction to pay off."""
 
 
 class TooManyNodes(Fieldless):
-    """They have more orders than can be tried."""
+    """Node types with too many permutations to enumerate."""
 
 
-class TooManyOrdersInOneState(Fieldless):
-    """In some state more than eight nodes look alike, and are not interchangeable: their orders are too many to try."""
+class TooManyTiedNodes(Fieldless):
+    """A state in which more than eight nodes share a signature but are not interchangeable."""
 
 
-# -- the nodes are not interchangeable
+# -- the model is not symmetric
 
 
 @dataclass(frozen=True)
-class StartsDiffer:
-    """The initial states are not the same when nodes of these types are exchanged."""
+class AsymmetricInitialStates:
+    """A set of initial states that is not closed under permutations of these node types."""
 
     nodes: tuple[str, ...]
 
 
-HowTold: TypeAlias = Literal[
+AsymmetryKind: TypeAlias = Literal[
     "names one", "lists in order", "any may fail", "all may fail", "ends early", "ends differ", "keeps", "same place"
 ]
 
 
 @dataclass(frozen=True)
-class TellsApart:
-    """An action or a property, `part`, tells nodes of a type apart, or seems to."""
+class SymmetryBreak:
+    """An action or property (`part`) that distinguishes, or may distinguish, the nodes of one type."""
 
     part: str
     node: str
-    how: HowTold
+    how: AsymmetryKind
 
 
 @dataclass(frozen=True)
-class ToldApart:
-    """Parts of the model tell nodes apart."""
+class AsymmetricModel:
+    """A model whose actions or properties distinguish nodes."""
 
-    by: tuple[TellsApart, ...]
+    by: tuple[SymmetryBreak, ...]
 
 
-WhyEveryState: TypeAlias = (
-    TurnedOff
-    | KeptToSequence
-    | AskedOfRuns
-    | AuditsAll
+NoSymmetryReason: TypeAlias = (
+    SymmetryDisabled
+    | ScenarioMayNameNodes
+    | HasTemporalProperties
+    | AuditNeedsAllStates
     | SearchIsSmall
     | NoSymmetricNodes
     | TooFewNodes
     | TooManyNodes
-    | TooManyOrdersInOneState
-    | StartsDiffer
-    | ToldApart
+    | TooManyTiedNodes
+    | AsymmetricInitialStates
+    | AsymmetricModel
 )
 
 
-def in_words(why: WhyEveryState) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
-        case TurnedOff():
+def describe_reason(reason: NoSymmetryReason) -> str:
+    match reason:
+        case SymmetryDisabled():
             return "symmetry was turned off"
-        case KeptToSequence():
+        case ScenarioMayNameNodes():
             return "the sequence of steps may name nodes"
-        case AskedOfRuns(properties):
-            what = "is a property" if len(properties) == 1 else "are properties"
-            return f"{listed(properties)} {what} of whole runs"
-        case AuditsAll():
+        case HasTemporalProperties(properties):
+            predicate = "is a property" if len(properties) == 1 else "are properties"
+            return f"{join_names(properties)} {predicate} of whole runs"
+        case AuditNeedsAllStates():
             return "the audit looks at every state"
-        case SearchIsSmall(least):
-            return f"symmetry is used from {least:,} states on"
+        case SearchIsSmall(threshold):
+            return f"symmetry is used from {threshold:,} states on"
         case NoSymmetricNodes():
             return "the model has no interchangeable nodes"
         case TooFewNodes():
             return "there are too few nodes for symmetry to pay"
         case TooManyNodes():
             return "there are too many nodes"
-        case TooManyOrdersInOneState():
+        case TooManyTiedNodes():
             return "a state has more than eight nodes that look alike, but are not interchangeable"
-        case StartsDiffer(nodes):
-            return f"the initial states tell {listed(nodes)} apart"
-        case ToldApart(by):
-            return "; ".join(map(_told, by))
+        case AsymmetricInitialStates(nodes):
+            return f"the initial states tell {join_names(nodes)} apart"
+        case AsymmetricModel(breaks):
+            return "; ".join(map(_describe_break, breaks))
         case _:
-            assert_never(why)
+            assert_never(reason)
 
 
-def _told(by: TellsApart) -> str:
-    """How a part of the model tells nodes apart."""
-    part, node = by.part, by.node
-    match by.how:
+def _describe_break(asymmetry: SymmetryBreak) -> str:
+    part, node = asymmetry.part, asymmetry.node
+    match asymmetry.how:
         case "names one":
             return f"{part} names one {node}"
         case "lists in order":
             return f"{part} makes a list in the order of a loop over {node}"
         case "any may fail" | "all may fail":
-            return f"{part} may fail or not in its `{by.how[:3]}` over {node}, by what comes first"
+            return f"{part} may fail or not in its `{asymmetry.how[:3]}` over {node}, by what comes first"
         case "ends early":
             return f"{part} ends a loop over {node} early"
         case "ends differ":
@@ -151,4 +149,4 @@ def _told(by: TellsApart) -> str:
         case "same place":
             return f"{part} changes the same place for each {node} in a loop"
         case _:
-            assert_never(by.how)
+            assert_never(asymmetry.how)

@@ -1,34 +1,34 @@
-"""What is said of a run besides the property that it violates: what would help, and how it could go on."""
+"""Notes that accompany a trace or a temporal verdict, such as missing fairness or a refinement mismatch."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 
-MOST_NAMED = 3
+MAX_LISTED_NAMES = 3
 
 
 @dataclass(frozen=True)
-class TrueInTime:
-    """The search did not see everything: bounds of the model, `conditions`, or something else (`why`) ended it. Each
-    run makes the property true before."""
+class HoldsBeforeCutoff:
+    """A temporal property that every execution satisfies before the search was cut off, either by the model bounds in
+    `conditions` or for the reason `why`."""
 
     conditions: tuple[str, ...]
-    why: inconclusive.WhyUnknown | None
+    why: inconclusive.InconclusiveReason | None
 
 
 class RunIsStuck(Fieldless):
-    """The run has come to a state that no step changes."""
+    """An execution that ends in a state that no step changes."""
 
 
 @dataclass(frozen=True)
-class NeverTaken:
-    """These steps, or actions, could be taken: where the run stops (`at_the_end`), in every state of the loop
-    (`always`), or in some; and they never are."""
+class StarvedSteps:
+    """Steps or actions that are never taken although enabled in the last state, or in all or some states of the
+    loop."""
 
     names: tuple[str, ...]
     where: Literal["at the end", "always", "again and again"]
@@ -36,112 +36,113 @@ class NeverTaken:
 
 @dataclass(frozen=True)
 class FairnessHelps:
-    """More fairness would rule out every counterexample. `changes` has, for each declaration, the actions that need it;
-    `verdict` is what the check would report then."""
+    """Additional fairness that would rule out every counterexample and lead to `verdict`. `changes` pairs each
+    declaration with the actions that need it."""
 
     changes: tuple[tuple[str, tuple[str, ...]], ...]
     verdict: Literal["holds", "holds within bounds", "inconclusive"]
 
 
 class NoFairnessHelps(Fieldless):
-    """The property fails, however fair the actions are."""
+    """A property that fails under any fairness assumption on the actions."""
 
 
 @dataclass(frozen=True)
-class LostForEver:
-    """From so many states a condition cannot be reached any more."""
+class UnrecoverableStates:
+    """The number of states from which a condition is no longer reachable."""
 
     states: int
 
 
-class RestCanFollow(Fieldless):
-    """The run ends before a sequence of steps does that it was kept to, and could take the rest."""
+class ScenarioCanContinue(Fieldless):
+    """A trace that ends before its scenario does, and can be extended by the remaining steps."""
 
 
 @dataclass(frozen=True)
-class WouldBeExcluded:
-    """A proof would not look at the state from which a step breaks a property, if these others were proved along."""
+class CtiExcludedBy:
+    """Properties that would exclude a counterexample to induction if they were added to the proof."""
 
     by: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class NotItsStart:
-    """The run begins where another model does not, with these values of its variables."""
+class InitialStateMismatch:
+    """An initial state whose variable `values` are not an initial state of the other `model`."""
 
     model: str
     values: tuple[tuple[str, str], ...]
 
 
 @dataclass(frozen=True)
-class NotItsStep:
-    """The last step is none of another model. There it would change these variables, from one value to another."""
+class TransitionMismatch:
+    """A last step that the other `model` does not allow. Each change is (variable, old value, new value)."""
 
     model: str
     changes: tuple[tuple[str, str, str], ...]
 
 
 @dataclass(frozen=True)
-class PutsOff:
-    """Another model does not put this action off for ever."""
+class FairnessMismatch:
+    """An execution that starves an action that is fair in the other `model`."""
 
     model: str
     action: str
 
 
-Remark: TypeAlias = (
-    TrueInTime
+TraceNote: TypeAlias = (
+    HoldsBeforeCutoff
     | RunIsStuck
-    | NeverTaken
+    | StarvedSteps
     | FairnessHelps
     | NoFairnessHelps
-    | LostForEver
-    | RestCanFollow
-    | WouldBeExcluded
-    | NotItsStart
-    | NotItsStep
-    | PutsOff
+    | UnrecoverableStates
+    | ScenarioCanContinue
+    | CtiExcludedBy
+    | InitialStateMismatch
+    | TransitionMismatch
+    | FairnessMismatch
 )
 
 
-def in_words(remark: Remark) -> str:
-    """The sentence, without its capital and full stop."""
-    match remark:
-        case TrueInTime(conditions, why):
-            ends = [*conditions, *([] if why is None else [inconclusive.in_words(why)])]
-            return f"every run makes it true before it comes to the end of what was searched ({', '.join(ends)})"
+def describe_note(note: TraceNote) -> str:
+    match note:
+        case HoldsBeforeCutoff(conditions, reason):
+            cutoffs = [*conditions, *([] if reason is None else [inconclusive.describe_reason(reason)])]
+            return f"every run makes it true before it comes to the end of what was searched ({', '.join(cutoffs)})"
         case RunIsStuck():
             return "nothing can change there any more"
-        case NeverTaken(names, where):
-            return _never_taken(names, where)
+        case StarvedSteps(names, where):
+            return _describe_starved(names, where)
         case FairnessHelps(changes, verdict):
-            wanted = " and ".join(f"{way} on {listed(names)}" if names else way for way, names in changes)
+            fairness = " and ".join(
+                f"{change} on {join_names(names)}" if names else change for change, names in changes
+            )
             if verdict == "inconclusive":
-                return f"with {wanted} the check would be inconclusive, because runs leave the explored states"
-            return f"with {wanted} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
+                return f"with {fairness} the check would be inconclusive, because runs leave the explored states"
+            return f"with {fairness} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
         case NoFairnessHelps():
             return "no fairness of actions would rule out such runs"
-        case LostForEver(states):
-            many = "this state" if states == 1 else f"this and {states - 1:,} other states"
-            return f"{many} can never get there any more"
-        case RestCanFollow():
+        case UnrecoverableStates(states):
+            subject = "this state" if states == 1 else f"this and {states - 1:,} other states"
+            return f"{subject} can never get there any more"
+        case ScenarioCanContinue():
             return "the rest of the sequence can follow"
-        case WouldBeExcluded(by):
+        case CtiExcludedBy(by):
             return f"{', '.join(by)} would exclude it, proved along"
-        case NotItsStart(model, values):
+        case InitialStateMismatch(model, values):
             return f"{model} does not begin with {', '.join(f'{name} = {value}' for name, value in values)}"
-        case NotItsStep(model, changes):
+        case TransitionMismatch(model, changes):
             steps = ", and ".join(f"{name} goes from {old} to {new}" for name, old, new in changes)
             return f"{model} has no step in which {steps}"
-        case PutsOff(model, action):
+        case FairnessMismatch(model, action):
             return f"in {model}, {action} is fair, and would happen"
         case _:
-            assert_never(remark)
+            assert_never(note)
 
 
-def _never_taken(names: tuple[str, ...], where: Literal["at the end", "always", "again and again"]) -> str:
-    more = f" and {len(names) - MOST_NAMED} more" if len(names) > MOST_NAMED else ""
-    possible = f"{', '.join(names[:MOST_NAMED])}{more} {'are' if len(names) > 1 else 'is'} possible"
+def _describe_starved(names: tuple[str, ...], where: Literal["at the end", "always", "again and again"]) -> str:
+    overflow = f" and {len(names) - MAX_LISTED_NAMES} more" if len(names) > MAX_LISTED_NAMES else ""
+    possible = f"{', '.join(names[:MAX_LISTED_NAMES])}{overflow} {'are' if len(names) > 1 else 'is'} possible"
     match where:
         case "at the end":
             return f"{possible} there, but nothing makes {'them' if len(names) > 1 else 'it'} happen"

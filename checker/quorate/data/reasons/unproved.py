@@ -1,148 +1,147 @@
-"""Why a proof has no answer: what z3 could not do, or was not asked."""
+"""Reasons why a proof attempt is inconclusive."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
-from quorate.data.errors import listed
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 
 
 class NoTimeLeft(Fieldless):
-    """The time for all questions was over before this one was answered."""
+    """A query that was unanswered when the overall time budget ran out."""
 
 
 class QueryTimedOut(Fieldless):
-    """The solver did not answer one question in its time."""
+    """A query that exceeded its own time limit."""
 
 
-class NotDoneBeside(Fieldless):
-    """z3 was asked beside a search, and not waited for any longer."""
+class BackgroundProofTimedOut(Fieldless):
+    """A proof that ran concurrently with a search and did not finish in time."""
 
 
 class SolverDied(Fieldless):
-    """The process of the solver ended by itself."""
+    """A solver process that exited unexpectedly."""
 
 
 @dataclass(frozen=True)
-class SolverSaid:
-    """The solver gives a reason of its own."""
+class SolverGaveUp:
+    """An "unknown" answer, with the solver's own reason in `text`."""
 
     text: str
 
 
 @dataclass(frozen=True)
-class NoFormula:
-    """`what` of the model has no formula."""
+class NotEncodable:
+    """A construct that has no SMT encoding. `what` is the message."""
 
     what: str
 
 
 class NumberMayOverflow(Fieldless):
-    """z3 finds a step after which a number is too large for machine code."""
+    """A step after which, according to z3, an integer may exceed the range of the compiled kernel."""
 
 
-class MayBeBroken(Fieldless):
-    """z3 finds a state that may break it; for any number of nodes it cannot say more."""
+class PossibleCti(Fieldless):
+    """A possibly spurious counterexample in a parameterized proof."""
 
 
-class BrokenElsewhere(Fieldless):
-    """Another step breaks it, or may, so that this one was not asked about."""
+class OtherStepNotInductive(Fieldless):
+    """A query that was skipped because another step violates the property, or may violate it."""
 
 
-class NotAsked(Fieldless):
-    """Nobody came to ask."""
+class QuerySkipped(Fieldless):
+    """A query that was never sent to the solver."""
 
 
-class RestsOnUnproved(Fieldless):
-    """Every step keeps it if some other invariants hold, which are not proved."""
+class DependsOnUnproved(Fieldless):
+    """A property that is inductive only relative to invariants that are not proved."""
 
 
-class FalseNearStart(Fieldless):
-    """It is violated, by an initial state or a few steps later."""
+class BaseCaseFails(Fieldless):
+    """A property that is violated in an initial state or a few steps later."""
 
 
 class ReachableFailure(Fieldless):
-    """A reachable step fails, and the induction covers only steps that succeed."""
+    """A reachable runtime error, which matters because induction covers only steps that succeed."""
 
 
 @dataclass(frozen=True)
 class NotInductive:
-    """A step by `action` breaks it, from a state that may not be reachable."""
+    """A property that `action` violates from a state that may be unreachable."""
 
     action: str
 
 
 @dataclass(frozen=True)
-class ProvedForOne:
-    """Proved for the model with the parameters in use, and not for every value of `unbounded`."""
+class ProvedForInstance:
+    """A property proved at the current parameter values, but not for all values of `unbounded`."""
 
     model: str
     unbounded: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class LongerRuns:
-    """z3 was asked about runs of so many states only."""
+class DepthBoundReached:
+    """A bounded model check that covered only executions of up to `most` states."""
 
     most: int
 
 
-WhyUnproved: TypeAlias = (
+UnprovedReason: TypeAlias = (
     NoTimeLeft
     | QueryTimedOut
-    | NotDoneBeside
+    | BackgroundProofTimedOut
     | SolverDied
-    | SolverSaid
-    | NoFormula
+    | SolverGaveUp
+    | NotEncodable
     | NumberMayOverflow
-    | MayBeBroken
-    | BrokenElsewhere
-    | NotAsked
-    | RestsOnUnproved
-    | FalseNearStart
+    | PossibleCti
+    | OtherStepNotInductive
+    | QuerySkipped
+    | DependsOnUnproved
+    | BaseCaseFails
     | ReachableFailure
     | NotInductive
-    | ProvedForOne
-    | LongerRuns
+    | ProvedForInstance
+    | DepthBoundReached
 )
 
 
-def in_words(why: WhyUnproved) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
+def describe_reason(reason: UnprovedReason) -> str:
+    match reason:
         case NoTimeLeft():
             return "no time was left"
         case QueryTimedOut():
             return "the time for one question ran out"
-        case NotDoneBeside():
+        case BackgroundProofTimedOut():
             return "it ran out of time"
         case SolverDied():
             return "the solver's process ended by itself"
-        case SolverSaid(text):
+        case SolverGaveUp(text):
             return f"z3 says: {text}"
-        case NoFormula(what):
-            return what
+        case NotEncodable(message):
+            return message
         case NumberMayOverflow():
             return "a number may go beyond 2**61"
-        case MayBeBroken():
+        case PossibleCti():
             return "z3 finds a state that may break it"
-        case BrokenElsewhere():
+        case OtherStepNotInductive():
             return "another step breaks it, or may"
-        case NotAsked():
+        case QuerySkipped():
             return "not asked"
-        case RestsOnUnproved():
+        case DependsOnUnproved():
             return "it rests on what is not proved"
-        case FalseNearStart():
+        case BaseCaseFails():
             return "an initial state, or one near it, violates it"
         case ReachableFailure():
             return "a step fails"
         case NotInductive(action):
             return f"not inductive: {action} breaks it from a state that the invariants and lemmas allow"
-        case ProvedForOne(model, unbounded):
-            return f"proved for {model}, but not for any {listed(unbounded)}"
-        case LongerRuns(most):
-            return f"runs of more than {most} states were not looked at"
+        case ProvedForInstance(model, unbounded):
+            return f"proved for {model}, but not for any {join_names(unbounded)}"
+        case DepthBoundReached(depth):
+            return f"runs of more than {depth} states were not looked at"
         case _:
-            assert_never(why)
+            assert_never(reason)

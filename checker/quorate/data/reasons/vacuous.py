@@ -1,142 +1,140 @@
-"""Why a check or a proof is worth nothing, or part of it: what was to be checked never happened."""
+"""Reasons why a check or a proof is wholly or partly vacuous."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TypeAlias, assert_never
 
-from quorate.data.errors import NOTHING, listed
+from quorate.data.errors import NOTHING_CHECKED, join_names
 from quorate.data.fieldless import Fieldless
 
-# -- there was something to check
+# -- partly vacuous
 
 
 @dataclass(frozen=True)
 class NeverReached:
-    """No state that was looked at is as a `@reachable` property asks; bounds of the model may have left some out."""
+    """A `@reachable` property that no explored state satisfies. `within_bounds` means that bounds pruned states."""
 
     within_bounds: bool
 
 
 @dataclass(frozen=True)
 class PremiseNeverTrue:
-    """What a property of runs waits for, the condition of this name, never begins."""
+    """A temporal property whose premise, named by `condition`, is never true."""
 
     condition: str
 
 
 @dataclass(frozen=True)
-class ActionsNeverTaken:
-    """What was proved holds for any number of nodes, and so does that these actions can never be taken."""
+class ActionsProvedDead:
+    """A parameterized proof whose invariants also imply that these actions are never enabled."""
 
     actions: tuple[str, ...]
 
 
-# -- there was nothing
+# -- nothing was checked
 
 
-class NothingAsked(Fieldless):
-    """Nobody asked for anything."""
+class NoVerdicts(Fieldless):
+    """An empty set of verdicts to combine."""
 
 
 class NoInitialState(Fieldless):
-    """The model does not begin."""
+    """A model whose set of initial states is empty."""
 
 
 @dataclass(frozen=True)
-class NoStep:
-    """Nothing is ever possible; perhaps because of the bounds of the model."""
+class NoEnabledStep:
+    """A model that can never take a step. `is_cut` means that bounds prune every step."""
 
     is_cut: bool = False
 
 
 @dataclass(frozen=True)
-class NothingChanges:
-    """These actions can be taken, and leave everything as it is; no other is ever possible."""
+class OnlyStutteringSteps:
+    """A model whose only enabled actions leave the state unchanged."""
 
     actions: tuple[str, ...]
 
 
 @dataclass(frozen=True)
-class StepImpossible:
-    """A step of a sequence never happens after those before it; they are counted from 1."""
+class ScenarioStepImpossible:
+    """A scenario step (1-based `number`) that can never follow the preceding steps."""
 
     number: int
     step: str
 
 
 class NoPropertyChosen(Fieldless):
-    """The model has properties, and none of them was asked for."""
+    """A check for which none of the model's properties was selected."""
 
 
 @dataclass(frozen=True)
-class OnlyOfRuns:
-    """All properties of the model are of whole runs, and only `check` decides them."""
+class OnlyTemporalProperties:
+    """A model whose properties are all temporal, so that only `check` can decide them."""
 
     model: str
 
 
 @dataclass(frozen=True)
 class NoProperty:
-    """The model has no property; the methods `forgotten` look like invariants without their decorator."""
+    """A model without properties. The `forgotten` methods look like invariants without a decorator."""
 
     model: str
     forgotten: tuple[str, ...] = ()
 
 
 class NoInvariant(Fieldless):
-    """There is nothing to prove."""
+    """A proof attempt on a model without invariants."""
 
 
-WhyVacuous: TypeAlias = (
+VacuityReason: TypeAlias = (
     NeverReached
     | PremiseNeverTrue
-    | ActionsNeverTaken
-    | NothingAsked
+    | ActionsProvedDead
+    | NoVerdicts
     | NoInitialState
-    | NoStep
-    | NothingChanges
-    | StepImpossible
+    | NoEnabledStep
+    | OnlyStutteringSteps
+    | ScenarioStepImpossible
     | NoPropertyChosen
-    | OnlyOfRuns
+    | OnlyTemporalProperties
     | NoProperty
     | NoInvariant
 )
 
 
-def is_nothing(why: WhyVacuous) -> bool:
-    """True if nothing at all was checked."""
-    return not isinstance(why, NeverReached | PremiseNeverTrue | ActionsNeverTaken)
+def is_fully_vacuous(reason: VacuityReason) -> bool:
+    return not isinstance(reason, NeverReached | PremiseNeverTrue | ActionsProvedDead)
 
 
-def in_words(why: WhyVacuous) -> str:
-    """The sentence, without its capital and full stop."""
-    match why:
+def describe_reason(reason: VacuityReason) -> str:
+    match reason:
         case NeverReached(within_bounds):
             return f"no reachable state{' within the bounds' if within_bounds else ''} satisfies it"
         case PremiseNeverTrue(condition):
             return f"{condition} is never true"
-        case ActionsNeverTaken(actions):
-            return f"the proof is empty: {listed(actions)} can never be taken"
-        case NothingAsked():
-            return NOTHING
+        case ActionsProvedDead(actions):
+            return f"the proof is empty: {join_names(actions)} can never be taken"
+        case NoVerdicts():
+            return NOTHING_CHECKED
         case NoInitialState():
-            return f"{NOTHING}: there is no initial state"
-        case NoStep(is_cut):
-            return f"{NOTHING}: {'bounds cut every step' if is_cut else 'no step is ever possible'}"
-        case NothingChanges(actions):
+            return f"{NOTHING_CHECKED}: there is no initial state"
+        case NoEnabledStep(is_cut):
+            return f"{NOTHING_CHECKED}: {'bounds cut every step' if is_cut else 'no step is ever possible'}"
+        case OnlyStutteringSteps(actions):
             verb = "changes" if len(actions) == 1 else "change"
-            return f"{NOTHING}: {listed(actions)} never {verb} anything, and nothing else is possible"
-        case StepImpossible(number, step):
-            return f"{NOTHING}: step {number} of the sequence, {step}, never happens after those before it"
+            return f"{NOTHING_CHECKED}: {join_names(actions)} never {verb} anything, and nothing else is possible"
+        case ScenarioStepImpossible(number, step):
+            return f"{NOTHING_CHECKED}: step {number} of the sequence, {step}, never happens after those before it"
         case NoPropertyChosen():
-            return f"{NOTHING}: no property was asked for"
-        case OnlyOfRuns(model):
-            return f"{NOTHING}: {model} has properties of runs only, which `check` decides"
+            return f"{NOTHING_CHECKED}: no property was asked for"
+        case OnlyTemporalProperties(model):
+            return f"{NOTHING_CHECKED}: {model} has properties of runs only, which `check` decides"
         case NoProperty(model, forgotten):
             hint = f"; is @invariant missing above {' and '.join(forgotten)}?" if forgotten else ""
-            return f"{NOTHING}: {model} has no property{hint}"
+            return f"{NOTHING_CHECKED}: {model} has no property{hint}"
         case NoInvariant():
-            return f"{NOTHING}: there is no invariant to prove"
+            return f"{NOTHING_CHECKED}: there is no invariant to prove"
         case _:
-            assert_never(why)
+            assert_never(reason)

@@ -1,4 +1,4 @@
-"""A class with a database as an ordinary model: its tables, and the steps of its transactions."""
+"""Lowering of the tables and transactions of a model class to ordinary variables and actions."""
 
 from __future__ import annotations
 
@@ -8,91 +8,93 @@ from typing import Any
 
 from quorate.data.errors import DeclarationError, Diagnostic, LoadError
 from quorate.language.actions import action, require, within
-from quorate.language.database.clients import Clients
+from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
-from quorate.language.database.foreign_keys import References
-from quorate.language.database.non_transactional_access import statements_outside
-from quorate.language.database.program_points import CutStep
-from quorate.language.database.properties import with_queries
-from quorate.language.database.query_parser import ADVISORY
-from quorate.language.database.split_transaction import MethodCutter
-from quorate.language.database.steps import steps_of
-from quorate.language.database.transactions import DatabaseTraits, helpers
-from quorate.language.database.variables import DatabaseVariables, put, put_table
+from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.non_transactional_access import check_table_access
+from quorate.language.database.program_points import TransactionStep
+from quorate.language.database.properties import lower_property_queries
+from quorate.language.database.query_parser import ADVISORY_TABLE
+from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.steps import generate_steps
+from quorate.language.database.transactions import DatabaseTraits, helper_methods
+from quorate.language.database.variables import DatabaseVariables, declare, declare_committed_table
 from quorate.language.declarations import Bool, Int, Record
-from quorate.language.display_hints import in_sql, title
+from quorate.language.display_hints import record_sql, title
 from quorate.language.properties.base import Property
-from quorate.language.reserved_names import refused
-from quorate.language.transform.errors import StatementMistake
-from quorate.language.transform.generated_functions import made_function
-from quorate.language.transform.text_templates import statements
+from quorate.language.reserved_names import error_at
+from quorate.language.transform.errors import TransformError
+from quorate.language.transform.generated_functions import compile_function
+from quorate.language.transform.text_templates import parse_statements
 
-NAMES = {"require_": require, "within_": within, "title_": title, "in_sql_": in_sql}
-"""What the steps call, under names that no author's text has."""
+STEP_GLOBALS = {"require_": require, "within_": within, "title_": title, "in_sql_": record_sql}
+"""The functions that generated steps call. A trailing `_` avoids clashes with the user's names."""
 
 
 def build_database(model: type) -> None:
-    """Give a class the variables and actions that its tables and transactions mean. Raises LoadError with all that
-    cannot be meant."""
-    found = DeclaredDatabase(model)
-    if not found.is_new:
+    """Add the variables and actions for its tables and transactions to a class. Raises LoadError with all
+    diagnostics."""
+    schema = DeclaredDatabase(model)
+    if not schema.needs_build:
         return
     for name in getattr(model, "_made_steps", ()):
-        # the steps of a base class, whose methods may be others here
+        # Hide inherited steps, because this class may override the methods they came from.
         setattr(model, name, None)
-    if found.transactions:
-        _DatabaseBuilder(model, found).build()
-    elif found.tables:
-        # somebody else's transactions: those of a subclass, or none
-        _keep_tables(model)
-        for table in found.tables.values():
-            put_table(model, table)
-        _raise_all(model, [*statements_outside(model, found.tables), *_answer_properties(model, found.tables)])
+    if schema.transactions:
+        _DatabaseBuilder(model, schema).build()
+    elif schema.tables:
+        # Any transactions on these tables are declared by a subclass.
+        _save_table_declarations(model)
+        for table in schema.tables.values():
+            declare_committed_table(model, table)
+        _raise_if_any(model, [*check_table_access(model, schema.tables), *_lower_properties(model, schema.tables)])
 
 
-def _keep_tables(model: type) -> None:
-    """Keep what a class body says of its tables for subclasses."""
-    put(model, "_database", {name: value for name, value in vars(model).items() if isinstance(value, DatabaseTable)})
+def _save_table_declarations(model: type) -> None:
+    """Save the table declarations for subclasses, before state variables replace them."""
+    declare(
+        model, "_database", {name: value for name, value in vars(model).items() if isinstance(value, DatabaseTable)}
+    )
 
 
-def _answer_properties(model: type, tables: dict[str, DatabaseTable]) -> list[Diagnostic]:
-    """Answer the queries in the properties of a class body; what cannot be meant in them."""
-    mistakes = []
-    for name, prop in [(name, one) for name, one in vars(model).items() if isinstance(one, Property)]:
+def _lower_properties(model: type, tables: dict[str, DatabaseTable]) -> list[Diagnostic]:
+    """Lower the queries in the properties of a class body, and return the diagnostics."""
+    diagnostics = []
+    for name, prop in [(name, value) for name, value in vars(model).items() if isinstance(value, Property)]:
         try:
-            put(model, name, with_queries(prop, tables))
-        except StatementMistake as mistake:
-            mistakes.append(mistake.diagnostic)
-    return mistakes
+            declare(model, name, lower_property_queries(prop, tables))
+        except TransformError as error:
+            diagnostics.append(error.diagnostic)
+    return diagnostics
 
 
-def _raise_all(model: type, mistakes: list[Diagnostic]) -> None:
-    if mistakes:
-        found = tuple(dict.fromkeys(mistakes))
-        raise LoadError(f"{model.__name__} has {len(found)} mistake{'s' * (len(found) > 1)}", diagnostics=found)
+def _raise_if_any(model: type, diagnostics: list[Diagnostic]) -> None:
+    if diagnostics:
+        unique = tuple(dict.fromkeys(diagnostics))
+        raise LoadError(f"{model.__name__} has {len(unique)} mistake{'s' * (len(unique) > 1)}", diagnostics=unique)
 
 
 class DeclaredDatabase:
-    """What a class and its bases say of their database. A plain method that overrides a transaction is one."""
+    """The database declarations of a class and its bases. A method that overrides a transaction is a transaction."""
 
     def __init__(self, model: type) -> None:
         self.db: Database = Postgres()
         self.tables: dict[str, DatabaseTable] = {}
         self.transactions: dict[str, Transaction] = {}
-        # whether the class itself says anything that its bases do not
-        self.is_new = False
+        # True if the class itself, rather than only its bases, has a database declaration.
+        self.needs_build = False
         for base in reversed(model.__mro__):
             for name, value in {**vars(base), **vars(base).get("_database", {})}.items():
-                is_said = self._note(name, value)
-                self.is_new |= is_said and base is model
+                is_declaration = self._register(name, value)
+                self.needs_build |= is_declaration and base is model
 
         if self.db.advisory is not None:
             locks = DatabaseTable(Record(there=Bool()), self.db.advisory, ..., ())
-            locks.name = ADVISORY
-            self.tables[ADVISORY] = locks
+            locks.name = ADVISORY_TABLE
+            self.tables[ADVISORY_TABLE] = locks
 
-    def _note(self, name: str, value: Any) -> bool:
-        """Note an attribute; True if it says something of the database."""
+    def _register(self, name: str, value: Any) -> bool:
+        """Record a class attribute if it is a database declaration, and return whether it is."""
         if isinstance(value, Database):
             self.db = value
         elif isinstance(value, DatabaseTable):
@@ -107,91 +109,97 @@ class DeclaredDatabase:
 
 
 class _DatabaseBuilder:
-    """Builds the parts of one class."""
+    """A builder that adds the database variables, helper methods and step actions to one model class."""
 
-    def __init__(self, model: type, found: DeclaredDatabase) -> None:
-        self.model, self.found = model, found
-        self.like = next(iter(found.transactions.values())).body
-        self.clients = Clients(model, found.transactions)
+    def __init__(self, model: type, schema: DeclaredDatabase) -> None:
+        self.model, self.schema = model, schema
+        self.first_method = next(iter(schema.transactions.values())).body
+        self.clients = DatabaseClients(model, schema.transactions)
 
     def build(self) -> None:
-        """Put all parts into the class."""
-        _keep_tables(self.model)
-        steps = self._steps()
-        cutters = list(dict.fromkeys(cutter for cutter, _ in steps))
-        levels = [cutter.isolation for cutter in cutters]
+        _save_table_declarations(self.model)
+        steps = self._split_transactions()
+        splitters = list(dict.fromkeys(splitter for splitter, _ in steps))
+        levels = [splitter.isolation for splitter in splitters]
         traits = DatabaseTraits(
             has_snapshots=any(level.has_snapshot for level in levels),
-            saves=range(
-                0 if any(cutter.takes_back for cutter in cutters) else 1,
-                max(cutter.savepoints for cutter in cutters) + 1,
+            savepoints=range(
+                0 if any(splitter.needs_undo for splitter in splitters) else 1,
+                max(splitter.max_savepoint_depth for splitter in splitters) + 1,
             ),
             is_serializable=any(level.is_serializable for level in levels),
             has_one_writer=any(level.has_one_writer for level in levels),
-            locks_looked_at=any(level.locks_looked_at for level in levels),
+            locks_scans=any(level.locks_scans for level in levels),
         )
-        references = References(self.found.tables)
+        references = ForeignKeys(self.schema.tables)
         variables = DatabaseVariables(self.model, self.clients.type, references, traits)
-        variables.clients(place.label for cutter in cutters for place in cutter.places.values())
-        if self.found.db.lost_commits != 0:
-            # of a parameter a number that follows it, and no second name for it
-            put(self.model, "_may_be_lost", self.found.db.lost_commits + 0)
-            put(self.model, "_lost", Int(0, self.found.db.lost_commits, init=0, hidden=True))
-        for table in self.found.tables.values():
-            variables.table(table)
-        for cutter in cutters:
-            for name, local in cutter.locals.items():
-                variables.name(f"_{cutter.name}_{name}", local)
-        for name, parameters, text in helpers(self.found.tables, references, traits):
-            where = _place(self.like)
-            body = statements(text, where)
-            put(self.model, name, self._function(name, f"self, {parameters}", body, where, {}, self.like))
-        for cutter, step in steps:
-            self._put_step(cutter, step)
-        put(self.model, "_made_steps", {step.name: (cutter.name, cutter.client) for cutter, step in steps})
+        variables.declare_clients(point.label for splitter in splitters for point in splitter.points.values())
+        if self.schema.db.lost_commits != 0:
+            # `+ 0` turns a parameter into a derived expression, so that it does not get a second name.
+            declare(self.model, "_may_be_lost", self.schema.db.lost_commits + 0)
+            declare(self.model, "_lost", Int(0, self.schema.db.lost_commits, init=0, hidden=True))
+        for table in self.schema.tables.values():
+            variables.declare_table(table)
+        for splitter in splitters:
+            for name, local in splitter.locals.items():
+                variables.name(f"_{splitter.name}_{name}", local)
+        for name, parameters, source in helper_methods(self.schema.tables, references, traits):
+            origin = _first_line_node(self.first_method)
+            body = parse_statements(source, origin)
+            declare(
+                self.model, name, self._compile_method(name, f"self, {parameters}", body, origin, {}, self.first_method)
+            )
+        for splitter, step in steps:
+            self._add_action(splitter, step)
+        declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
 
-    def _steps(self) -> list[tuple[MethodCutter, CutStep]]:
-        """The steps of all transactions. Raises LoadError with all that cannot be meant."""
-        steps, mistakes = [], list[Diagnostic]()
-        for name, method in self.found.transactions.items():
+    def _split_transactions(self) -> list[tuple[TransactionSplitter, TransactionStep]]:
+        """Return the steps of all transactions. Raises LoadError with all diagnostics."""
+        steps, diagnostics = [], list[Diagnostic]()
+        for name, method in self.schema.transactions.items():
             try:
-                cutter = MethodCutter(self.model, name, method, self.found.tables, self.found.db, self.clients)
-                mistakes += [mistake.diagnostic for mistake in cutter.simplifier.mistakes]
-                steps += [(cutter, step) for step in steps_of(cutter)] if not cutter.simplifier.mistakes else []
-            except StatementMistake as mistake:
-                mistakes.append(mistake.diagnostic)
+                splitter = TransactionSplitter(
+                    self.model, name, method, self.schema.tables, self.schema.db, self.clients
+                )
+                diagnostics += [problem.diagnostic for problem in splitter.normalizer.errors]
+                steps += (
+                    [(splitter, step) for step in generate_steps(splitter)] if not splitter.normalizer.errors else []
+                )
+            except TransformError as problem:
+                diagnostics.append(problem.diagnostic)
             except DeclarationError as error:
-                # another database system has that level
-                raise refused(self.model, error.code, str(error), name, error.hint or "") from None
-        mistakes += statements_outside(self.model, self.found.tables)
-        _raise_all(self.model, mistakes + _answer_properties(self.model, self.found.tables))
+                # The isolation level belongs to a different database system.
+                raise error_at(self.model, error.code, str(error), name, error.hint or "") from None
+        diagnostics += check_table_access(self.model, self.schema.tables)
+        _raise_if_any(self.model, diagnostics + _lower_properties(self.model, self.schema.tables))
         return steps
 
-    def _put_step(self, cutter: MethodCutter, step: CutStep) -> None:
-        """A step as an action."""
-        types = {**cutter.method.arguments, "done": Bool()}
-        arguments = {name: types[name] for name in (cutter.client, *step.arguments)}
-        parameters, names = ", ".join([cutter.me, *arguments]), cutter.reader.constants
-        body = self._function(step.name, parameters, step.body, step.node, names, cutter.method.body)
-        fair = cutter.method.fair
-        put(self.model, step.name, action(fair=fair, fair_per=(cutter.client,) if fair else (), **arguments)(body))
+    def _add_action(self, splitter: TransactionSplitter, step: TransactionStep) -> None:
+        types = {**splitter.method.arguments, "done": Bool()}
+        arguments = {name: types[name] for name in (splitter.client, *step.arguments)}
+        parameters, names = ", ".join([splitter.self_name, *arguments]), splitter.parser.constants
+        body = self._compile_method(step.name, parameters, step.body, step.node, names, splitter.method.body)
+        fair = splitter.method.fair
+        declare(
+            self.model, step.name, action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)(body)
+        )
 
-    def _function(
+    def _compile_method(
         self,
         name: str,
         parameters: str,
         body: list[ast.stmt],
-        where: ast.AST,
+        origin: ast.AST,
         names: dict[str, Any],
-        like: FunctionType,
+        original: FunctionType,
     ) -> FunctionType:
-        [tree] = statements(f"def {name}({parameters}): pass", where)
+        [tree] = parse_statements(f"def {name}({parameters}): pass", origin)
         assert isinstance(tree, ast.FunctionDef)
         tree.body = body
-        return made_function(tree, like, NAMES | names)
+        return compile_function(tree, original, STEP_GLOBALS | names)
 
 
-def _place(function: FunctionType) -> ast.stmt:
-    """The first line of a function."""
+def _first_line_node(function: FunctionType) -> ast.stmt:
+    """Return a dummy statement positioned at the first line of a function."""
     line = function.__code__.co_firstlineno
     return ast.Pass(lineno=line, col_offset=0, end_lineno=line, end_col_offset=1)

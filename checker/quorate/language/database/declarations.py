@@ -1,4 +1,4 @@
-"""What the body of a model says of its database: `Postgres`, `table`, `@transaction` and `@autocommit`."""
+"""The database declarations of a model's class body: `Postgres`, `table`, `@transaction` and `@autocommit`."""
 
 from __future__ import annotations
 
@@ -7,61 +7,61 @@ from collections.abc import Callable, Iterable, Mapping
 from types import FunctionType
 from typing import Any, ClassVar
 
-from quorate.data.errors import DeclarationError, listed
+from quorate.data.errors import DeclarationError, join_names
 from quorate.language.actions import Fairness
 from quorate.language.database.dialects import innodb, postgres, sqlite
 from quorate.language.database.dialects.isolation import Isolation
-from quorate.language.declarations import Declaration, Members, Node, Record, Resolver, declared
+from quorate.language.declarations import Declaration, Members, Node, Record, Resolver, as_declaration
 from quorate.language.params import Expression
 from quorate.language.types import Type
 
-MOST_ROWS = 64
-"""The rows of a table whose ids are numbers."""
+MAX_ROWS = 64
+"""The row count assumed for a table whose ids are integers."""
 
 
-class _DatabasePart:
-    """What makes a class a model with a database."""
+class _DatabaseDeclaration:
+    """Base class of the declarations that mark their owner as a model with a database."""
 
     name = ""
 
     def __set_name__(self, owner: type, name: str) -> None:
         self.name = name
-        # by which `Model` sees that something is to be built of the class
+        # This flag makes `Model` call `build_database` on the class.
         owner._has_database = True  # type: ignore[attr-defined]
 
 
-class Database(_DatabasePart):
-    """A database system: `levels` are its isolation levels, or what takes their place."""
+class Database(_DatabaseDeclaration):
+    """A database system. `levels` maps the names of its isolation levels or transaction modes to their rules."""
 
     levels: ClassVar[Mapping[str, Isolation]]
     begins: ClassVar[str]
-    """How a transaction begins, with LEVEL for its level."""
+    """The SQL that begins a transaction, with the placeholder LEVEL for its isolation level."""
     shell: ClassVar[str]
-    """The program into which people type SQL."""
+    """The name of the command-line SQL client."""
     outside: ClassVar[str] = ""
-    """What sets the LEVEL of statements outside of a transaction, where that makes a difference."""
+    """The SQL that sets the LEVEL of statements outside a transaction; empty if the level does not affect them."""
     isolation: str
     lost_commits: int | Expression = 0
     advisory: Declaration | None = None
 
     def level(self, isolation: str) -> str:
-        """A level that it has. Raises DeclarationError for another one."""
+        """Return `isolation` if this system supports that level, and raise DeclarationError otherwise."""
         if isolation not in self.levels:
-            cure = f"write {' or '.join(map(repr, self.levels))}"
-            raise DeclarationError("Q701", f"there is no isolation level {isolation!r}", cure)
+            hint = f"write {' or '.join(map(repr, self.levels))}"
+            raise DeclarationError("Q701", f"there is no isolation level {isolation!r}", hint)
         return isolation
 
     def atomic(self) -> contextlib.AbstractContextManager[None]:
-        """The statements in the block take effect together, or not at all."""
+        """Run the statements of a `with` block as a transaction, or as a savepoint inside a transaction."""
         return contextlib.nullcontext()
 
 
 class Postgres(Database):
-    """A PostgreSQL: `db = Postgres("repeatable read")` says at which level a transaction runs that names none.
+    """A PostgreSQL database. `db = Postgres("repeatable read")` sets the default isolation level of transactions.
 
-    `with self.db.atomic():` is a transaction, or, inside of one, a savepoint. `lost_commits` is how often the
-    connection may break at a COMMIT: the client gets an OperationalError, and does not know whether it is done.
-    `advisory` is the type of the keys of advisory locks, such as `Int(1, 2)` or a table.
+    `with self.db.atomic():` opens a transaction, or a savepoint inside one. `lost_commits` is the number of times the
+    connection may break during a COMMIT: the client gets an OperationalError and cannot tell whether it committed.
+    `advisory` is the key type of advisory locks, such as `Int(1, 2)` or a table.
     """
 
     levels = postgres.LEVELS
@@ -70,39 +70,38 @@ class Postgres(Database):
     def __init__(
         self, isolation: str = "read committed", *, lost_commits: int | Expression = 0, advisory: Any = None
     ) -> None:
-        """Raises DeclarationError for a level that there is not."""
+        """Declare the database. Raises DeclarationError for an unknown isolation level."""
         self.isolation, self.lost_commits = self.level(isolation), lost_commits
-        self.advisory = None if advisory is None else declared(advisory)
+        self.advisory = None if advisory is None else as_declaration(advisory)
 
     def advisory_lock(self, key: Any) -> None:
-        """Wait for an advisory lock, and keep it until the transaction ends (`pg_advisory_xact_lock`)."""
+        """Wait for the advisory lock `key`, and hold it until the transaction ends (`pg_advisory_xact_lock`)."""
 
     def try_advisory_lock(self, key: Any) -> bool:
-        """The same without waiting: False if somebody else has it."""
+        """Acquire the advisory lock `key` without waiting. Return False if another client holds it."""
         return True
 
 
 class SQLite(Database):
-    """An SQLite in WAL mode, in which one client writes at a time.
+    """An SQLite database in WAL mode, which allows one writer at a time.
 
-    A transaction is "deferred", and locks the database when it first writes, or "immediate", and locks it from the
-    start. Locks of rows have no effect, as in Django.
+    `isolation` is "deferred" (a transaction locks the database at its first write) or "immediate" (it locks the
+    database from the start). Row locks have no effect, as in Django.
     """
 
     levels = sqlite.LEVELS
     begins, shell = "begin LEVEL", "sqlite3"
 
     def __init__(self, isolation: str = "deferred") -> None:
-        """Raises DeclarationError for anything else."""
+        """Declare the database. Raises DeclarationError unless `isolation` is "deferred" or "immediate"."""
         self.isolation = self.level(isolation)
 
 
 class MySQL(Database):
-    """A MySQL, or a MariaDB before 11.6, with tables of InnoDB: `db = MySQL("read committed")` says at which level a
-    transaction runs that names none.
+    """A MySQL database with InnoDB tables, or MariaDB before 11.6.
 
-    `lost_commits` is how often the connection may break at a COMMIT: the client gets an OperationalError, and does not
-    know whether it is done.
+    `db = MySQL("read committed")` sets the default isolation level. `lost_commits` is the number of times the
+    connection may break during a COMMIT: the client gets an OperationalError and cannot tell whether it committed.
     """
 
     levels = innodb.LEVELS
@@ -110,41 +109,42 @@ class MySQL(Database):
     outside = "set session transaction isolation level LEVEL"
 
     def __init__(self, isolation: str = "repeatable read", *, lost_commits: int | Expression = 0) -> None:
-        """Raises DeclarationError for a level that there is not."""
+        """Declare the database. Raises DeclarationError for an unknown isolation level."""
         self.isolation, self.lost_commits = self.level(isolation), lost_commits
 
 
 class MariaDB(MySQL):
-    """A MariaDB from 11.6 on. At "repeatable read" a transaction fails that changes, or locks, what somebody else has
-    changed since its first SELECT; an older one is a `MySQL`.
+    """A MariaDB database, version 11.6 or later. Use `MySQL` for older versions.
+
+    At "repeatable read", a transaction fails if it writes or locks a row that has changed since its first SELECT.
     """
 
-    levels = innodb.OF_MARIADB
+    levels = innodb.MARIADB_LEVELS
     shell = "mariadb"
 
 
-class DatabaseTable(_DatabasePart):
-    """A table: rows by their `id`, each a `record`. `rows` are those that it has at first."""
+class DatabaseTable(_DatabaseDeclaration):
+    """A table declaration: rows of type `record`, keyed by `id`. `rows` is the initial content."""
 
-    def __init__(self, record: Record, identity: Declaration, rows: Any, unique: tuple[tuple[str, ...], ...]) -> None:
-        self.record, self.id, self.rows, self.unique = record, identity, rows, unique
+    def __init__(self, record: Record, id_type: Declaration, rows: Any, unique: tuple[tuple[str, ...], ...]) -> None:
+        self.record, self.id, self.rows, self.unique = record, id_type, rows, unique
         self.reference = RowReference(self)
 
     @property
     def columns(self) -> dict[str, Declaration]:
-        """The types of the columns, but for the id."""
+        """The column types by name, excluding the id."""
         return self.record.fields
 
     @property
     def room(self) -> Any:
-        """The most rows that it has."""
+        """The maximum number of rows."""
         if isinstance(self.id, Node):
             return self.id.n
-        return len(self.id.members) if isinstance(self.id, Members) else MOST_ROWS
+        return len(self.id.members) if isinstance(self.id, Members) else MAX_ROWS
 
 
 class RowReference(Declaration):
-    """The id of a row of a table: a foreign key."""
+    """The type of a foreign key column: the id of a row in `table`."""
 
     def __init__(self, table: DatabaseTable) -> None:
         super().__init__()
@@ -155,12 +155,12 @@ class RowReference(Declaration):
 
 
 def table(record: Any, count: Any = None, *, id: Any = None, rows: Any = ..., unique: Iterable[Any] = ()) -> Any:
-    """A table of the database: `jobs = table(Job, count=2)`, with `Job = Record(status=Status, owner=Worker | None)`.
+    """Declare a table: `jobs = table(Job, count=2)`, with `Job = Record(status=Status, owner=Worker | None)`.
 
-    It has room for `count` rows; with `id=Customer` there is one for each customer. `rows` is what every row is at
-    first, or a dict by id, or None for an empty table. Without it each column has its first value. `unique` names
-    columns, or tuples of columns, that no two rows may have in common. In a model it is a map from ids to rows, with
-    None where there is no row. As a type, such as `Payment = Record(job=jobs)`, it stands for its ids: a foreign key.
+    The table holds up to `count` rows; with `id=Customer` it holds up to one per customer. `rows` is the initial value
+    of every row, a dict by id, or None for an empty table; by default each column has its type's first value. `unique`
+    lists columns, or tuples of columns, with a unique constraint. In the model, the table is a map from ids to rows,
+    with None for an absent row. Used as a type, as in `Payment = Record(job=jobs)`, it is a foreign key.
     """
     if not isinstance(record, Record):
         raise DeclarationError(
@@ -168,48 +168,49 @@ def table(record: Any, count: Any = None, *, id: Any = None, rows: Any = ..., un
         )
     if (count is None) == (id is None):
         raise DeclarationError("Q702", "a table needs the number of its rows", "write table(Job, count=2)")
-    keys = tuple((one,) if isinstance(one, str) else tuple(one) for one in unique)
+    keys = tuple((key,) if isinstance(key, str) else tuple(key) for key in unique)
     for column in (name for key in keys for name in key):
         if column not in record.fields:
-            cure = f"its columns are {listed([*record.fields])}"
-            raise DeclarationError("Q702", f"unique= names {column}, which is no column", cure)
-    return DatabaseTable(record, Node(count) if id is None else declared(id), rows, keys)
+            hint = f"its columns are {join_names([*record.fields])}"
+            raise DeclarationError("Q702", f"unique= names {column}, which is no column", hint)
+    return DatabaseTable(record, Node(count) if id is None else as_declaration(id), rows, keys)
 
 
-class Transaction(_DatabasePart):
-    """A method that is cut at its statements. `is_atomic` says that they are one transaction."""
+class Transaction(_DatabaseDeclaration):
+    """A method declared with `@transaction` (`is_atomic`) or `@autocommit`, to be split at its SQL statements."""
 
     def __init__(
         self, body: FunctionType, arguments: dict[str, Any], isolation: str | None, fair: Fairness, *, is_atomic: bool
     ) -> None:
         if not arguments:
-            cure = f"write @{'transaction' if is_atomic else 'autocommit'}(w=Worker), with Worker = Node(2)"
-            raise DeclarationError("Q703", f"{body.__name__} does not say who takes it", cure)
+            hint = f"write @{'transaction' if is_atomic else 'autocommit'}(w=Worker), with Worker = Node(2)"
+            raise DeclarationError("Q703", f"{body.__name__} does not say who takes it", hint)
         if isolation is not None and not any(isolation in system.levels for system in (Postgres, MySQL, SQLite)):
             Postgres().level(isolation)
         self.body, self.isolation, self.fair, self.is_atomic = body, isolation, fair, is_atomic
-        self.arguments = {name: declared(kind) for name, kind in arguments.items()}
+        self.arguments = {name: as_declaration(kind) for name, kind in arguments.items()}
 
     def overridden_by(self, body: FunctionType) -> Transaction:
-        """The same with the body that a subclass gives it."""
+        """Return a copy with the body that a subclass provides."""
         return Transaction(body, dict(self.arguments), self.isolation, self.fair, is_atomic=self.is_atomic)
 
 
 def transaction(*, isolation: str | None = None, fair: Fairness = None, **arguments: Any) -> Callable[[Any], Any]:
-    """A method whose statements are one transaction, taken by its first argument: `@transaction(w=Worker)`.
+    """Declare a method that runs as one transaction, with its first argument as the client: `@transaction(w=Worker)`.
 
-    Each statement is a step, and so is COMMIT: what others do comes between. An error that nothing catches rolls back.
+    Each statement and the COMMIT is a separate step, so other clients interleave. An uncaught error rolls back.
+    `isolation` overrides the database's default level, and `fair` makes each step fair for each client.
     """
     return lambda body: Transaction(body, arguments, isolation, fair, is_atomic=True)
 
 
 def autocommit(*, isolation: str | None = None, fair: Fairness = None, **arguments: Any) -> Callable[[Any], Any]:
-    """A method in which each statement commits by itself, but for those in a `with self.db.atomic():`."""
+    """Declare a method like `@transaction`, but commit each statement outside `with self.db.atomic():` at once."""
     return lambda body: Transaction(body, arguments, isolation, fair, is_atomic=False)
 
 
 class F:
-    """A column of the row that a statement changes: `update(stock=F("stock") - 1)`."""
+    """A reference to a column of the row being updated, as in Django: `update(stock=F("stock") - 1)`."""
 
     def __init__(self, column: str) -> None:
         self.column = column
@@ -221,16 +222,16 @@ class F:
 
 
 class DatabaseError(Exception):
-    """What a statement fails with; for `except`, as in Django and psycopg."""
+    """Base class of the errors that a statement can raise, for use in `except` as in Django and psycopg."""
 
 
 class IntegrityError(DatabaseError):
-    """A unique constraint or a foreign key is violated."""
+    """A violation of a unique constraint or a foreign key."""
 
 
 class OperationalError(DatabaseError):
-    """A lock that is not waited for, a deadlock, a transaction that cannot be serialized, a lost connection."""
+    """A failed `nowait` lock, a deadlock, a serialization failure or a lost connection."""
 
 
 class DoesNotExist(Exception):  # noqa: N818 - Django's name
-    """`get` finds no row."""
+    """The error that `get` raises when no row matches."""

@@ -1,7 +1,7 @@
-"""Foreign keys: a row that others refer to is there, and stays there until they have ended.
+"""Foreign keys: a referenced row must exist, and stays until the referencing transactions end.
 
-As in PostgreSQL, whoever writes a reference holds a *key share* lock on the row that is meant. It lets others change
-that row, but not delete it, lock it with `FOR UPDATE`, or change what is unique in it. (PostgreSQL's manual, 13.3.2.)
+As in PostgreSQL, writing a reference takes a *key share* lock on the parent row. Other clients may update that row, but
+not delete it, lock it `FOR UPDATE`, or change its unique columns. (PostgreSQL manual, 13.3.2.)
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from quorate.language.database.declarations import DatabaseTable, RowReference
 from quorate.language.declarations import Declaration, Option
 
-REFERENCE = """
+LOCK_PARENT = """
 for p_ in self.PARENT_id:
     if p_ == new_.COLUMN:
         if self._PARENT_lock[p_] is not None and self._PARENT_lock[p_] != W and self._PARENT_strong[p_]:
@@ -21,13 +21,13 @@ for p_ in self.PARENT_id:
             FOREIGN
         self._PARENT_share[p_].add(W)
 """
-"""A new row refers to another one."""
-DELETED = """
+"""Template that checks that the parent of a new row exists, and takes a key share lock on it."""
+CHECK_PARENT = """
 if self._PARENT_old[W][p_] is not None and self._PARENT_old[W][p_].row is not None and self._PARENT_old[W][p_].is_gone:
     SERIALIZE
 """
-"""Since the snapshot somebody has changed the row under a lock that a reference does not get along with."""
-ORPHANS = """
+"""Template that fails if, since the snapshot, the parent changed under a lock that conflicts with key share."""
+CHECK_ORPHANS = """
 for c_ in self.CHILD_id:
     child_ = self._CHILD_now(W, c_)
     if child_ is not None:
@@ -39,13 +39,13 @@ for c_ in self.CHILD_id:
                             WAIT
                     FOREIGN
 """
-"""Others refer to a row that is deleted."""
-SHARED = """
+"""Template that fails if a child row still references a deleted row."""
+IF_SHARED = """
         elif STRONG and any(v_ != W for v_ in self._TABLE_share[r_]):
             BUSY_SHARED
 """
-"""What stands in the way of a strong lock, besides another lock."""
-WAIT_SHARED = """
+"""The `elif` branch for an exclusive lock that conflicts with another client's key share lock."""
+WAIT_FOR_SHARE = """
 for v_ in self._Client:
     if v_ != W and v_ in self._TABLE_share[r_]:
         self._waits[W] = v_
@@ -55,31 +55,28 @@ for v_ in self._Client:
 """
 
 
-class References:
-    """Which columns of some tables refer to which."""
-
+class ForeignKeys:
     def __init__(self, tables: Mapping[str, DatabaseTable]) -> None:
-        found = [
+        edges = [
             (child.name, column, parent)
             for child in tables.values()
             for column, kind in child.columns.items()
-            if (parent := _parent(kind)) in tables
+            if (parent := _referenced_table(kind)) in tables
         ]
-        self._found: list[tuple[str, str, str]] = found
+        self._edges: list[tuple[str, str, str]] = edges
 
     def parents(self, table: str) -> Iterator[tuple[str, str]]:
-        """The columns of a table that refer to others, each with the table that it means."""
-        return ((column, parent) for child, column, parent in self._found if child == table)
+        """Yield (column, parent table) for each foreign key of `table`."""
+        return ((column, parent) for child, column, parent in self._edges if child == table)
 
     def children(self, table: str) -> Iterator[tuple[str, str]]:
-        """The tables that refer to one, each with the column that does."""
-        return ((child, column) for child, column, parent in self._found if parent == table)
+        """Yield (child table, column) for each foreign key that references `table`."""
+        return ((child, column) for child, column, parent in self._edges if parent == table)
 
     def is_referenced(self, table: str) -> bool:
-        """True if any does."""
         return any(self.children(table))
 
 
-def _parent(kind: Declaration) -> str:
+def _referenced_table(kind: Declaration) -> str:
     inner = kind.of if isinstance(kind, Option) else kind
     return inner.table.name if isinstance(inner, RowReference) else ""

@@ -1,7 +1,7 @@
-"""The indexes that a table has in MySQL without being asked for: its id, what is unique, and foreign keys.
+"""The indexes that InnoDB creates implicitly: on the primary key, on unique columns and on foreign keys.
 
-A condition that names the value of one finds its rows there, and looks at no others. Any other condition looks at all
-rows, in the order of their ids.
+A query that fixes the value of an indexed column scans only the rows with that value. Any other query scans all rows in
+id order.
 """
 
 from __future__ import annotations
@@ -16,54 +16,54 @@ from quorate.language.declarations import Declaration, Int, Members, Node, Optio
 
 @dataclass(frozen=True)
 class TableIndex:
-    """An index of one column, whose values are of a type."""
+    """A single-column index. `type` is the enumerable type of the column's values."""
 
     column: str
     type: Declaration
     is_unique: bool
 
     @property
-    def has_keys(self) -> bool:
-        """True if its values are locked apart from the rows that have them."""
+    def has_key_locks(self) -> bool:
+        """True for a unique secondary index, whose entries are locked separately from their rows."""
         return self.is_unique and self.column != "id"
 
 
 @dataclass(frozen=True)
-class IndexedCondition:
-    """What a condition says of an index: `compares` a value with it."""
+class IndexLookup:
+    """A comparison in a WHERE clause that an index can answer."""
 
     index: TableIndex
-    compares: ast.Compare
+    comparison: ast.Compare
 
 
-def indexes_of(table: DatabaseTable) -> list[TableIndex]:
-    """The indexes of a table, the best first."""
+def table_indexes(table: DatabaseTable) -> list[TableIndex]:
+    """Return the indexes of a table in order of preference: primary key, unique, then non-unique."""
     unique = {key[0] for key in table.unique if len(key) == 1}
-    found = [TableIndex("id", _values(table.id) or table.id, is_unique=True)]
+    indexes = [TableIndex("id", _enumerable_type(table.id) or table.id, is_unique=True)]
     for column, kind in table.columns.items():
-        values = _values(kind)
-        if values is not None and (column in unique or _reference(kind) is not None):
-            found.append(TableIndex(column, values, is_unique=column in unique))
-    return sorted(found, key=lambda index: not index.is_unique)
+        values = _enumerable_type(kind)
+        if values is not None and (column in unique or _as_foreign_key(kind) is not None):
+            indexes.append(TableIndex(column, values, is_unique=column in unique))
+    return sorted(indexes, key=lambda index: not index.is_unique)
 
 
-def condition_on(where: object, indexes: list[TableIndex]) -> IndexedCondition | None:
-    """The part of a condition that an index answers, if there is one."""
-    parts = {index.column: part for index in indexes for part in _parts(where) if _asks_for(part, index)}
-    return next((IndexedCondition(index, parts[index.column]) for index in indexes if index.column in parts), None)
+def find_index_lookup(where: object, indexes: list[TableIndex]) -> IndexLookup | None:
+    """Return the lookup for the first index that answers a conjunct of `where`, or None."""
+    by_column = {index.column: test for index in indexes for test in _conjuncts(where) if _can_use_index(test, index)}
+    return next((IndexLookup(index, by_column[index.column]) for index in indexes if index.column in by_column), None)
 
 
-def _parts(where: object) -> Iterator[ast.Compare]:
-    """All that has to be true."""
+def _conjuncts(where: object) -> Iterator[ast.Compare]:
+    """Yield the comparisons that are top-level conjuncts of a condition."""
     if isinstance(where, ast.BoolOp) and isinstance(where.op, ast.And):
-        for part in where.values:
-            yield from _parts(part)
+        for operand in where.values:
+            yield from _conjuncts(operand)
     elif isinstance(where, ast.Compare):
         yield where
 
 
-def _asks_for(part: ast.Compare, index: TableIndex) -> bool:
-    match part:
+def _can_use_index(comparison: ast.Compare, index: TableIndex) -> bool:
+    match comparison:
         case ast.Compare(ast.Name("r_"), [ast.Eq() | ast.In()], _):
             return index.column == "id"
         case ast.Compare(ast.Attribute(ast.Name("row_"), column), [ast.Eq()], _):
@@ -71,13 +71,13 @@ def _asks_for(part: ast.Compare, index: TableIndex) -> bool:
     return False
 
 
-def _reference(kind: Declaration) -> RowReference | None:
+def _as_foreign_key(kind: Declaration) -> RowReference | None:
     inner = kind.of if isinstance(kind, Option) else kind
     return inner if isinstance(inner, RowReference) else None
 
 
-def _values(kind: Declaration) -> Declaration | None:
-    """The type of the values of a column, if one can go through them."""
-    reference = _reference(kind)
+def _enumerable_type(kind: Declaration) -> Declaration | None:
+    """Return the type of a column's non-null values, or None if they cannot be enumerated."""
+    reference = _as_foreign_key(kind)
     inner = reference.table.id if reference is not None else kind.of if isinstance(kind, Option) else kind
     return inner if isinstance(inner, Int | Members | Node) else None

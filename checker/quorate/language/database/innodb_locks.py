@@ -1,4 +1,4 @@
-"""The locks of InnoDB, on rows, on the gaps between them, and on what is unique: methods that all steps share."""
+"""Source templates of the helper methods for InnoDB's row locks, gap locks and unique-key locks."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from quorate.language.database.innodb_indexes import TableIndex
 
-IN_THE_WAY = """
+ROW_BLOCKER = """
 v = self._TABLE_lock[r]
 if v == w:
     return None
@@ -22,15 +22,15 @@ if v is None and not has_waited and (writes or w not in self._TABLE_share[r]):
                 v = other
 return v
 """
-"""Who is in the way of a new lock on a row: who has one, or has waited for one before."""
+"""Template that finds the client blocking a row lock: a holder, or an earlier waiter with a conflicting request."""
 IS_WRITTEN = "return self._TABLE_new[r] is not None and r not in self._TABLE_begun"
-"""Has a row been changed? Of one whose INSERT still waits the other indexes know nothing."""
-NOT_BEGUN = """
+"""Template that tests for an uncommitted write. A row whose INSERT is still waiting is in no secondary index yet."""
+CLEAR_INSERTS = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
         self._TABLE_begun.discard(r)
 """
-IS_THERE = "return self.TABLE[s] is not None or self._TABLE_new[s] is not None"
+HAS_ID = "return self.TABLE[s] is not None or self._TABLE_new[s] is not None"
 HAS_VALUE = """
 return any(
     (self.TABLE[r] is not None and self.TABLE[r].COLUMN == s)
@@ -38,7 +38,7 @@ return any(
     for r in self.TABLE_id
 )
 """
-"""Does an index have a value? Nobody knows yet whether what is not committed stays."""
+"""Template that tests whether a unique index contains a value, in a committed or an uncommitted row."""
 LOCK_GAP = """
 last = None
 is_behind = False
@@ -56,7 +56,7 @@ for s in self._TABLE_any_COLUMN:
     if s == last:
         is_open = True
 """
-"""Lock the gap of an index that a value is in, or the one below it."""
+"""Template that locks the index gap that contains a value, or only the gap below it."""
 GAP_HOLDER = """
 v = None
 for other in self._Client:
@@ -64,13 +64,13 @@ for other in self._Client:
         v = other
 return v
 """
-"""Who has locked the gap that a value is in."""
+"""Template that finds another client with a lock on the gap that contains a value."""
 HAS_ENTRY = """
 return (self.TABLE[r] is not None and self.TABLE[r].COLUMN == s) or (
     self._TABLE_is_written(r) and self._TABLE_new[r].row is not None and self._TABLE_new[r].row.COLUMN == s
 )
 """
-LOCK_GAP_OF_MANY = """
+LOCK_GAP_NONUNIQUE = """
 last = None
 last_row = None
 is_behind = False
@@ -96,8 +96,8 @@ for s in self._TABLE_any_COLUMN:
     if s == value:
         is_behind = True
 """
-"""The same where many rows have one value, in the order of their ids: all of them are in the gap."""
-GAP_HOLDER_OF_MANY = GAP_HOLDER.replace(
+"""Gap locking for a non-unique index, ordered by (value, id). The gap spans all entries with the value."""
+GAP_HOLDER_NONUNIQUE = GAP_HOLDER.replace(
     "value in self._TABLE_gap_COLUMN[other]", "r in self._TABLE_gap_COLUMN[other][value]"
 )
 KEY_HOLDER = """
@@ -111,49 +111,49 @@ for other in self._Client:
             v = other
 return v
 """
-"""Whose lock on a value in a unique index is in the way of a new one."""
-END = """
+"""Template that finds the client whose lock on a unique-index value conflicts with a new request."""
+RELEASE_SHARED_LOCKS = """
 self._TABLE_asks[w] = None
 for r in self.TABLE_id:
     self._TABLE_share[r].discard(w)
 """
-END_OF_KEYS = "self._TABLE_keys_COLUMN[w] = set()\n"
-END_OF_GAP = "self._TABLE_gap_COLUMN[w] = set()\n"
-END_OF_GAP_OF_MANY = "for s in self._TABLE_any_COLUMN:\n    self._TABLE_gap_COLUMN[w][s] = set()\n"
-UNLOCK = """
+RELEASE_KEYS = "self._TABLE_keys_COLUMN[w] = set()\n"
+RELEASE_GAPS = "self._TABLE_gap_COLUMN[w] = set()\n"
+RELEASE_GAPS_NONUNIQUE = "for s in self._TABLE_any_COLUMN:\n    self._TABLE_gap_COLUMN[w][s] = set()\n"
+UNLOCK_NEW = """
 if self.TABLE[r] is None:
     self._TABLE_lock[r] = None
 """
-"""What is taken back to a savepoint stays locked, but for new rows."""
+"""Template for a rollback to a savepoint, after which only newly inserted rows are unlocked."""
 
 
-def helpers(indexes: Iterable[TableIndex]) -> Iterator[tuple[str, str, str]]:
-    """The methods of a table: name, parameters and text of each."""
-    yield "_TABLE_in_the_way", "w, r, writes", IN_THE_WAY
+def lock_methods(indexes: Iterable[TableIndex]) -> Iterator[tuple[str, str, str]]:
+    """Yield (name, parameters, source) for each locking helper method of a table."""
+    yield "_TABLE_in_the_way", "w, r, writes", ROW_BLOCKER
     yield "_TABLE_is_written", "r", IS_WRITTEN
     for index in indexes:
-        one = (
-            ("has", "s", IS_THERE if index.column == "id" else HAS_VALUE),
+        unique = (
+            ("has", "s", HAS_ID if index.column == "id" else HAS_VALUE),
             ("lock_gap", "w, value, only_below", LOCK_GAP),
             ("gap_holder", "w, value, r", GAP_HOLDER),
         )
-        many = (
+        nonunique = (
             ("has", "s, r", HAS_ENTRY),
-            ("lock_gap", "w, value, only_below", LOCK_GAP_OF_MANY),
-            ("gap_holder", "w, value, r", GAP_HOLDER_OF_MANY),
+            ("lock_gap", "w, value, only_below", LOCK_GAP_NONUNIQUE),
+            ("gap_holder", "w, value, r", GAP_HOLDER_NONUNIQUE),
         )
-        for name, parameters, text in one if index.is_unique else many:
-            yield f"_TABLE_{name}_{index.column}", parameters, text.replace("COLUMN", index.column)
-        if index.has_keys:
+        for name, parameters, source in unique if index.is_unique else nonunique:
+            yield f"_TABLE_{name}_{index.column}", parameters, source.replace("COLUMN", index.column)
+        if index.has_key_locks:
             yield f"_TABLE_key_holder_{index.column}", "w, value, writes", KEY_HOLDER.replace("COLUMN", index.column)
 
 
-def end(indexes: Iterable[TableIndex]) -> str:
-    """What is forgotten at the end of a transaction."""
+def emit_lock_release(indexes: Iterable[TableIndex]) -> str:
+    """Return the source that releases a client's shared, gap and key locks when its transaction ends."""
     parts = [
-        ((END_OF_GAP if index.is_unique else END_OF_GAP_OF_MANY) + END_OF_KEYS * index.has_keys).replace(
+        ((RELEASE_GAPS if index.is_unique else RELEASE_GAPS_NONUNIQUE) + RELEASE_KEYS * index.has_key_locks).replace(
             "COLUMN", index.column
         )
         for index in indexes
     ]
-    return "".join([END, *parts])
+    return "".join([RELEASE_SHARED_LOCKS, *parts])

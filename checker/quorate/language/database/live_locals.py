@@ -1,4 +1,4 @@
-"""The names of a method: those that outlive a statement are variables of the model while it stands between two."""
+"""Promotion of a transaction's locals to per-client state variables when they are live across steps."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import LoadError
-from quorate.language.database.clients import Clients
+from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
-from quorate.language.database.foreign_keys import References
-from quorate.language.database.local_type_inference import KindFinder
-from quorate.language.database.normalize import Simplifier
-from quorate.language.database.query_parser import CHOOSES, READS, WRITES, LastingName, QueryReader
-from quorate.language.source.parse_cache import tree_in_text
-from quorate.language.transform.text_templates import Part, expression, statements
+from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.local_type_inference import LocalTypeInferrer
+from quorate.language.database.normalize import QueryNormalizer
+from quorate.language.database.query_parser import QUERYSET_METHODS, READ_METHODS, WRITE_METHODS, LiveLocal, QueryParser
+from quorate.language.source.parse_cache import find_function_def
+from quorate.language.transform.text_templates import Part, parse_expr, parse_statements
 
 
-class LearntLocal(Exception):  # noqa: N818 - the method is cut anew
-    """One more name outlives a statement."""
+class LocalPromoted(Exception):  # noqa: N818 - a control-flow signal, not an error
+    """A signal that another local became a state variable, so splitting must restart."""
 
 
 class TransactionMethod:
-    """A method with statements: its text, its names, and what is written for it."""
+    """A transaction method under translation: its normalized body, its live locals and code generation helpers."""
 
     def __init__(
         self,
@@ -33,146 +33,150 @@ class TransactionMethod:
         method: Transaction,
         tables: dict[str, DatabaseTable],
         db: Database,
-        clients: Clients,
+        clients: DatabaseClients,
     ) -> None:
-        """Raises StatementMistake for other arguments than the decorator names."""
+        """Parse and normalize the method. Raises TransformError if its parameters differ from the decorator's."""
         self.name, self.method, self.tables = name, method, tables
-        self.references = References(tables)
+        self.references = ForeignKeys(tables)
         level = db.level(method.isolation or db.isolation)
-        self.isolation, self.begins = db.levels[level], db.begins.replace("LEVEL", level)
+        self.isolation, self.begin_sql = db.levels[level], db.begins.replace("LEVEL", level)
         self.loses_commits = db.lost_commits != 0
         body: FunctionType = method.body
         code = body.__code__
         self.path = code.co_filename
-        found = tree_in_text(body)
-        if found is None:
-            cure = "write it in a .py file or a notebook"
-            raise LoadError(f"the source of {name} cannot be found in {self.path}", hint=cure)
-        self.tree = copy.deepcopy(found)
-        self.me, *parameters = [argument.arg for argument in self.tree.args.args] or ["self"]
+        tree = find_function_def(body)
+        if tree is None:
+            hint = "write it in a .py file or a notebook"
+            raise LoadError(f"the source of {name} cannot be found in {self.path}", hint=hint)
+        self.tree = copy.deepcopy(tree)
+        self.self_name, *parameters = [argument.arg for argument in self.tree.args.args] or ["self"]
         self.client = next(iter(method.arguments))
-        self.extra = others = tuple(name for name in parameters if name != self.client)
-        self.names: dict[str, Part] = {"self": ast.Name(self.me, ast.Load())}
+        self.extra_args = extra_args = tuple(name for name in parameters if name != self.client)
+        self.base_parts: dict[str, Part] = {"self": ast.Name(self.self_name, ast.Load())}
         self.clients = clients
-        whose = clients.called(self.client, method.arguments[self.client])
-        self.names["W"] = expression(whose, self.tree, self.names)
-        self.reader = QueryReader(self.path, tables, {})
+        client_source = clients.client_source(self.client, method.arguments[self.client])
+        self.base_parts["W"] = parse_expr(client_source, self.tree, self.base_parts)
+        self.parser = QueryParser(self.path, tables, {})
         self._check_arguments(parameters)
-        for argument in others:
-            self.reader.locals[argument] = LastingName("value", type=method.arguments[argument])
-        self.kinds = KindFinder(self.reader, owner, body)
-        self.simplifier = Simplifier(self.reader, _asking(owner, tables))
-        docstring = ast.get_docstring(self.tree) is not None
-        self.body = self.simplifier.body(self.tree.body[docstring:])
+        for argument in extra_args:
+            self.parser.locals[argument] = LiveLocal("value", type=method.arguments[argument])
+        self.inferrer = LocalTypeInferrer(self.parser, owner, body)
+        self.normalizer = QueryNormalizer(self.parser, _querying_methods(owner, tables))
+        has_docstring = ast.get_docstring(self.tree) is not None
+        self.body = self.normalizer.body(self.tree.body[has_docstring:])
 
     def _check_arguments(self, parameters: list[str]) -> None:
-        """Each argument of the method has a type, and each type an argument."""
+        """Check that the method and its decorator name the same arguments."""
         arguments = self.method.arguments
         for name in arguments:
             if name not in parameters:
-                cure = f"write def {self.name}(self, {', '.join(arguments)})"
-                raise self.reader.mistake("Q602", f"{self.name} takes no {name}", self.tree, cure)
+                hint = f"write def {self.name}(self, {', '.join(arguments)})"
+                raise self.parser.error("Q602", f"{self.name} takes no {name}", self.tree, hint)
         for name in parameters:
             if name not in arguments:
-                what = f"the argument {name} of {self.name} has no type"
-                raise self.reader.mistake("Q601", what, self.tree, f"write @transaction(..., {name}=T)")
+                message = f"the argument {name} of {self.name} has no type"
+                raise self.parser.error("Q601", message, self.tree, f"write @transaction(..., {name}=T)")
 
     @property
-    def locals(self) -> dict[str, LastingName]:
-        """The names that outlive a statement."""
-        return self.reader.locals
+    def locals(self) -> dict[str, LiveLocal]:
+        """The locals that are live across steps, by name."""
+        return self.parser.locals
 
-    def forget(self, needed: set[str]) -> list[ast.stmt]:
-        """Names that nothing reads any more are forgotten: that keeps the states few."""
-        gone = [name for name in self.locals if name not in needed]
-        return [one for name in gone for one in self.text(f"{self.variable(name)} = {self.nothing(name)}", self.tree)]
+    def clear_dead(self, live: set[str]) -> list[ast.stmt]:
+        """Emit resets of the locals that are not `live`, which keeps the state space small."""
+        dead = [name for name in self.locals if name not in live]
+        return [
+            node for name in dead for node in self.emit(f"{self.state_var(name)} = {self.default_of(name)}", self.tree)
+        ]
 
-    def nothing(self, name: str) -> str:
-        """What a name holds before it is given anything."""
+    def default_of(self, name: str) -> str:
+        """Return source code for the value that a local holds while it is dead."""
         local = self.locals[name]
-        # some rows are a map: None for each id
-        return f"{{r_: None for r_ in self.{local.table}_id}}" if local.kind == "rows" else repr(local.nothing)
+        # A result set is a map from ids to optional rows.
+        return f"{{r_: None for r_ in self.{local.table}_id}}" if local.kind == "rows" else repr(local.default)
 
-    def variable(self, name: str) -> str:
-        """The variable that a name has become, as text."""
+    def state_var(self, name: str) -> str:
+        """Return source code for the client's entry in the state variable that holds a local."""
         return f"self._{self.name}_{name}[W]"
 
-    def learn(self, node: ast.stmt) -> None:
-        """Note the types that a statement says."""
+    def promote_annotated(self, node: ast.stmt) -> None:
+        """Promote a local that `node` annotates with a model type, and raise LocalPromoted if it is new."""
         if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Name):
-            kind = self.kinds.annotated(node.annotation)
+            kind = self.inferrer.eval_annotation(node.annotation)
             if kind is not None and node.target.id not in self.locals:
-                self.locals[node.target.id] = LastingName("value", type=kind)
-                raise LearntLocal
+                self.locals[node.target.id] = LiveLocal("value", type=kind)
+                raise LocalPromoted
 
-    def keep(self, name: str) -> None:
-        """Keep a plain name of the method, if it is one. Raises StatementMistake if its type is not plain."""
-        given = [
-            one for one in ast.walk(ast.Module(self.body, [])) if isinstance(one, ast.Assign) and _gives(one, name)
+    def promote(self, name: str) -> None:
+        """Promote `name` if the method assigns it, raising LocalPromoted, or TransformError if its type is unknown."""
+        assignments = [
+            stmt
+            for stmt in ast.walk(ast.Module(self.body, []))
+            if isinstance(stmt, ast.Assign) and _assigns_to(stmt, name)
         ]
-        if not given:
+        if not assignments:
             return
-        kind = self.kinds.together([one.value for one in given])
+        kind = self.inferrer.join([stmt.value for stmt in assignments])
         if kind is None:
-            cure = f"write {name}: Int(0, 9) = ..., or another type that it has"
-            raise self.reader.mistake(
-                "Q706", f"what {name} may be after the next statement is not plain", given[0], cure
+            hint = f"write {name}: Int(0, 9) = ..., or another type that it has"
+            raise self.parser.error(
+                "Q706", f"what {name} may be after the next statement is not plain", assignments[0], hint
             )
-        self.locals[name] = LastingName("value", type=kind)
-        raise LearntLocal
+        self.locals[name] = LiveLocal("value", type=kind)
+        raise LocalPromoted
 
-    def lasting(self, node: Any) -> Any:
-        """The author's Python, with the names that outlive a statement in the state."""
-        return _Lasting(self).visit(copy.deepcopy(node))
+    def lower_locals(self, node: Any) -> Any:
+        """Return a copy of the user's code in which live locals are replaced by their state variables."""
+        return _LocalRewriter(self).visit(copy.deepcopy(node))
 
-    def told(self, node: ast.stmt) -> list[ast.stmt]:
-        """Python that others notice, in a step of its own: it is called by what it does."""
+    def add_titles(self, node: ast.stmt) -> list[ast.stmt]:
+        """Precede a visible Python statement with a title that quotes it, so that traces show what the step does."""
 
-        def say(said: ast.AST) -> list[ast.stmt]:
-            text = ast.unparse(said).replace(f"{self.me}.", "").partition("\n")[0]
-            return self.text(f"title_(self, {f'{text};'!r})", node)
+        def emit_title(quoted: ast.AST) -> list[ast.stmt]:
+            text = ast.unparse(quoted).replace(f"{self.self_name}.", "").partition("\n")[0]
+            return self.emit(f"title_(self, {f'{text};'!r})", node)
 
         if isinstance(node, ast.If):
-            ways = [[one for inner in way for one in self.told(inner)] for way in (node.body, node.orelse)]
-            otherwise = ways[1] or say(ast.UnaryOp(ast.Not(), node.test))
-            return [ast.copy_location(ast.If(node.test, ways[0], otherwise), node)]
-        return [*say(node), node]
+            arms = [[stmt for inner in arm for stmt in self.add_titles(inner)] for arm in (node.body, node.orelse)]
+            otherwise = arms[1] or emit_title(ast.UnaryOp(ast.Not(), node.test))
+            return [ast.copy_location(ast.If(node.test, arms[0], otherwise), node)]
+        return [*emit_title(node), node]
 
-    def text(self, text: str, where: Any, **parts: Part) -> list[ast.stmt]:
-        """Statements that Quorate writes: W is the client."""
-        return statements(self.clients.told(text), where, self.names | parts)
+    def emit(self, text: str, where: Any, **parts: Part) -> list[ast.stmt]:
+        """Parse a source template into statements, with `W` bound to the client."""
+        return parse_statements(self.clients.rewrite_titles(text), where, self.base_parts | parts)
 
 
-class _Lasting(ast.NodeTransformer):
-    """Puts the variables of the state in the place of names that outlive a statement."""
+class _LocalRewriter(ast.NodeTransformer):
+    """A pass that replaces live locals with their state variables."""
 
-    def __init__(self, cutter: TransactionMethod) -> None:
-        self.cutter = cutter
+    def __init__(self, method: TransactionMethod) -> None:
+        self.method = method
 
     def visit_Name(self, node: ast.Name) -> ast.expr:
-        if node.id not in self.cutter.locals:
+        if node.id not in self.method.locals:
             return node
-        text = self.cutter.variable(node.id)
-        found = expression(text, node, self.cutter.names)
-        assert isinstance(found, ast.Subscript)
-        found.ctx = node.ctx
-        return found
+        source = self.method.state_var(node.id)
+        entry = parse_expr(source, node, self.method.base_parts)
+        assert isinstance(entry, ast.Subscript)
+        entry.ctx = node.ctx
+        return entry
 
     def visit_Compare(self, node: ast.Compare) -> Any:
-        if (column := self._column(node.left)) is not None:
-            node.comparators = [self.cutter.reader.value(*column, one) for one in node.comparators]
+        if (column := self._as_column(node.left)) is not None:
+            node.comparators = [self.method.parser.value(*column, operand) for operand in node.comparators]
         return self.generic_visit(node)
 
     def visit_Assign(self, node: ast.Assign) -> Any:
-        if (column := self._column(node.targets[0])) is not None:
-            node.value = self.cutter.reader.value(*column, node.value)
+        if (column := self._as_column(node.targets[0])) is not None:
+            node.value = self.method.parser.value(*column, node.value)
         return self.generic_visit(node)
 
-    def _column(self, node: ast.expr) -> tuple[DatabaseTable, str] | None:
-        """The column that is meant by an attribute of a row."""
+    def _as_column(self, node: ast.expr) -> tuple[DatabaseTable, str] | None:
+        """Return (table, column) if `node` is an attribute of a row-valued local, else None."""
         match node:
-            case ast.Attribute(ast.Name(name), column) if name in self.cutter.locals:
-                table = self.cutter.tables.get(self.cutter.locals[name].table)
+            case ast.Attribute(ast.Name(name), column) if name in self.method.locals:
+                table = self.method.tables.get(self.method.locals[name].table)
                 return None if table is None else (table, column)
         return None
 
@@ -182,15 +186,15 @@ class _Lasting(ast.NodeTransformer):
         return self.visit(ast.copy_location(ast.Assign([node.target], node.value), node))
 
 
-def _asking(owner: type, tables: Container[str]) -> set[str]:
-    """The names of plain methods that ask the database."""
-    found = set()
-    for name, method in ((name, one) for base in owner.__mro__ for name, one in vars(base).items()):
+def _querying_methods(owner: type, tables: Container[str]) -> set[str]:
+    """Return the names of the undecorated methods that appear to query a table."""
+    querying = set()
+    for name, method in ((name, value) for base in owner.__mro__ for name, value in vars(base).items()):
         names = method.__code__.co_names if isinstance(method, FunctionType) else ()
-        if any(one in tables for one in names) and not {*CHOOSES, *READS, *WRITES}.isdisjoint(names):
-            found.add(name)
-    return found
+        if any(n in tables for n in names) and not {*QUERYSET_METHODS, *READ_METHODS, *WRITE_METHODS}.isdisjoint(names):
+            querying.add(name)
+    return querying
 
 
-def _gives(node: ast.Assign, name: str) -> bool:
+def _assigns_to(node: ast.Assign, name: str) -> bool:
     return any(isinstance(target, ast.Name) and target.id == name for target in node.targets)

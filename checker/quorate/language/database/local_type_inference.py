@@ -1,4 +1,4 @@
-"""What a name of a method may hold, as far as its text says so: names that outlive a statement become variables."""
+"""Type inference for the locals of a transaction, which need a finite type to become state variables."""
 
 from __future__ import annotations
 
@@ -9,115 +9,114 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.collections import Map
-from quorate.language.database.query_parser import IDS, QueryReader
-from quorate.language.declarations import Bool, Declaration, Int, Members, Record, Var, declared
+from quorate.language.database.query_parser import ID_COLUMNS, QueryParser
+from quorate.language.declarations import Bool, Declaration, Int, Members, Record, Var, as_declaration
 
 
-class KindFinder:
-    """Finds the types of expressions in a method of a model."""
+class LocalTypeInferrer:
+    """Syntactic type inference, with interval arithmetic, for the expressions of a transaction method."""
 
-    def __init__(self, reader: QueryReader, owner: type, method: FunctionType) -> None:
-        self.reader, self.owner = reader, owner
+    def __init__(self, parser: QueryParser, owner: type, method: FunctionType) -> None:
+        self.parser, self.owner = parser, owner
         cells = zip(method.__code__.co_freevars, method.__closure__ or (), strict=True)
-        self.around = method.__globals__ | {name: cell.cell_contents for name, cell in cells}
+        self.namespace = method.__globals__ | {name: cell.cell_contents for name, cell in cells}
 
     def of(self, node: ast.expr) -> Declaration | None:
-        """The type of an expression; None if that is not plain."""
+        """Return the type of an expression, or None if it cannot be inferred."""
         match node:
             case ast.Compare() | ast.UnaryOp(ast.Not()):
                 return Bool()
             case ast.BoolOp(_, values):
-                return Bool() if all(isinstance(self.of(one), Bool) for one in values) else None
+                return Bool() if all(isinstance(self.of(value), Bool) for value in values) else None
             case ast.Constant(bool()) | ast.Call(ast.Name("any" | "all")):
                 return Bool()
-            case ast.Call(ast.Name("min" | "max"), [_, _, *_] as parts):
-                return self.together(parts)
+            case ast.Call(ast.Name("min" | "max"), [_, _, *_] as args):
+                return self.join(args)
             case ast.IfExp():
-                return self.together([node.body, node.orelse])
+                return self.join([node.body, node.orelse])
             case ast.Constant(int(number)):
                 return Int(number, number)
             case ast.BinOp():
-                return self._number(node)
-            case ast.Name(name) if name in self.reader.locals:
-                local = self.reader.locals[name]
-                return Int(0, self.reader.tables[local.table].room) if local.kind == "number" else local.type
-            case ast.Attribute(ast.Name(name), column) if name in self.reader.locals:
-                table = self.reader.tables.get(self.reader.locals[name].table)
-                return None if table is None else table.id if column in IDS else table.columns.get(column)
+                return self._arithmetic_type(node)
+            case ast.Name(name) if name in self.parser.locals:
+                local = self.parser.locals[name]
+                return Int(0, self.parser.tables[local.table].room) if local.kind == "number" else local.type
+            case ast.Attribute(ast.Name(name), column) if name in self.parser.locals:
+                table = self.parser.tables.get(self.parser.locals[name].table)
+                return None if table is None else table.id if column in ID_COLUMNS else table.columns.get(column)
             case ast.Attribute(ast.Name("self"), name) if isinstance(getattr(self.owner, name, None), Declaration):
-                return _bare(getattr(self.owner, name))
+                return _unwrap_var(getattr(self.owner, name))
             case ast.Attribute(inner, name):
                 record = self.of(inner)
                 if isinstance(record, Record):
                     return record.fields.get(name)
             case ast.Subscript(inner):
-                found = self.of(inner)
-                return _bare(found.value_type) if isinstance(found, Map) else None
-        value = self._constant(node)
+                container = self.of(inner)
+                return _unwrap_var(container.value_type) if isinstance(container, Map) else None
+        value = self._static_value(node)
         return Members(type(value)) if isinstance(value, enum.Enum) else None
 
-    def together(self, nodes: list[ast.expr]) -> Declaration | None:
-        """The type of what is one of several expressions."""
+    def join(self, nodes: list[ast.expr]) -> Declaration | None:
+        """Return a type that covers all the expressions, or None if there is none."""
         kinds = [self.of(node) for node in nodes]
-        ends = [(kind.lo, kind.hi) for kind in kinds if isinstance(kind, Int)]
-        if len(ends) == len(kinds) and all(isinstance(end, int) for pair in ends for end in pair):
-            return Int(min(lo for lo, _ in ends), max(hi for _, hi in ends))  # type: ignore[type-var]
-        same = all(_is_same(kinds[0], kind) for kind in kinds)
-        return kinds[0] if same else None
+        ranges = [(kind.lo, kind.hi) for kind in kinds if isinstance(kind, Int)]
+        if len(ranges) == len(kinds) and all(isinstance(bound, int) for pair in ranges for bound in pair):
+            return Int(min(lo for lo, _ in ranges), max(hi for _, hi in ranges))  # type: ignore[type-var]
+        all_same = all(_is_same_type(kinds[0], kind) for kind in kinds)
+        return kinds[0] if all_same else None
 
-    def annotated(self, node: ast.expr) -> Declaration | None:
-        """The type that an annotation names; None if it is none."""
+    def eval_annotation(self, node: ast.expr) -> Declaration | None:
+        """Return the model type that an annotation denotes, or None if it is not one."""
         try:
-            return declared(eval(ast.unparse(node), self.around, _Attributes(self.owner)))
+            return as_declaration(eval(ast.unparse(node), self.namespace, _ClassNamespace(self.owner)))
         except (TypeError, NameError, AttributeError):
             return None
 
-    def _constant(self, node: ast.expr) -> Any:
-        """What a name, or an attribute of what it stands for, is without a state."""
+    def _static_value(self, node: ast.expr) -> Any:
+        """Return the value of a name or attribute chain that does not depend on the state, or None."""
         match node:
             case ast.Name("self"):
                 return self.owner
             case ast.Name(name):
-                return self.reader.constants.get(name, self.around.get(name))
+                return self.parser.constants.get(name, self.namespace.get(name))
             case ast.Attribute(inner, name):
-                return getattr(self._constant(inner), name, None)
+                return getattr(self._static_value(inner), name, None)
         return None
 
-    def _number(self, node: ast.BinOp) -> Declaration | None:
-        """The range of a sum, a difference or a product."""
-        ends = [self._ends(side) for side in (node.left, node.right)]
-        if None in ends:
+    def _arithmetic_type(self, node: ast.BinOp) -> Declaration | None:
+        """Return the integer range of a sum, difference or product, or None if it is unknown."""
+        ranges = [self._bounds(side) for side in (node.left, node.right)]
+        if None in ranges:
             return None
-        (a, b), (c, d) = ends  # type: ignore[misc]
+        (a, b), (c, d) = ranges  # type: ignore[misc]
         match node.op:
             case ast.Add():
                 return Int(a + c, b + d)
             case ast.Sub():
                 return Int(a - d, b - c)
-            case ast.Mult() if {type(end) for end in (a, b, c, d)} == {int}:
+            case ast.Mult() if {type(bound) for bound in (a, b, c, d)} == {int}:
                 products = [x * y for x in (a, b) for y in (c, d)]
                 return Int(min(products), max(products))
         return None
 
-    def _ends(self, node: ast.expr) -> tuple[Any, Any] | None:
-        """The ends of a range: numbers, or what follows from parameters."""
+    def _bounds(self, node: ast.expr) -> tuple[Any, Any] | None:
+        """Return the (lo, hi) bounds of an integer expression. They may depend on parameters."""
         kind = self.of(node)
         return (kind.lo, kind.hi) if isinstance(kind, Int) else None
 
 
-def _is_same(one: Declaration | None, other: Declaration | None) -> bool:
-    if isinstance(one, Members) and isinstance(other, Members):
-        return one.members is other.members
-    return one is other or (isinstance(one, Bool) and isinstance(other, Bool))
+def _is_same_type(left: Declaration | None, right: Declaration | None) -> bool:
+    if isinstance(left, Members) and isinstance(right, Members):
+        return left.members is right.members
+    return left is right or (isinstance(left, Bool) and isinstance(right, Bool))
 
 
-def _bare(kind: Declaration) -> Declaration:
-    """The type of a variable."""
+def _unwrap_var(kind: Declaration) -> Declaration:
     return kind.of if isinstance(kind, Var) else kind
 
 
-class _Attributes(Mapping[str, Any]):
-    """The attributes of a class, as names."""
+class _ClassNamespace(Mapping[str, Any]):
+    """A read-only mapping of the attributes of a class and its bases, for use as the locals of `eval`."""
 
     def __init__(self, owner: type) -> None:
         self.owner = owner

@@ -1,4 +1,4 @@
-"""The body of a method with each statement of the database on a line of its own, as `x = query` or `query`."""
+"""Normalization of a transaction body so that every query is a statement of its own: `x = query` or `query`."""
 
 from __future__ import annotations
 
@@ -6,20 +6,20 @@ import ast
 from collections.abc import Container, Iterator
 from typing import Any
 
-from quorate.language.database.query_parser import IDS, LastingName, QueryReader, TableQuery
+from quorate.language.database.query_parser import ID_COLUMNS, LiveLocal, QueryParser, TableQuery
 from quorate.language.declarations import Int
-from quorate.language.transform.errors import StatementMistake
-from quorate.language.transform.text_templates import expression, statements
+from quorate.language.transform.errors import TransformError
+from quorate.language.transform.text_templates import parse_expr, parse_statements
 
-APART = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp, ast.Lambda)
-"""What is evaluated again and again, or never."""
-PERHAPS = (ast.BoolOp, ast.IfExp)
-"""What evaluates a part of itself only where another part says so."""
-KINDS = {"rows": "rows", "first": "row", "get": "row", "create": "row", "exists": "flag"}
-"""What the statements give that give no number."""
+NESTED_SCOPES = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp, ast.Lambda)
+"""Expressions whose bodies may be evaluated any number of times."""
+SHORT_CIRCUITS = (ast.BoolOp, ast.IfExp)
+"""Expressions that evaluate some operands only conditionally."""
+RESULT_KINDS = {"rows": "rows", "first": "row", "get": "row", "create": "row", "exists": "flag"}
+"""The kind of result of each query operation. All other operations return a row count."""
 
 
-EACH_ROW = """
+ROW_LOOP = """
 while any(ROWS[r_] is not None for r_ in self.TABLE_id):
     for r_ in self.TABLE_id:
         if ROWS[r_] is not None:
@@ -28,7 +28,7 @@ while any(ROWS[r_] is not None for r_ in self.TABLE_id):
             break
     BODY
 """
-EACH_TIME = """
+RANGE_LOOP = """
 NAME = -1
 while NAME < LAST:
     NAME = NAME + 1
@@ -36,194 +36,192 @@ while NAME < LAST:
 """
 
 
-class Simplifier:
-    """Takes statements out of larger expressions, and notes the names that their answers are given to."""
+class QueryNormalizer:
+    """A pass that hoists queries out of expressions and records the locals that receive their results."""
 
-    def __init__(self, reader: QueryReader, asking: Container[str]) -> None:
-        """`asking` are the names of other methods that ask the database."""
-        self.reader, self.answers, self.asking = reader, 0, asking
-        self.transactions = 0
-        """How many transactions, or savepoints, one is in."""
-        self.over: set[str] = set()
-        """The rows that were read in a transaction that is over."""
-        self.mistakes: list[StatementMistake] = []
-        """What cannot be meant: one mistake does not hide the others."""
+    def __init__(self, parser: QueryParser, querying_methods: Container[str]) -> None:
+        self.parser, self.answers, self.querying_methods = parser, 0, querying_methods
+        self.atomic_depth = 0
+        """The number of enclosing transaction and savepoint blocks."""
+        self.stale: set[str] = set()
+        """The locals that hold a row read in a transaction that has ended."""
+        self.errors: list[TransformError] = []
+        """The errors so far, collected so that one does not hide the others."""
 
     def body(self, statements: list[ast.stmt]) -> list[ast.stmt]:
-        """Statements that mean the same. The tree is changed in place."""
-        found: list[ast.stmt] = []
+        """Return the normalized form of a block. The tree is modified in place."""
+        normalized: list[ast.stmt] = []
         for statement in statements:
             try:
-                found += self._statement(statement)
-            except StatementMistake as mistake:
-                self.mistakes.append(mistake)
-        return found
+                normalized += self._normalize(statement)
+            except TransformError as error:
+                self.errors.append(error)
+        return normalized
 
-    def _statement(self, node: ast.stmt) -> list[ast.stmt]:
-        refuse = self.reader.mistake
-        self._refuse_old_rows(node)
+    def _normalize(self, node: ast.stmt) -> list[ast.stmt]:
+        error = self.parser.error
+        self._reject_stale_rows(node)
         match node:
             case ast.Expr(ast.Call(ast.Attribute(ast.Call() as inner, "update" | "delete" | "save") as method)) if (
-                _last_word(inner) in ("first", "get") and (query := self.reader.query(inner)) is not None
+                _method_name(inner) in ("first", "get") and (query := self.parser.parse(inner)) is not None
             ):
-                given, method.value = self.answer(inner, query)
-                return [given, *self._statement(node)]
-            case ast.Assign([ast.Name(name)], value) if self.reader.begins(value):
-                self.reader.begin(name, value)
+                assignment, method.value = self.answer(inner, query)
+                return [assignment, *self._normalize(node)]
+            case ast.Assign([ast.Name(name)], value) if self.parser.is_queryset(value):
+                self.parser.bind_queryset(name, value)
                 return []
-            case ast.Assign([ast.Name(name)], value) if (query := self.reader.query(value)) is not None:
-                if query.does == "rows":
-                    cure = f"write for job in {ast.unparse(value.args[0])}:"  # type: ignore[attr-defined]
-                    raise refuse("Q706", "some rows have no name of their own", value, cure)
-                before = self._asked_before(value)
-                self._note(name, query, node)
-                return [*before, node]
+            case ast.Assign([ast.Name(name)], value) if (query := self.parser.parse(value)) is not None:
+                if query.op == "rows":
+                    hint = f"write for job in {ast.unparse(value.args[0])}:"  # type: ignore[attr-defined]
+                    raise error("Q706", "some rows have no name of their own", value, hint)
+                hoisted = self._hoist_nested(value)
+                self._declare_result(name, query, node)
+                return [*hoisted, node]
             case ast.Assign([ast.Name(name)], ast.Name(other)) if self._is_row(other):
-                self._name(name, self.reader.locals[other], node)
+                self._declare_local(name, self.parser.locals[other], node)
                 return [node]
             case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if (
-                len(targets) == len(values) and next(self._queries(node), None) is not None
+                len(targets) == len(values) and next(self._find_queries(node), None) is not None
             ):
                 pairs = zip(targets, values, strict=True)
-                return self.body([ast.copy_location(ast.Assign([one], value), node) for one, value in pairs])
-            case ast.Expr(value) if self.reader.query(value) is not None:
-                return [*self._asked_before(value), node]
+                return self.body([ast.copy_location(ast.Assign([target], value), node) for target, value in pairs])
+            case ast.Expr(value) if self.parser.parse(value) is not None:
+                return [*self._hoist_nested(value), node]
             case ast.While():
-                before, node.test = self._taken_out(node.test)
+                hoisted, node.test = self._hoist_condition(node.test)
                 node.body = self.body(node.body)
-                if before:
-                    # the condition is asked for anew in each turn
+                if hoisted:
+                    # Rerun the condition's queries in every iteration.
                     stop = ast.copy_location(ast.If(ast.UnaryOp(ast.Not(), node.test), [ast.Break()], []), node)
-                    node.test, node.body = ast.Constant(True), [*before, stop, *node.body]
+                    node.test, node.body = ast.Constant(True), [*hoisted, stop, *node.body]
                 return [ast.fix_missing_locations(node)]
             case ast.If():
-                before, node.test = self._taken_out(node.test)
+                hoisted, node.test = self._hoist_condition(node.test)
                 node.body, node.orelse = self.body(node.body), self.body(node.orelse)
-                return [*before, node]
+                return [*hoisted, node]
             case ast.With():
                 if not all(_is_atomic(item.context_expr) for item in node.items):
-                    cure = "write with self.db.atomic():, or take it away"
-                    raise refuse("Q706", "this with is no transaction", node.items[0].context_expr, cure)
-                self.transactions += 1
+                    hint = "write with self.db.atomic():, or take it away"
+                    raise error("Q706", "this with is no transaction", node.items[0].context_expr, hint)
+                self.atomic_depth += 1
                 node.body = self.body(node.body)
-                self.transactions -= 1
-                if not self.transactions:
-                    self.over |= {name for name in _given(node) if self._is_row(name)}
+                self.atomic_depth -= 1
+                if not self.atomic_depth:
+                    self.stale |= {name for name in _assigned_names(node) if self._is_row(name)}
                 return [node]
             case ast.Try():
                 if node.finalbody or node.orelse:
-                    raise refuse("Q706", "this try has an else or a finally", node, "write what follows behind the try")
+                    raise error("Q706", "this try has an else or a finally", node, "write what follows behind the try")
                 node.body = self.body(node.body)
                 for handler in node.handlers:
                     handler.body = self.body(handler.body)
                 return [node]
-            case ast.For(ast.Name(name), _) if self.reader.begins(node.iter):
-                return self._each_row(name, node)
-            case ast.For(ast.Name(name), ast.Call(ast.Name("range"), [ast.Constant(int(times))])) if (
-                next(self._queries(node), None) is not None
+            case ast.For(ast.Name(name), _) if self.parser.is_queryset(node.iter):
+                return self._lower_row_loop(name, node)
+            case ast.For(ast.Name(name), ast.Call(ast.Name("range"), [ast.Constant(int(count))])) if (
+                next(self._find_queries(node), None) is not None
             ):
-                return self._each_time(name, times, node)
-            case ast.For() | ast.Match() if (asked := next(self._queries(node), None)) is not None:
-                what, cure = "a for loop", "write a while loop that asks for one row in each turn"
+                return self._lower_range_loop(name, count, node)
+            case ast.For() | ast.Match() if (first_query := next(self._find_queries(node), None)) is not None:
+                construct, hint = "a for loop", "write a while loop that asks for one row in each turn"
                 if isinstance(node, ast.Match):
-                    what, cure = "a match", "write if, elif and else"
-                raise refuse("Q706", f"a statement stands in {what}", asked, cure)
+                    construct, hint = "a match", "write if, elif and else"
+                raise error("Q706", f"a statement stands in {construct}", first_query, hint)
             case ast.Return(ast.expr()):
-                cure = "keep it in a variable of the model, as in self.answer[w] = ..."
-                raise refuse("Q706", "nobody gets what a transaction returns", node, cure)
+                hint = "keep it in a variable of the model, as in self.answer[w] = ..."
+                raise error("Q706", "nobody gets what a transaction returns", node, hint)
             case ast.Return() | ast.Raise() | ast.Pass() | ast.Break() | ast.Continue():
                 return [node]
-        hoisting = _Hoisting(self)
-        changed: Any = hoisting.visit(node)
-        return [*hoisting.before, changed]
+        hoister = _QueryHoister(self)
+        rewritten: Any = hoister.visit(node)
+        return [*hoister.hoisted, rewritten]
 
-    def _each_row(self, name: str, node: ast.For) -> list[ast.stmt]:
-        """A loop over the rows of a query, which asks for all of them at once."""
-        given, rows = self.all_rows(node.iter, name)
-        table = self.reader.locals[ast.unparse(rows)].table
-        self._name(name, LastingName("row", table), node)
-        text = EACH_ROW.replace("TABLE", table).replace("NAME", name)
-        loop = statements(text, node, {"ROWS": rows, "BODY": self.body(node.body)})
-        return [given, *loop]
+    def _lower_row_loop(self, name: str, node: ast.For) -> list[ast.stmt]:
+        """Rewrite a `for` over a query as one fetch of all its rows, followed by a `while` loop."""
+        fetch, rows = self.fetch_rows(node.iter, name)
+        table = self.parser.locals[ast.unparse(rows)].table
+        self._declare_local(name, LiveLocal("row", table), node)
+        source = ROW_LOOP.replace("TABLE", table).replace("NAME", name)
+        loop = parse_statements(source, node, {"ROWS": rows, "BODY": self.body(node.body)})
+        return [fetch, *loop]
 
-    def _each_time(self, name: str, times: int, node: ast.For) -> list[ast.stmt]:
-        """A loop that goes round so many times."""
-        self._name(name, LastingName("value", type=Int(-1, max(times, 1) - 1)), node)
-        text = EACH_TIME.replace("NAME", name).replace("LAST", str(times - 1))
-        return statements(text, node, {"BODY": self.body(node.body)})
+    def _lower_range_loop(self, name: str, count: int, node: ast.For) -> list[ast.stmt]:
+        """Rewrite `for name in range(count)` as a `while` loop with an explicit counter."""
+        self._declare_local(name, LiveLocal("value", type=Int(-1, max(count, 1) - 1)), node)
+        source = RANGE_LOOP.replace("NAME", name).replace("LAST", str(count - 1))
+        return parse_statements(source, node, {"BODY": self.body(node.body)})
 
-    def _asked_before(self, query: ast.expr) -> list[ast.stmt]:
-        """The statements in the arguments of another one."""
-        hoisting = _Hoisting(self)
-        hoisting.take_out_arguments(query)
-        return hoisting.before
+    def _hoist_nested(self, query: ast.expr) -> list[ast.stmt]:
+        """Hoist the queries in the arguments of `query`, and return their assignments."""
+        hoister = _QueryHoister(self)
+        hoister.hoist_arguments(query)
+        return hoister.hoisted
 
-    def _taken_out(self, test: ast.expr) -> tuple[list[ast.stmt], ast.expr]:
-        """The statements in a condition, and what is left of it. One row, or more, is true."""
-        hoisting = _Hoisting(self)
-        left: Any = hoisting.visit(test)
-        return hoisting.before, self._truth(left)
+    def _hoist_condition(self, test: ast.expr) -> tuple[list[ast.stmt], ast.expr]:
+        """Return the assignments of the queries hoisted from a condition, and the remaining condition."""
+        hoister = _QueryHoister(self)
+        remainder: Any = hoister.visit(test)
+        return hoister.hoisted, self._to_boolean(remainder)
 
-    def _truth(self, test: ast.expr) -> ast.expr:
+    def _to_boolean(self, test: ast.expr) -> ast.expr:
         match test:
-            case ast.Name(name) if name in self.reader.locals:
-                asked = {"row": " is not None", "number": " > 0"}.get(self.reader.locals[name].kind, "")
-                return expression(f"{name}{asked}", test) if asked else test
+            case ast.Name(name) if name in self.parser.locals:
+                comparison = {"row": " is not None", "number": " > 0"}.get(self.parser.locals[name].kind, "")
+                return parse_expr(f"{name}{comparison}", test) if comparison else test
             case ast.UnaryOp(ast.Not()):
-                test.operand = self._truth(test.operand)
+                test.operand = self._to_boolean(test.operand)
             case ast.BoolOp():
-                test.values = [self._truth(one) for one in test.values]
+                test.values = [self._to_boolean(value) for value in test.values]
         return test
 
     def _is_row(self, name: str) -> bool:
-        return name in self.reader.locals and self.reader.locals[name].kind == "row"
+        return name in self.parser.locals and self.parser.locals[name].kind == "row"
 
-    def _refuse_old_rows(self, node: ast.stmt) -> None:
-        """Raises StatementMistake where a statement makes use of a row whose transaction is over. An id stays."""
+    def _reject_stale_rows(self, node: ast.stmt) -> None:
+        """Raise TransformError if a statement uses a row after its transaction has ended. The id remains valid."""
         if isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name):
-            self.over.discard(node.targets[0].id)
-        parts = [getattr(node, "test", None)] if hasattr(node, "body") else [node]
-        for part in (one for whole in parts if whole is not None for one in ast.walk(whole)):
+            self.stale.discard(node.targets[0].id)
+        roots = [getattr(node, "test", None)] if hasattr(node, "body") else [node]
+        for part in (child for root in roots if root is not None for child in ast.walk(root)):
             match part:
-                case ast.Attribute(ast.Name(name), attribute) if name in self.over and attribute not in IDS:
-                    what = f"{name} was read in a transaction that is over, and may have changed since"
-                    cure = f"take out what you need before it ends, as in {attribute} = {name}.{attribute}"
+                case ast.Attribute(ast.Name(name), attribute) if name in self.stale and attribute not in ID_COLUMNS:
+                    message = f"{name} was read in a transaction that is over, and may have changed since"
+                    hint = f"take out what you need before it ends, as in {attribute} = {name}.{attribute}"
                     if attribute in ("save", "update", "delete"):
-                        cure = "do it before the transaction ends, or read the row again"
-                    raise self.reader.mistake("Q709", what, part, cure)
+                        hint = "do it before the transaction ends, or read the row again"
+                    raise self.parser.error("Q709", message, part, hint)
 
-    def _note(self, name: str, query: TableQuery, node: ast.stmt) -> None:
-        """Note what a name holds."""
-        kind = KINDS.get(query.does, "number") if not query.on_conflict else "number"
-        self._name(name, LastingName(kind, query.table), node)  # type: ignore[arg-type]
+    def _declare_result(self, name: str, query: TableQuery, node: ast.stmt) -> None:
+        kind = RESULT_KINDS.get(query.op, "number") if not query.on_conflict else "number"
+        self._declare_local(name, LiveLocal(kind, query.table), node)  # type: ignore[arg-type]
 
-    def _name(self, name: str, found: LastingName, node: ast.stmt) -> None:
-        if self.reader.locals.setdefault(name, found) != found:
-            cure = "give the second one a name of its own"
-            raise self.reader.mistake("Q706", f"{name} holds something else before", node, cure)
+    def _declare_local(self, name: str, local: LiveLocal, node: ast.stmt) -> None:
+        if self.parser.locals.setdefault(name, local) != local:
+            hint = "give the second one a name of its own"
+            raise self.parser.error("Q706", f"{name} holds something else before", node, hint)
 
-    def all_rows(self, node: ast.expr, name: str) -> tuple[ast.stmt, ast.expr]:
-        """A statement that asks for all rows that an expression means, and the name for them. Each is called `name`."""
-        call = expression("list(ROWS)", node, {"ROWS": node})
-        query = self.reader.query(call)
+    def fetch_rows(self, node: ast.expr, loop_var: str) -> tuple[ast.stmt, ast.expr]:
+        """Return an assignment that fetches all rows of a query set, and the temporary that holds them."""
+        call = parse_expr("list(ROWS)", node, {"ROWS": node})
+        query = self.parser.parse(call)
         assert query is not None
-        given, rows = self.answer(call, query)
-        self.reader.members[ast.unparse(rows)] = name
-        return given, rows
+        assignment, rows = self.answer(call, query)
+        self.parser.loop_vars[ast.unparse(rows)] = loop_var
+        return assignment, rows
 
     def answer(self, call: ast.expr, query: TableQuery) -> tuple[ast.stmt, ast.expr]:
-        """A statement that gives the answer of a query a name, and this name."""
+        """Return an assignment of a query's result to a fresh temporary, and an expression that reads it."""
         self.answers += 1
         name = f"answer{self.answers}_"
-        given = ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], call), call)
-        self._note(name, query, given)
-        return ast.fix_missing_locations(given), ast.copy_location(ast.Name(name, ast.Load()), call)
+        assignment = ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], call), call)
+        self._declare_result(name, query, assignment)
+        return ast.fix_missing_locations(assignment), ast.copy_location(ast.Name(name, ast.Load()), call)
 
-    def _queries(self, node: ast.AST) -> Iterator[ast.expr]:
-        return (one for one in ast.walk(node) if isinstance(one, ast.Call) and self.reader.query(one) is not None)
+    def _find_queries(self, node: ast.AST) -> Iterator[ast.expr]:
+        return (call for call in ast.walk(node) if isinstance(call, ast.Call) and self.parser.parse(call) is not None)
 
 
-def _last_word(node: ast.Call) -> str:
+def _method_name(node: ast.Call) -> str:
     return node.func.attr if isinstance(node.func, ast.Attribute) else ""
 
 
@@ -231,39 +229,38 @@ def _is_atomic(node: ast.expr) -> bool:
     return isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr == "atomic"
 
 
-def _given(node: ast.AST) -> set[str]:
-    """The names that get a value in a statement."""
-    return {one.id for one in ast.walk(node) if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)}
+def _assigned_names(node: ast.AST) -> set[str]:
+    return {child.id for child in ast.walk(node) if isinstance(child, ast.Name) and isinstance(child.ctx, ast.Store)}
 
 
-class _Hoisting(ast.NodeTransformer):
-    """Takes the queries out of an expression, in the order in which they are evaluated."""
+class _QueryHoister(ast.NodeTransformer):
+    """A pass that replaces the queries in an expression with temporaries, in evaluation order."""
 
-    def __init__(self, simplifier: Simplifier) -> None:
-        self.simplifier, self.before = simplifier, list[ast.stmt]()
-        self.inside: list[ast.AST] = []
+    def __init__(self, normalizer: QueryNormalizer) -> None:
+        self.normalizer, self.hoisted = normalizer, list[ast.stmt]()
+        self.ancestors: list[ast.AST] = []
 
     def visit_BoolOp(self, node: ast.BoolOp) -> ast.AST:
-        # the first part is asked for in any case
-        self.inside.pop()
+        # The first operand is always evaluated.
+        self.ancestors.pop()
         first: Any = self.visit(node.values[0])
-        self.inside.append(node)
+        self.ancestors.append(node)
         node.values = [first, *map(self.visit, node.values[1:])]  # type: ignore[list-item]
         return node
 
     def visit_comprehension(self, node: ast.comprehension) -> ast.AST:
-        reader = self.simplifier.reader
-        around = [one for one in self.inside if isinstance(one, APART)]
-        is_once = len(around) == 1 and getattr(around[0], "generators", [None])[0] is node
-        if is_once and isinstance(node.target, ast.Name) and reader.begins(node.iter):
-            given, rows = self.simplifier.all_rows(node.iter, node.target.id)
-            self.before.append(given)
-            node.iter = expression("ROWS.values()", node.iter, {"ROWS": rows})
-            node.ifs.insert(0, expression(f"{node.target.id} is not None", node.target))
+        parser = self.normalizer.parser
+        scopes = [outer for outer in self.ancestors if isinstance(outer, NESTED_SCOPES)]
+        runs_once = len(scopes) == 1 and getattr(scopes[0], "generators", [None])[0] is node
+        if runs_once and isinstance(node.target, ast.Name) and parser.is_queryset(node.iter):
+            fetch, rows = self.normalizer.fetch_rows(node.iter, node.target.id)
+            self.hoisted.append(fetch)
+            node.iter = parse_expr("ROWS.values()", node.iter, {"ROWS": rows})
+            node.ifs.insert(0, parse_expr(f"{node.target.id} is not None", node.target))
         return self.generic_visit(node)
 
-    def take_out_arguments(self, node: ast.expr) -> None:
-        """Take the queries out of what another one is told."""
+    def hoist_arguments(self, node: ast.expr) -> None:
+        """Hoist the queries in the keyword arguments of a call chain."""
         while isinstance(node, ast.Call | ast.Attribute):
             if isinstance(node, ast.Call):
                 for keyword in node.keywords:
@@ -271,28 +268,28 @@ class _Hoisting(ast.NodeTransformer):
             node = node.func if isinstance(node, ast.Call) else node.value
 
     def visit(self, node: ast.AST) -> ast.AST:
-        reader = self.simplifier.reader
+        parser = self.normalizer.parser
         match node:
-            case ast.Subscript(ast.Attribute(ast.Name(), name)) if name in reader.tables:
-                cure = f"write self.{name}.get(id=...), or self.{name}.filter(...).update(...)"
-                raise reader.mistake("Q704", "this goes past the database", node, cure)
-            case ast.Call(ast.Attribute(ast.Name(), name)) if name in self.simplifier.asking:
-                cure = "write its statements here, or make it a transaction of its own"
-                raise reader.mistake("Q706", f"{name} asks the database, and is cut into no steps", node, cure)
-        query = reader.query(node) if isinstance(node, ast.Call) else None
+            case ast.Subscript(ast.Attribute(ast.Name(), name)) if name in parser.tables:
+                hint = f"write self.{name}.get(id=...), or self.{name}.filter(...).update(...)"
+                raise parser.error("Q704", "this goes past the database", node, hint)
+            case ast.Call(ast.Attribute(ast.Name(), name)) if name in self.normalizer.querying_methods:
+                hint = "write its statements here, or make it a transaction of its own"
+                raise parser.error("Q706", f"{name} asks the database, and is cut into no steps", node, hint)
+        query = parser.parse(node) if isinstance(node, ast.Call) else None
         if query is None:
-            self.inside.append(node)
-            changed: ast.AST = super().visit(node)
-            self.inside.pop()
-            return changed
+            self.ancestors.append(node)
+            rewritten: ast.AST = super().visit(node)
+            self.ancestors.pop()
+            return rewritten
         assert isinstance(node, ast.Call)
-        if any(isinstance(one, APART) for one in self.inside):
-            cure = "write it on a line of its own before, and use its answer here"
-            raise reader.mistake("Q707", "a statement stands inside a comprehension", node, cure)
-        if any(isinstance(one, PERHAPS) for one in self.inside):
-            cure = "write it on a line of its own, under an if where it is not always wanted"
-            raise reader.mistake("Q707", "whether this statement is sent depends on what stands beside it", node, cure)
-        self.take_out_arguments(node)
-        given, answer = self.simplifier.answer(node, query)
-        self.before.append(given)
-        return answer
+        if any(isinstance(outer, NESTED_SCOPES) for outer in self.ancestors):
+            hint = "write it on a line of its own before, and use its answer here"
+            raise parser.error("Q707", "a statement stands inside a comprehension", node, hint)
+        if any(isinstance(outer, SHORT_CIRCUITS) for outer in self.ancestors):
+            hint = "write it on a line of its own, under an if where it is not always wanted"
+            raise parser.error("Q707", "whether this statement is sent depends on what stands beside it", node, hint)
+        self.hoist_arguments(node)
+        assignment, result = self.normalizer.answer(node, query)
+        self.hoisted.append(assignment)
+        return result

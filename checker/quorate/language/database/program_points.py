@@ -1,4 +1,4 @@
-"""The place of a transaction in its method, and its steps."""
+"""The program points at which a transaction can be interrupted, and the steps generated for them."""
 
 from __future__ import annotations
 
@@ -7,25 +7,25 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from quorate.language.database.query_parser import TableQuery
-from quorate.language.transform.continuations import BlockLeft
+from quorate.language.transform.continuations import Continuation
 
 IDLE = "idle"
-Does = TableQuery | Literal["commit", "step", "turn"]
+StepOperation = TableQuery | Literal["commit", "step", "turn"]
 
 
 @dataclass(frozen=True, eq=False)
-class StepPlace:
-    """Where a method stands before a step: `label` is the name of the step, `block` begins with its `node`."""
+class ProgramPoint:
+    """The point of a method just before a step. `label` names the step, and `block` is the code that remains."""
 
     label: str
-    block: BlockLeft
-    does: Does
+    block: Continuation
+    op: StepOperation
     node: Any
 
 
 @dataclass(frozen=True)
-class CutStep:
-    """A step that a method was cut into: the arguments that it has besides the client, and its text."""
+class TransactionStep:
+    """One atomic step of a transaction method. `arguments` lists its parameters other than the client."""
 
     name: str
     arguments: tuple[str, ...]

@@ -1,4 +1,4 @@
-"""Queries in properties: `self.orders.filter(customer=c).count() <= 1` is about what is committed."""
+"""Queries in properties, such as `self.orders.filter(customer=c).count() <= 1`, which read committed rows."""
 
 from __future__ import annotations
 
@@ -9,77 +9,76 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.query_parser import QueryReader
+from quorate.language.database.query_parser import QueryParser
 from quorate.language.properties.base import Property
-from quorate.language.source.parse_cache import tree_in_text
-from quorate.language.transform.generated_functions import made_function
-from quorate.language.transform.text_templates import expression
+from quorate.language.source.parse_cache import find_function_def
+from quorate.language.transform.generated_functions import compile_function
+from quorate.language.transform.text_templates import parse_expr
 
-ROWS = "for r_, row_ in TABLE.items() if row_ is not None and WHERE"
-FORMS = {"count": f"sum(1 {ROWS})", "len": f"sum(1 {ROWS})", "exists": f"any(True {ROWS})"}
-"""What is asked, in terms of the map that a table is."""
+ROW_SCAN = "for r_, row_ in TABLE.items() if row_ is not None and WHERE"
+QUERY_EXPRS = {"count": f"sum(1 {ROW_SCAN})", "len": f"sum(1 {ROW_SCAN})", "exists": f"any(True {ROW_SCAN})"}
+"""The supported query operations, as expressions over the map that represents a table."""
 
 
-def with_queries(prop: Property, tables: Mapping[str, DatabaseTable]) -> Property:
-    """A property whose queries are answered; itself if it has none. Raises StatementMistake."""
-    changed: dict[Callable[..., bool], Callable[..., Any]] = {
-        condition: _answered(condition, tables)
+def lower_property_queries(prop: Property, tables: Mapping[str, DatabaseTable]) -> Property:
+    """Return a property with its queries rewritten to read committed rows. Raises TransformError if unsupported."""
+    lowered: dict[Callable[..., bool], Callable[..., Any]] = {
+        condition: _lower_predicate(condition, tables)
         for condition in prop.conditions
-        if isinstance(condition, FunctionType) and not tables.keys().isdisjoint(_names(condition))
+        if isinstance(condition, FunctionType) and not tables.keys().isdisjoint(_referenced_names(condition))
     }
-    return prop.with_conditions(changed) if changed else prop
+    return prop.with_conditions(lowered) if lowered else prop
 
 
-def _names(function: FunctionType) -> set[str]:
-    """The names in a function, also those in its comprehensions."""
-    found, todo = set[str](), [function.__code__]
-    while todo:
-        code = todo.pop()
-        found |= {*code.co_names}
-        todo += [one for one in code.co_consts if isinstance(one, type(code))]
-    return found
+def _referenced_names(function: FunctionType) -> set[str]:
+    """Return the global and attribute names used by a function, including in its nested scopes."""
+    names, stack = set[str](), [function.__code__]
+    while stack:
+        code = stack.pop()
+        names |= {*code.co_names}
+        stack += [const for const in code.co_consts if isinstance(const, type(code))]
+    return names
 
 
-def _answered(condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:
+def _lower_predicate(condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:
     code = condition.__code__
-    tree = tree_in_text(condition)
+    tree = find_function_def(condition)
     if tree is None:
         return condition
-    used = {one.id for one in ast.walk(tree) if isinstance(one, ast.Name)}
-    rows = _CommittedRows(QueryReader(code.co_filename, tables, {}), used)
-    changed = rows.visit(copy.deepcopy(tree))
-    if not rows.found:
+    used = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
+    rewriter = _PropertyQueryRewriter(QueryParser(code.co_filename, tables, {}), used)
+    rewritten = rewriter.visit(copy.deepcopy(tree))
+    if not rewriter.query_count:
         return condition
-    assert isinstance(changed, ast.FunctionDef)
-    changed.decorator_list = []
-    made = made_function(changed, condition, rows.reader.constants)
-    made.__doc__ = condition.__doc__
-    return made
+    assert isinstance(rewritten, ast.FunctionDef)
+    rewritten.decorator_list = []
+    function = compile_function(rewritten, condition, rewriter.parser.constants)
+    function.__doc__ = condition.__doc__
+    return function
 
 
-class _CommittedRows(ast.NodeTransformer):
-    """Puts what is committed in the place of queries."""
+class _PropertyQueryRewriter(ast.NodeTransformer):
+    """A pass that replaces queries with comprehensions over the committed rows of a table."""
 
-    def __init__(self, reader: QueryReader, used: set[str]) -> None:
-        """`used` are the names that the author's text has already."""
-        self.reader, self.used, self.found = reader, used, 0
+    def __init__(self, parser: QueryParser, user_names: set[str]) -> None:
+        self.parser, self.user_names, self.query_count = parser, user_names, 0
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         is_map = isinstance(node.func, ast.Attribute) and node.func.attr in ("keys", "values", "items")
-        query = None if is_map else self.reader.query(node)
+        query = None if is_map else self.parser.parse(node)
         if query is None:
             return self.generic_visit(node)
-        if query.does not in FORMS or not query.only_reads:
-            cure = "ask with .count() or .exists(), or look at a row, as in self.jobs[j].status"
-            raise self.reader.mistake("Q704", "a property does not ask the database for this", node, cure)
-        self.found += 1
-        table: Any = next(one for one in ast.walk(node) if isinstance(one, ast.Attribute) and one.attr == query.table)
+        if query.op not in QUERY_EXPRS or not query.is_read_only:
+            hint = "ask with .count() or .exists(), or look at a row, as in self.jobs[j].status"
+            raise self.parser.error("Q704", "a property does not ask the database for this", node, hint)
+        self.query_count += 1
+        table: Any = next(n for n in ast.walk(node) if isinstance(n, ast.Attribute) and n.attr == query.table)
         where = ast.Constant(True) if query.where is None else query.where
-        found = expression(FORMS[query.does], node, {"TABLE": table, "WHERE": where})
-        # an explanation names what a property goes through
+        lowered = parse_expr(QUERY_EXPRS[query.op], node, {"TABLE": table, "WHERE": where})
+        # Explanations show the loop variables, so give them readable names where possible.
         readable = {"r_": "id", "row_": "row"}
-        if readable.keys().isdisjoint(self.used) and not {*readable.values()} & self.used:
-            for one in ast.walk(found):
-                if isinstance(one, ast.Name):
-                    one.id = readable.get(one.id, one.id)
-        return found
+        if readable.keys().isdisjoint(self.user_names) and not {*readable.values()} & self.user_names:
+            for n in ast.walk(lowered):
+                if isinstance(n, ast.Name):
+                    n.id = readable.get(n.id, n.id)
+        return lowered

@@ -1,4 +1,4 @@
-"""The author's queries, in Django's words: `self.jobs.filter(status="new").select_for_update().first()`."""
+"""Parser for Django-style queries: `self.jobs.filter(status="new").select_for_update().first()`."""
 
 from __future__ import annotations
 
@@ -8,37 +8,36 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from quorate.data.errors import listed, nearest
+from quorate.data.errors import did_you_mean, join_names
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.unsupported_orm_hints import of_method
+from quorate.language.database.unsupported_orm_hints import hint_for_method
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option
-from quorate.language.transform.errors import StatementMistake
-from quorate.language.transform.text_templates import expression
+from quorate.language.transform.errors import TransformError
+from quorate.language.transform.text_templates import parse_expr
 
-OPERATORS = {"": "==", "exact": "==", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "ne": "!=", "in": "in"}
-"""What stands behind two underscores: `stock__gt=0`."""
-CHOOSES = ("filter", "exclude", "all", "select_for_update")
-READS = ("first", "get", "count", "exists")
-WRITES = ("update", "delete", "create")
-IDS = ("id", "pk")
-ADVISORY = "advisory_locks"
-"""The table whose rows are advisory locks."""
+LOOKUPS = {"": "==", "exact": "==", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "ne": "!=", "in": "in"}
+"""The Python operator for each Django field lookup, as in `stock__gt=0`."""
+QUERYSET_METHODS = ("filter", "exclude", "all", "select_for_update")
+READ_METHODS = ("first", "get", "count", "exists")
+WRITE_METHODS = ("update", "delete", "create")
+ID_COLUMNS = ("id", "pk")
+ADVISORY_TABLE = "advisory_locks"
+"""The name of the hidden table whose row locks model advisory locks."""
 
-Kind = Literal["row", "rows", "number", "flag", "value"]
+LocalKind = Literal["row", "rows", "number", "flag", "value"]
 
 
 @dataclass(frozen=True)
-class LastingName:
-    """A name of a method that outlives a statement: a `row` or some `rows` of a table, a `number` of rows, a `flag`, or
-    a `value` of some type."""
+class LiveLocal:
+    """A local that is live across steps: a `row` or `rows` of `table`, a row count, a flag, or a value of `type`."""
 
-    kind: Kind
+    kind: LocalKind
     table: str = ""
     type: Declaration | None = None
 
     @property
-    def nothing(self) -> Any:
-        """What it holds while nobody needs it. Most values are None then."""
+    def default(self) -> Any:
+        """The value that the local holds while it is dead; None for most types."""
         if self.kind == "flag" or isinstance(self.type, Bool):
             return False
         if isinstance(self.type, Int) and isinstance(self.type.lo, int):
@@ -48,253 +47,256 @@ class LastingName:
 
 @dataclass(frozen=True)
 class TableQuery:
-    """A statement: what it `does` with the rows for which `where` is true, in terms of `row_` and its id `r_`.
+    """An SQL statement: the operation `op` on the rows that satisfy `where`, an expression over `row_` and its id `r_`.
 
-    `lock` says what it does about a row that somebody else has locked; None if it does not ask for locks, "share" if
-    others may have them, too. `sets` are the new values of columns, `key` is the id of a new row. `row` is the name of
-    the row that it is about, if any.
+    `lock` is the behavior on a row that another client has locked, "share" for a shared lock, or None if no lock is
+    requested. `values` holds the new column values, and `key` the id of an inserted row. `row` names the local on which
+    a row method such as `save()` was called, if any.
     """
 
     table: str
-    does: str
+    op: str
     where: ast.expr | None = None
     lock: Literal["wait", "nowait", "skip", "share"] | None = None
-    sets: Mapping[str, ast.expr] = field(default_factory=dict)
+    values: Mapping[str, ast.expr] = field(default_factory=dict)
     key: ast.expr | None = None
     on_conflict: Literal["", "nothing", "update"] = ""
     row: str = ""
 
     @property
-    def only_reads(self) -> bool:
-        """True if it neither changes nor locks anything."""
-        return self.lock is None and self.does in (*READS, "len", "rows")
+    def is_read_only(self) -> bool:
+        return self.lock is None and self.op in (*READ_METHODS, "len", "rows")
 
 
 @dataclass
-class QueryReader:
-    """Reads the queries of a method. `locals` are its names that are known so far."""
+class QueryParser:
+    """A parser for the queries of one method. `locals` holds the live locals discovered so far."""
 
     path: str
     tables: Mapping[str, DatabaseTable]
-    locals: dict[str, LastingName]
+    locals: dict[str, LiveLocal]
     constants: dict[str, Any] = field(default_factory=dict)
-    begun: dict[str, ast.expr] = field(default_factory=dict)
-    """The names of queries that ask for nothing yet: `new = self.jobs.filter(status="new")`."""
+    querysets: dict[str, ast.expr] = field(default_factory=dict)
+    """The locals bound to an unevaluated query set: `new = self.jobs.filter(status="new")`."""
 
-    members: dict[str, str] = field(default_factory=dict)
-    """What each row is called of those that a name stands for."""
+    loop_vars: dict[str, str] = field(default_factory=dict)
+    """The loop variable that iterates over each fetched result set."""
 
-    def begins(self, node: ast.expr) -> bool:
-        """True if an expression only says which rows are meant."""
-        found = [node]
-        while isinstance(found[-1], ast.Call) and isinstance(found[-1].func, ast.Attribute):
-            found.append(found[-1].func.value)
-        calls = [one.func.attr for one in found if isinstance(one, ast.Call) and isinstance(one.func, ast.Attribute)]
-        match found[-1]:
+    def is_queryset(self, node: ast.expr) -> bool:
+        """Return True if an expression only selects rows, without executing a statement."""
+        chain = [node]
+        while isinstance(chain[-1], ast.Call) and isinstance(chain[-1].func, ast.Attribute):
+            chain.append(chain[-1].func.value)
+        calls = [c.func.attr for c in chain if isinstance(c, ast.Call) and isinstance(c.func, ast.Attribute)]
+        match chain[-1]:
             case ast.Attribute(ast.Name(), name):
-                return name in self.tables and all(one in CHOOSES for one in calls)
+                return name in self.tables and all(call in QUERYSET_METHODS for call in calls)
             case ast.Name(name):
-                return name in self.begun and all(one in CHOOSES for one in calls)
+                return name in self.querysets and all(call in QUERYSET_METHODS for call in calls)
         return False
 
-    def begin(self, name: str, node: ast.expr) -> None:
-        """Give a name to an expression that only says which rows are meant. Raises StatementMistake."""
-        self._read_query(node, "rows")
-        self.begun[name] = node
+    def bind_queryset(self, name: str, node: ast.expr) -> None:
+        """Bind a local to an unevaluated query set. Raises TransformError if the expression is invalid."""
+        self._parse_chain(node, "rows")
+        self.querysets[name] = node
 
-    def query(self, node: ast.AST | None) -> TableQuery | None:
-        """The query that an expression is; None if it is something else. Raises StatementMistake."""
+    def parse(self, node: ast.AST | None) -> TableQuery | None:
+        """Return the query that an expression executes, or None. Raises TransformError for an invalid query."""
         match node:
             case ast.Call(ast.Name("len"), [inner], []):
-                return self._read_query(inner, "len")
+                return self._parse_chain(inner, "len")
             case ast.Call(ast.Name("list"), [inner], []):
-                return self._read_query(inner, "rows")
+                return self._parse_chain(inner, "rows")
             case ast.Call(ast.Attribute()):
-                return self._read_query(node)
+                return self._parse_chain(node)
         return None
 
-    def _read_query(self, node: ast.expr, last: str = "") -> TableQuery | None:
+    def _parse_chain(self, node: ast.expr, default_op: str = "") -> TableQuery | None:
         calls: list[tuple[str, ast.Call]] = []
         while True:
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
                 calls.insert(0, (node.func.attr, node))
                 node = node.func.value
-            elif isinstance(node, ast.Name) and node.id in self.begun:
-                node = self.begun[node.id]
+            elif isinstance(node, ast.Name) and node.id in self.querysets:
+                node = self.querysets[node.id]
             else:
                 break
         match node:
-            case ast.Attribute(ast.Name(), name) if name in self.tables and (calls or last):
+            case ast.Attribute(ast.Name(), name) if name in self.tables and (calls or default_op):
                 query = TableQuery(name, "")
-                for called in calls:
-                    query = self._with(query, *called)
-                if not query.does and last:
-                    return replace(query, does=last)
-                if not query.does:
-                    cure = "end it with .first(), .get(...), .count(), .exists(), .update(...) or .delete()"
-                    raise self.mistake("Q704", "this asks the database for nothing yet", calls[-1][1], cure)
+                for link in calls:
+                    query = self._apply_call(query, *link)
+                if not query.op and default_op:
+                    return replace(query, op=default_op)
+                if not query.op:
+                    hint = "end it with .first(), .get(...), .count(), .exists(), .update(...) or .delete()"
+                    raise self.error("Q704", "this asks the database for nothing yet", calls[-1][1], hint)
                 return query
             case ast.Attribute(ast.Name()) if calls and calls[0][0] in ("advisory_lock", "try_advisory_lock"):
-                return self._advisory(*calls[0])
-            case ast.Name(name) if self.locals.get(name, LastingName("value")).kind == "row" and calls:
-                return self._of_row(name, *calls[0])
+                return self._parse_advisory_lock(*calls[0])
+            case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row" and calls:
+                return self._parse_row_method(name, *calls[0])
         return None
 
-    def _with(self, query: TableQuery, name: str, call: ast.Call) -> TableQuery:
-        """A query with one call more."""
+    def _apply_call(self, query: TableQuery, name: str, call: ast.Call) -> TableQuery:
+        """Return `query` extended by the next method call of its chain."""
         table = self.tables[query.table]
-        given = {str(keyword.arg): keyword.value for keyword in call.keywords}
+        kwargs = {str(keyword.arg): keyword.value for keyword in call.keywords}
         if call.args and name in ("filter", "exclude", "get", "update", "create"):
-            cure = "write filter(status=...) for each condition, and exclude(...) for what is not meant"
-            raise self.mistake("Q704", f".{name}() is told the columns by name", call.args[0], cure)
-        if query.does:
-            raise self.mistake("Q704", f"nothing follows .{query.does}()", call, "write two statements")
+            hint = "write filter(status=...) for each condition, and exclude(...) for what is not meant"
+            raise self.error("Q704", f".{name}() is told the columns by name", call.args[0], hint)
+        if query.op:
+            raise self.error("Q704", f"nothing follows .{query.op}()", call, "write two statements")
         match name:
             case "all":
                 return query
             case "filter" | "exclude":
-                return replace(query, where=self._where(query, given, call, is_negated=name == "exclude"))
+                return replace(query, where=self._extend_where(query, kwargs, call, is_negated=name == "exclude"))
             case "get":
-                return replace(query, does=name, where=self._where(query, given, call) if given else query.where)
+                return replace(query, op=name, where=self._extend_where(query, kwargs, call) if kwargs else query.where)
             case "select_for_update":
-                return replace(query, lock=self._lock(given))
+                return replace(query, lock=self._parse_lock_mode(kwargs))
             case "update":
-                return replace(query, does=name, sets=self._sets(table, given, call))
+                return replace(query, op=name, values=self._parse_values(table, kwargs, call))
             case "create":
-                conflict = given.pop("on_conflict", None)
-                key = next((given.pop(one) for one in IDS if one in given), None)
-                missing = [column for column in table.columns if column not in given]
-                sets = self._sets(table, given, call) | {column: self._first(table, column, call) for column in missing}
-                return replace(query, does=name, key=key, sets=sets, on_conflict=self._on_conflict(conflict))
+                conflict = kwargs.pop("on_conflict", None)
+                key = next((kwargs.pop(alias) for alias in ID_COLUMNS if alias in kwargs), None)
+                missing = [column for column in table.columns if column not in kwargs]
+                values = self._parse_values(table, kwargs, call) | {
+                    column: self._default_value(table, column, call) for column in missing
+                }
+                return replace(query, op=name, key=key, values=values, on_conflict=self._parse_on_conflict(conflict))
             case "count":
-                # nothing is locked that is only counted: SQL refuses it, and Django leaves the lock out
-                return replace(query, does=name, lock=None)
+                # SQL rejects FOR UPDATE with an aggregate, so Django omits the lock.
+                return replace(query, op=name, lock=None)
             case "first" | "exists" | "delete":
-                return replace(query, does=name)
-        cure = of_method(name, ("filter", "exclude", "select_for_update", *READS, *WRITES))
-        raise self.mistake("Q704", f"a table has no .{name}()", call, cure)
+                return replace(query, op=name)
+        hint = hint_for_method(name, ("filter", "exclude", "select_for_update", *READ_METHODS, *WRITE_METHODS))
+        raise self.error("Q704", f"a table has no .{name}()", call, hint)
 
     @staticmethod
-    def _lock(given: Mapping[str, ast.expr]) -> Literal["wait", "nowait", "skip"]:
-        on = [name for name, value in given.items() if isinstance(value, ast.Constant) and value.value]
-        return "nowait" if "nowait" in on else "skip" if "skip_locked" in on else "wait"
+    def _parse_lock_mode(kwargs: Mapping[str, ast.expr]) -> Literal["wait", "nowait", "skip"]:
+        enabled = [name for name, value in kwargs.items() if isinstance(value, ast.Constant) and value.value]
+        return "nowait" if "nowait" in enabled else "skip" if "skip_locked" in enabled else "wait"
 
-    def _on_conflict(self, node: ast.expr | None) -> Literal["", "nothing", "update"]:
+    def _parse_on_conflict(self, node: ast.expr | None) -> Literal["", "nothing", "update"]:
         match node:
             case None:
                 return ""
             case ast.Constant("nothing" | "update" as action):
                 return action
-        raise self.mistake("Q704", "on_conflict= says what happens", node, 'write "nothing" or "update"')
+        raise self.error("Q704", "on_conflict= says what happens", node, 'write "nothing" or "update"')
 
-    def _advisory(self, name: str, call: ast.Call) -> TableQuery:
-        """An advisory lock: that of a row that is there for nothing else."""
-        if ADVISORY not in self.tables:
-            cure = "say which there are: write Postgres(advisory=Int(1, 2)), or advisory=jobs for one for each job"
-            raise self.mistake("Q704", "this database has no advisory locks", call, cure)
+    def _parse_advisory_lock(self, name: str, call: ast.Call) -> TableQuery:
+        """Translate an advisory lock to a row lock in the hidden advisory table."""
+        if ADVISORY_TABLE not in self.tables:
+            hint = "say which there are: write Postgres(advisory=Int(1, 2)), or advisory=jobs for one for each job"
+            raise self.error("Q704", "this database has no advisory locks", call, hint)
         if len(call.args) != 1:
-            raise self.mistake("Q704", "an advisory lock has a key", call, f"write self.db.{name}(1)")
-        where = expression("(r_) == KEY", call, {"KEY": self.value(self.tables[ADVISORY], "id", call.args[0])})
-        return TableQuery(ADVISORY, "exists", where, "skip" if name.startswith("try") else "wait")
+            raise self.error("Q704", "an advisory lock has a key", call, f"write self.db.{name}(1)")
+        where = parse_expr("(r_) == KEY", call, {"KEY": self.value(self.tables[ADVISORY_TABLE], "id", call.args[0])})
+        return TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
 
-    def _of_row(self, row: str, name: str, call: ast.Call) -> TableQuery | None:
-        """What is done with a row that was read before, by its id."""
+    def _parse_row_method(self, row: str, name: str, call: ast.Call) -> TableQuery | None:
+        """Translate a method call on a previously fetched row to a query by its id."""
         table = self.tables[self.locals[row].table]
-        query = TableQuery(table.name, "", expression(f"r_ == {row}.id", call), row=row)
+        query = TableQuery(table.name, "", parse_expr(f"r_ == {row}.id", call), row=row)
         match name:
             case "save":
-                only = next((one.value for one in call.keywords if one.arg == "update_fields"), None)
-                names = [str(one.value) for one in getattr(only, "elts", ()) if isinstance(one, ast.Constant)]
+                fields = next((keyword.value for keyword in call.keywords if keyword.arg == "update_fields"), None)
+                names = [str(item.value) for item in getattr(fields, "elts", ()) if isinstance(item, ast.Constant)]
                 columns = names or [*table.columns]
-                return replace(query, does="update", sets={one: expression(f"{row}.{one}", call) for one in columns})
+                return replace(
+                    query, op="update", values={column: parse_expr(f"{row}.{column}", call) for column in columns}
+                )
             case "update":
-                given = {str(keyword.arg): keyword.value for keyword in call.keywords}
-                return replace(query, does="update", sets=self._sets(table, given, call))
+                kwargs = {str(keyword.arg): keyword.value for keyword in call.keywords}
+                return replace(query, op="update", values=self._parse_values(table, kwargs, call))
             case "delete":
-                return replace(query, does="delete")
+                return replace(query, op="delete")
             case "refresh_from_db":
-                return replace(query, does="get")
-        cure = nearest(name, ("save", "update", "delete", "refresh_from_db"))
-        raise self.mistake(
-            "Q704", f"a row has no .{name}()", call, cure or "it has save, update, delete, refresh_from_db"
+                return replace(query, op="get")
+        hint = did_you_mean(name, ("save", "update", "delete", "refresh_from_db"))
+        raise self.error(
+            "Q704", f"a row has no .{name}()", call, hint or "it has save, update, delete, refresh_from_db"
         )
 
     # -- columns and values
 
-    def _where(
-        self, query: TableQuery, given: Mapping[str, ast.expr], call: ast.Call, *, is_negated: bool = False
+    def _extend_where(
+        self, query: TableQuery, lookups: Mapping[str, ast.expr], call: ast.Call, *, is_negated: bool = False
     ) -> ast.expr | None:
-        """The condition of a query, and those of one call more."""
-        table, parts = self.tables[query.table], list[ast.expr]()
-        for name, value in given.items():
+        """Return the query's condition, conjoined with the lookups of one `filter`, `exclude` or `get` call."""
+        table, tests = self.tables[query.table], list[ast.expr]()
+        for name, value in lookups.items():
             column, _, operator = name.partition("__")
             if operator == "isnull" and isinstance(value, ast.Constant):
                 operator, value = ("" if value.value else "ne"), ast.copy_location(ast.Constant(None), value)
-            if operator not in OPERATORS:
-                cure = (
-                    nearest(operator, [one for one in OPERATORS if one])
+            if operator not in LOOKUPS:
+                hint = (
+                    did_you_mean(operator, [lookup for lookup in LOOKUPS if lookup])
                     or "there are gt, gte, lt, lte, ne, in and isnull"
                 )
-                raise self.mistake("Q705", f"there is no condition __{operator}", call, cure)
-            self._column(table, column, call)
-            place = "r_" if column in IDS else f"row_.{column}"
-            put = {"VALUE": self.value(table, column, value)}
-            parts.append(expression(f"({place}) {OPERATORS[operator]} VALUE", value, put))
-        if not parts:
+                raise self.error("Q705", f"there is no condition __{operator}", call, hint)
+            self._check_column(table, column, call)
+            operand = "r_" if column in ID_COLUMNS else f"row_.{column}"
+            parts = {"VALUE": self.value(table, column, value)}
+            tests.append(parse_expr(f"({operand}) {LOOKUPS[operator]} VALUE", value, parts))
+        if not tests:
             return query.where
-        both = parts[0] if len(parts) == 1 else ast.copy_location(ast.BoolOp(ast.And(), parts), call)
-        both = ast.copy_location(ast.UnaryOp(ast.Not(), both), call) if is_negated else both
-        return both if query.where is None else ast.copy_location(ast.BoolOp(ast.And(), [query.where, both]), call)
+        test = tests[0] if len(tests) == 1 else ast.copy_location(ast.BoolOp(ast.And(), tests), call)
+        test = ast.copy_location(ast.UnaryOp(ast.Not(), test), call) if is_negated else test
+        return test if query.where is None else ast.copy_location(ast.BoolOp(ast.And(), [query.where, test]), call)
 
-    def _sets(self, table: DatabaseTable, given: Mapping[str, ast.expr], call: ast.Call) -> dict[str, ast.expr]:
-        for column in given:
-            self._column(table, column, call)
-        return {column: self.value(table, column, value) for column, value in given.items()}
+    def _parse_values(
+        self, table: DatabaseTable, kwargs: Mapping[str, ast.expr], call: ast.Call
+    ) -> dict[str, ast.expr]:
+        for column in kwargs:
+            self._check_column(table, column, call)
+        return {column: self.value(table, column, value) for column, value in kwargs.items()}
 
-    def _column(self, table: DatabaseTable, column: str, call: ast.Call) -> None:
-        if column not in table.columns and column not in IDS:
-            cure = nearest(column, table.columns) or f"it has {listed([*table.columns])}"
-            raise self.mistake("Q705", f"{table.name} has no column {column}", call, cure)
+    def _check_column(self, table: DatabaseTable, column: str, call: ast.Call) -> None:
+        if column not in table.columns and column not in ID_COLUMNS:
+            hint = did_you_mean(column, table.columns) or f"it has {join_names([*table.columns])}"
+            raise self.error("Q705", f"{table.name} has no column {column}", call, hint)
 
     def value(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
-        """What a column is compared with or set to: a text is the member that has it, a row stands for its id, and
-        `F("stock")` is the column itself."""
+        """Lower a column operand: a string becomes its enum member, a row its id, and `F("stock")` that column."""
         kind = table.columns.get(column)
         members = kind.of if isinstance(kind, Option) else kind
         match node:
             case ast.Constant(str(text)) if isinstance(members, Members):
-                found = [one for one in members.members if text in (one.value, one.name)]
-                if not found:
-                    known = [str(one.value if isinstance(one.value, str) else one.name) for one in members.members]
-                    cure = nearest(text, known) or f"it may be {' or '.join(map(repr, known))}"
-                    raise self.mistake("Q705", f"{column} is never {text!r}", node, cure)
-                return self.constant(found[0], node)
-            case ast.Name(name) if self.locals.get(name, LastingName("value")).kind == "row":
-                return expression(f"{name}.id", node)
-        return _Columns().visit(copy.deepcopy(node))  # type: ignore[no-any-return]
+                matches = [m for m in members.members if text in (m.value, m.name)]
+                if not matches:
+                    choices = [str(m.value if isinstance(m.value, str) else m.name) for m in members.members]
+                    hint = did_you_mean(text, choices) or f"it may be {' or '.join(map(repr, choices))}"
+                    raise self.error("Q705", f"{column} is never {text!r}", node, hint)
+                return self.bind_constant(matches[0], node)
+            case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row":
+                return parse_expr(f"{name}.id", node)
+        return _ColumnRefRewriter().visit(copy.deepcopy(node))  # type: ignore[no-any-return]
 
-    def constant(self, value: Any, node: ast.expr) -> ast.expr:
-        """A value that no name of the text stands for, under a name of its own."""
-        name = next((known for known, one in self.constants.items() if one is value), f"constant{len(self.constants)}_")
+    def bind_constant(self, value: Any, node: ast.expr) -> ast.expr:
+        """Return a generated name that refers to `value`, which has no name in the user's source."""
+        name = next((key for key, bound in self.constants.items() if bound is value), f"constant{len(self.constants)}_")
         self.constants[name] = value
         return ast.copy_location(ast.Name(name, ast.Load()), node)
 
-    def _first(self, table: DatabaseTable, column: str, call: ast.Call) -> ast.expr:
-        """What a new row has in a column that is not given: NULL, where it may."""
+    def _default_value(self, table: DatabaseTable, column: str, call: ast.Call) -> ast.expr:
+        """Return NULL for a column omitted from `create`. Raises TransformError if it is not nullable."""
         if not isinstance(table.columns[column], Option):
-            raise self.mistake("Q705", f"the new row has no {column}", call, f"write {column}=...")
+            raise self.error("Q705", f"the new row has no {column}", call, f"write {column}=...")
         return ast.copy_location(ast.Constant(None), call)
 
-    def mistake(self, code: str, message: str, node: ast.expr | ast.stmt, cure: str) -> StatementMistake:
-        """Something that cannot be meant, at its place."""
-        return StatementMistake(code, message, node, self.path, cure)
+    def error(self, code: str, message: str, node: ast.expr | ast.stmt, hint: str) -> TransformError:
+        return TransformError(code, message, node, self.path, hint)
 
 
-class _Columns(ast.NodeTransformer):
-    """`F("stock")` as the column of the row that a statement looks at."""
+class _ColumnRefRewriter(ast.NodeTransformer):
+    """A pass that replaces `F("stock")` with that column of the current row."""
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         match node:
             case ast.Call(ast.Name("F"), [ast.Constant(str(column))], []):
-                return expression("r_" if column in IDS else f"row_.{column}", node)
+                return parse_expr("r_" if column in ID_COLUMNS else f"row_.{column}", node)
         return self.generic_visit(node)

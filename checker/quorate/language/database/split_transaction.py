@@ -1,16 +1,16 @@
-"""A method as steps: each statement is one, so is COMMIT, and so is Python in between that others notice."""
+"""Splitting of a transaction method into steps: one per SQL statement, COMMIT, and visible Python code between them."""
 
 from __future__ import annotations
 
 import ast
 import dataclasses
 
-from quorate.language.database.clients import Clients
+from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Transaction
 from quorate.language.database.live_locals import TransactionMethod
-from quorate.language.database.program_points import Does, StepPlace
-from quorate.language.database.query_parser import ADVISORY, TableQuery
-from quorate.language.transform.continuations import BlockLeft, names_after
+from quorate.language.database.program_points import ProgramPoint, StepOperation
+from quorate.language.database.query_parser import ADVISORY_TABLE, TableQuery
+from quorate.language.transform.continuations import Continuation, live_names
 from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter
 
 FAILURES = {
@@ -23,16 +23,16 @@ FAILURES = {
     "lost": (("OperationalError", "DatabaseError", "Exception"), "connection lost"),
     "missing": (("DoesNotExist", "Exception"), "no row"),
 }
-"""How a statement may fail: the names of what it raises, from Django and psycopg, and what is said of it."""
+"""For each way a statement can fail: the exception classes it matches (from Django and psycopg), and its trace text."""
 
-CHECKED_LATE = ("unique", "foreign")
-"""The failures of a statement that may have changed other rows before."""
+CONSTRAINT_FAILURES = ("unique", "foreign")
+"""The failures that can occur after a statement has already changed other rows."""
 
 
-class MethodCutter(TransactionMethod, MethodSplitter):
-    """Cuts one method into steps. What a statement does is up to `statements/writer.py`."""
+class TransactionSplitter(TransactionMethod, MethodSplitter):
+    """A splitter for one transaction method. `statements/writer.py` generates the step of each SQL statement."""
 
-    rejoins = False
+    joins_branches = False
 
     def __init__(
         self,
@@ -41,196 +41,195 @@ class MethodCutter(TransactionMethod, MethodSplitter):
         method: Transaction,
         tables: dict[str, DatabaseTable],
         db: Database,
-        clients: Clients,
+        clients: DatabaseClients,
     ) -> None:
-        """Raises StatementMistake for other arguments than the decorator names."""
         super().__init__(owner, name, method, tables, db, clients)
-        self.places: dict[tuple[int, str], StepPlace] = {}
-        self.turning: list[ast.stmt] = []
-        """The loops that go round in this step."""
-        self.savepoints = 0
-        """The most that stand inside of each other."""
-        self.takes_back = False
-        """Whether a statement may have to be taken back alone."""
-        self.first: ast.stmt | None = None
-        """The statement that the method begins with."""
-        self.reached: set[str] = set()
-        """The steps that another one leads to."""
-        self.asked = False
-        """Whether the current path through a step has run a statement of the database."""
+        self.points: dict[tuple[int, str], ProgramPoint] = {}
+        self.entered_loops: list[ast.stmt] = []
+        """The loops whose body the current step has already entered."""
+        self.max_savepoint_depth = 0
+        self.needs_undo = False
+        """True if some statement may have to be rolled back without its transaction."""
+        self.first_query: ast.stmt | None = None
+        """The query that the method begins with, if any."""
+        self.successor_labels: set[str] = set()
+        """The labels of the steps that follow some other step."""
+        self.has_queried = False
+        """True if the current path through a step has executed an SQL statement."""
 
     # -- splitting
 
-    def go(self, block: BlockLeft, *, asked: bool) -> list[ast.stmt]:
-        """All that comes next, up to the next step. `asked` says that this step has asked the database already."""
-        before, self.asked = self.asked, asked
-        statements = self.continuation(block)
-        self.asked = before
+    def lower_rest(self, block: Continuation, *, has_queried: bool) -> list[ast.stmt]:
+        """Emit `block` up to the next step. `has_queried` is True if this step already ran an SQL statement."""
+        saved, self.has_queried = self.has_queried, has_queried
+        statements = self.lower_from(block)
+        self.has_queried = saved
         return statements
 
-    def statement(self, node: ast.stmt, block: BlockLeft) -> Fragment:
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
         match node:
-            case ast.Expr(value) | ast.Assign([ast.Name()], value) if (query := self.reader.query(value)) is not None:
-                return Fragment(self.move(block, query, node), False)
+            case ast.Expr(value) | ast.Assign([ast.Name()], value) if (query := self.parser.parse(value)) is not None:
+                return Fragment(self.end_step(block, query, node), False)
             case ast.With():
-                inner, saved = self.enter(node, block.after(1))
-                return Fragment(saved + self.continuation(inner), False)
+                inner, prologue = self.enter_atomic(node, block.skip(1))
+                return Fragment(prologue + self.lower_from(inner), False)
             case ast.Try():
-                return Fragment(self.continuation(BlockLeft(tuple(node.body), "try", node, block.after(1))), False)
+                return Fragment(self.lower_from(Continuation(tuple(node.body), "try", node, block.skip(1))), False)
             case ast.Raise():
-                return Fragment(self.fail(block, _raised(node), node), False)
-        is_noticed = _is_noticed(node, self.me)
-        if self.asked and is_noticed:
-            return Fragment(self.move(block, "step", node), False)
-        self.learn(node)
-        return Fragment([*map(self.lasting, self.told(node) if is_noticed else [node])], True)
+                return Fragment(self.emit_failure(block, _exception_name(node), node), False)
+        is_visible = _is_visible(node, self.self_name)
+        if self.has_queried and is_visible:
+            return Fragment(self.end_step(block, "step", node), False)
+        self.promote_annotated(node)
+        return Fragment([*map(self.lower_locals, self.add_titles(node) if is_visible else [node])], True)
 
-    def condition(self, test: ast.expr) -> ast.expr:
-        translated: ast.expr = self.lasting(test)
+    def lower_condition(self, test: ast.expr) -> ast.expr:
+        translated: ast.expr = self.lower_locals(test)
         return translated
 
-    def loop_head(self, loop: BlockLeft) -> Fragment:
-        if loop.node in self.turning:
-            # others may come between two turns without a statement
-            return Fragment(self.move(dataclasses.replace(loop, body=()), "turn", loop.node), False)
-        return super().loop_head(loop)
+    def lower_loop_head(self, loop: Continuation) -> Fragment:
+        if loop.node in self.entered_loops:
+            # An iteration without a query still ends the step, so that other clients can interleave.
+            return Fragment(self.end_step(dataclasses.replace(loop, body=()), "turn", loop.node), False)
+        return super().lower_loop_head(loop)
 
-    def loop_body(self, body: BlockLeft) -> list[ast.stmt]:
-        self.turning.append(body.node)
-        statements = super().loop_body(body)
-        self.turning.pop()
+    def lower_loop_body(self, body: Continuation) -> list[ast.stmt]:
+        self.entered_loops.append(body.node)
+        statements = super().lower_loop_body(body)
+        self.entered_loops.pop()
         return statements
 
-    def leave(self, block: BlockLeft, jump: Jump | None) -> Fragment:
+    def leave_block(self, block: Continuation, jump: Jump | None) -> Fragment:
         """Release a savepoint, or end the step before the COMMIT of a transaction."""
         if block.kind != "transaction":
-            return Fragment(self.savepoint("release", block) if block.kind == "savepoint" else [], True)
-        around = block.around
-        assert around is not None
+            return Fragment(self.emit_savepoint("release", block) if block.kind == "savepoint" else [], True)
+        outer = block.outer
+        assert outer is not None
         if jump is None:
-            return Fragment(self.move(block, "commit", block.node), False)
-        if isinstance(jump, ast.Return) and around.around is None and not around.body:
-            # the same COMMIT as at the end
-            return Fragment(self.move(dataclasses.replace(block, body=()), "commit", block.node), False)
-        # the jump goes on after the COMMIT
-        rest = dataclasses.replace(around, body=(jump,))
-        return Fragment(self.move(BlockLeft((), "transaction", block.node, rest), "commit", jump), False)
+            return Fragment(self.end_step(block, "commit", block.node), False)
+        if isinstance(jump, ast.Return) and outer.outer is None and not outer.body:
+            # A return at the end of the method shares the block's own COMMIT step.
+            return Fragment(self.end_step(dataclasses.replace(block, body=()), "commit", block.node), False)
+        # The jump resumes after the COMMIT.
+        rest = dataclasses.replace(outer, body=(jump,))
+        return Fragment(self.end_step(Continuation((), "transaction", block.node, rest), "commit", jump), False)
 
-    def enter(self, node: ast.With, rest: BlockLeft) -> tuple[BlockLeft, list[ast.stmt]]:
-        """The block of a transaction, or of a savepoint inside of one, and what is done where it begins."""
+    def enter_atomic(self, node: ast.With, rest: Continuation) -> tuple[Continuation, list[ast.stmt]]:
+        """Return the block of a transaction or nested savepoint, and the statements that open it."""
         if rest.transaction is None:
-            return BlockLeft(tuple(node.body), "transaction", node, rest), []
-        inner = BlockLeft(tuple(node.body), "savepoint", node, rest)
-        self.savepoints = max(self.savepoints, inner.savepoints)
-        return inner, self.savepoint("save", inner)
+            return Continuation(tuple(node.body), "transaction", node, rest), []
+        inner = Continuation(tuple(node.body), "savepoint", node, rest)
+        self.max_savepoint_depth = max(self.max_savepoint_depth, inner.savepoint_depth)
+        return inner, self.emit_savepoint("save", inner)
 
-    def fail(self, block: BlockLeft | None, error: str, node: ast.stmt) -> list[ast.stmt]:
-        """An error leaves the blocks: a transaction is rolled back, an `except` goes on."""
+    def emit_failure(self, block: Continuation | None, error: str, node: ast.stmt) -> list[ast.stmt]:
+        """Emit the unwinding of an error: roll back the enclosing blocks until an `except` catches it."""
         assert block is not None
-        raised, words = FAILURES.get(error, ((error, "Exception"), error))
-        found = self.text(f'title_(self, "→ {words}")', node)
-        # PostgreSQL refuses all that follows an error of its own, until it is rolled back
-        is_broken = error in FAILURES and error not in ("missing", "busy")
-        # InnoDB ends the whole transaction then, and no savepoint is left
-        is_over = error in ("deadlock", "serialize") and self.isolation.locks_looked_at
-        if is_broken and block.transaction is None:
-            found += self.text("self._rollback(W)", node)
-            is_broken = False
-        elif is_broken and self.isolation.undoes_statements and not is_over:
-            if error in CHECKED_LATE:
-                found += self.text("self._roll_back_to0(W)", node)
-                self.takes_back = True
-            is_broken = False
+        raised, message = FAILURES.get(error, ((error, "Exception"), error))
+        code = self.emit(f'title_(self, "→ {message}")', node)
+        # After a database error, PostgreSQL rejects all statements until a rollback.
+        is_aborted = error in FAILURES and error not in ("missing", "busy")
+        # On these errors InnoDB rolls back the whole transaction, discarding its savepoints.
+        ends_transaction = error in ("deadlock", "serialize") and self.isolation.locks_scans
+        if is_aborted and block.transaction is None:
+            code += self.emit("self._rollback(W)", node)
+            is_aborted = False
+        elif is_aborted and self.isolation.undoes_statements and not ends_transaction:
+            if error in CONSTRAINT_FAILURES:
+                code += self.emit("self._roll_back_to0(W)", node)
+                self.needs_undo = True
+            is_aborted = False
         while block is not None:
             if block.kind == "transaction":
-                found += self.text('self._rollback(W)\ntitle_(self, "ROLLBACK")\nin_sql_(self, None, "ROLLBACK")', node)
-                is_broken = False
-            if block.kind == "savepoint" and not is_over:
-                found += self.savepoint("roll_back_to", block)
-                is_broken = False
+                code += self.emit('self._rollback(W)\ntitle_(self, "ROLLBACK")\nin_sql_(self, None, "ROLLBACK")', node)
+                is_aborted = False
+            if block.kind == "savepoint" and not ends_transaction:
+                code += self.emit_savepoint("roll_back_to", block)
+                is_aborted = False
             if block.kind == "try":
                 for handler in block.node.handlers:
                     if _catches(handler, raised):
-                        if is_broken:
-                            cure = "put the statement alone into `with self.db.atomic():`, which is a savepoint"
-                            what = "the error has broken the transaction: PostgreSQL refuses all that follows"
-                            if is_over:
-                                what = f"{words}: the whole transaction is over, and what follows is outside of it"
-                                cure = "put the try around the transaction, and begin it again"
-                            raise self.reader.mistake("Q708", what, node, cure)
-                        return found + self.go(BlockLeft(tuple(handler.body), "branch", node, block.around), asked=True)
-            block = block.around
-        return found + self.finish()
+                        if is_aborted:
+                            hint = "put the statement alone into `with self.db.atomic():`, which is a savepoint"
+                            problem = "the error has broken the transaction: PostgreSQL refuses all that follows"
+                            if ends_transaction:
+                                problem = f"{message}: the whole transaction is over, and what follows is outside of it"
+                                hint = "put the try around the transaction, and begin it again"
+                            raise self.parser.error("Q708", problem, node, hint)
+                        return code + self.lower_rest(
+                            Continuation(tuple(handler.body), "branch", node, block.outer), has_queried=True
+                        )
+            block = block.outer
+        return code + self.finish()
 
-    def savepoint(self, verb: str, block: BlockLeft) -> list[ast.stmt]:
-        """`save`, `release` or `roll_back_to` the savepoint that a block is."""
-        number = block.savepoints
-        does = f"_{verb}{number}"
-        if verb == "roll_back_to" and self.isolation.locks_looked_at and self._begins(block):
-            # a savepoint at the very beginning: MySQL ends the transaction in InnoDB, and begins a new one
-            does = "_rollback"
-        words = {"save": "SAVEPOINT", "release": "RELEASE SAVEPOINT", "roll_back_to": "ROLLBACK TO SAVEPOINT"}[verb]
-        text = f'self.{does}(W)\nin_sql_(self, {self.begins!r}, "{words} s{number}")'
-        return self.text(text, block.node)
+    def emit_savepoint(self, verb: str, block: Continuation) -> list[ast.stmt]:
+        """Emit the `save`, `release` or `roll_back_to` operation for the savepoint of `block`."""
+        depth = block.savepoint_depth
+        helper = f"_{verb}{depth}"
+        if verb == "roll_back_to" and self.isolation.locks_scans and self._precedes_queries(block):
+            # For a savepoint at the very start, MySQL ends the InnoDB transaction and begins a new one.
+            helper = "_rollback"
+        sql = {"save": "SAVEPOINT", "release": "RELEASE SAVEPOINT", "roll_back_to": "ROLLBACK TO SAVEPOINT"}[verb]
+        source = f'self.{helper}(W)\nin_sql_(self, {self.begin_sql!r}, "{sql} s{depth}")'
+        return self.emit(source, block.node)
 
-    def _begins(self, savepoint: BlockLeft) -> bool:
-        """True if a transaction has asked for nothing before a savepoint."""
-        whole = savepoint.transaction
-        assert whole is not None
-        first = savepoint.node.lineno
+    def _precedes_queries(self, savepoint: Continuation) -> bool:
+        """Return True if no query of the transaction can run before a savepoint."""
+        transaction = savepoint.transaction
+        assert transaction is not None
+        line = savepoint.node.lineno
         return not any(
-            isinstance(one, ast.While) or (one.lineno < first and self.reader.query(one) is not None)
-            for one in ast.walk(whole.node)
-            if isinstance(one, ast.While | ast.Call)
+            isinstance(node, ast.While) or (node.lineno < line and self.parser.parse(node) is not None)
+            for node in ast.walk(transaction.node)
+            if isinstance(node, ast.While | ast.Call)
         )
 
-    # -- from step to step
+    # -- step boundaries
 
     def finish(self) -> list[ast.stmt]:
-        """The method is over."""
-        return [*self.forget(set()), *self.text("self._doing[W] = self._Place.idle\nreturn", self.tree)]
+        """Emit the end of the method: clear all locals and make the client idle."""
+        return [*self.clear_dead(set()), *self.emit("self._doing[W] = self._Place.idle\nreturn", self.tree)]
 
-    def move(self, block: BlockLeft, does: Does, node: ast.stmt) -> list[ast.stmt]:
-        """The step is over, and the method stands before the next one."""
-        label = self.place(block, does, node).label
-        self.reached.add(label)
-        needed = names_after(block)
-        if any(one is self.first for loop in block.loops for one in ast.walk(loop)):
-            # the first step has the arguments of the method, also when a loop leads back to it
-            needed |= {*self.extra}
-        for name in sorted(needed - self.locals.keys()):
-            self.keep(name)
-        return [*self.forget(needed), *self.text(f"self._doing[W] = self._Place.{label}\nreturn", node)]
+    def end_step(self, block: Continuation, op: StepOperation, node: ast.stmt) -> list[ast.stmt]:
+        """Emit the end of a step: clear dead locals and move the program counter to the point before `node`."""
+        label = self.point_before(block, op, node).label
+        self.successor_labels.add(label)
+        live = live_names(block)
+        if any(child is self.first_query for loop in block.loops for child in ast.walk(loop)):
+            # The first step takes the method's arguments, so they stay live if a loop leads back to it.
+            live |= {*self.extra_args}
+        for name in sorted(live - self.locals.keys()):
+            self.promote(name)
+        return [*self.clear_dead(live), *self.emit(f"self._doing[W] = self._Place.{label}\nreturn", node)]
 
-    def place(self, block: BlockLeft, does: Does, node: ast.stmt) -> StepPlace:
-        """The place before a step."""
-        key = id(node), does if isinstance(does, str) else "query"
-        if key not in self.places:
-            verb = does if isinstance(does, str) else verb_of(does).lower().replace(" ", "_")
-            taken = {place.label for place in self.places.values()}
+    def point_before(self, block: Continuation, op: StepOperation, node: ast.stmt) -> ProgramPoint:
+        """Return the program point before a step, creating it with a unique label on first use."""
+        key = id(node), op if isinstance(op, str) else "query"
+        if key not in self.points:
+            verb = op if isinstance(op, str) else sql_verb(op).lower().replace(" ", "_")
+            taken = {point.label for point in self.points.values()}
             names = (f"{self.name}_{verb}{number or ''}" for number in (0, *range(2, 999)))
-            self.places[key] = StepPlace(next(name for name in names if name not in taken), block, does, node)
-        return self.places[key]
+            self.points[key] = ProgramPoint(next(name for name in names if name not in taken), block, op, node)
+        return self.points[key]
 
     def has_boundary(self, node: ast.stmt) -> bool:
-        """True if a statement has another one in it, or leads elsewhere."""
-        leads = ast.With | ast.Try | ast.Return | ast.Raise | ast.While | ast.Break | ast.Continue
+        """Return True if a statement contains a query, a `with`, a `try`, a `while` or a jump."""
+        boundaries = ast.With | ast.Try | ast.Return | ast.Raise | ast.While | ast.Break | ast.Continue
         return any(
-            isinstance(one, leads) or (isinstance(one, ast.Call) and self.reader.query(one) is not None)
-            for one in ast.walk(node)
+            isinstance(child, boundaries) or (isinstance(child, ast.Call) and self.parser.parse(child) is not None)
+            for child in ast.walk(node)
         )
 
 
-def verb_of(query: TableQuery) -> str:
-    """What SQL calls a statement."""
-    if query.table == ADVISORY:
+def sql_verb(query: TableQuery) -> str:
+    """Return the name of a statement for labels and traces, such as "INSERT" or "SELECT FOR UPDATE"."""
+    if query.table == ADVISORY_TABLE:
         return "advisory lock"
-    verb = {"create": "INSERT", "update": "UPDATE", "delete": "DELETE"}.get(query.does, "SELECT")
+    verb = {"create": "INSERT", "update": "UPDATE", "delete": "DELETE"}.get(query.op, "SELECT")
     return f"{verb} FOR UPDATE" if query.lock in ("wait", "nowait", "skip") and verb == "SELECT" else verb
 
 
-def _raised(node: ast.Raise) -> str:
-    """The name of what is raised."""
+def _exception_name(node: ast.Raise) -> str:
     error = node.exc.func if isinstance(node.exc, ast.Call) else node.exc
     return "Exception" if error is None else ast.unparse(error).rpartition(".")[2]
 
@@ -242,15 +241,15 @@ def _catches(handler: ast.ExceptHandler, raised: tuple[str, ...]) -> bool:
     return any(ast.unparse(name).rpartition(".")[2] in raised for name in names)
 
 
-def _is_noticed(node: ast.stmt, me: str) -> bool:
-    """True if others may notice Python between two statements: it writes to the model, or waits for something."""
-    for part in ast.walk(node):
-        if isinstance(part, ast.Attribute | ast.Subscript) and isinstance(part.ctx, ast.Store):
-            base: ast.expr = part
+def _is_visible(node: ast.stmt, self_name: str) -> bool:
+    """Return True if a Python statement may affect other clients, by writing to the model or by blocking."""
+    for child in ast.walk(node):
+        if isinstance(child, ast.Attribute | ast.Subscript) and isinstance(child.ctx, ast.Store):
+            base: ast.expr = child
             while isinstance(base, ast.Attribute | ast.Subscript):
                 base = base.value
-            if isinstance(base, ast.Name) and base.id == me:
+            if isinstance(base, ast.Name) and base.id == self_name:
                 return True
-        if isinstance(part, ast.Call) and ast.unparse(part.func).startswith((f"{me}.", "require", "within")):
+        if isinstance(child, ast.Call) and ast.unparse(child.func).startswith((f"{self_name}.", "require", "within")):
             return True
     return False

@@ -1,19 +1,19 @@
-"""All steps of a method: those of its statements, each COMMIT, and Python in between that others notice."""
+"""Generation of all steps of a transaction method: SQL statements, COMMITs, and visible Python code between them."""
 
 from __future__ import annotations
 
 import ast
 import textwrap
 
-from quorate.language.database.live_locals import LearntLocal
-from quorate.language.database.program_points import IDLE, CutStep, StepPlace
+from quorate.language.database.live_locals import LocalPromoted
+from quorate.language.database.program_points import IDLE, ProgramPoint, TransactionStep
 from quorate.language.database.query_parser import TableQuery
-from quorate.language.database.split_transaction import MethodCutter
-from quorate.language.database.statements.innodb import InnodbStatement
+from quorate.language.database.split_transaction import TransactionSplitter
+from quorate.language.database.statements.innodb import InnodbWriter
 from quorate.language.database.statements.writer import StatementWriter
-from quorate.language.transform.continuations import BlockLeft
+from quorate.language.transform.continuations import Continuation
 
-LOST = """
+LOST_COMMIT = """
 require_(self._lost < self._may_be_lost)
 self._lost += 1
 if done:
@@ -25,109 +25,109 @@ else:
     in_sql_(self, None, "ROLLBACK")
     self._rollback(W)
 """
-"""The connection breaks at a COMMIT: `done` says whether that came through."""
+"""Template for a connection that breaks during COMMIT. `done` chooses whether the commit took effect."""
 
 
-def steps_of(cutter: MethodCutter) -> list[CutStep]:
-    """The steps that a method is cut into. Raises StatementMistake."""
+def generate_steps(splitter: TransactionSplitter) -> list[TransactionStep]:
+    """Return the steps of a method, restarting whenever a local is promoted. Raises TransformError if invalid."""
     while True:
         try:
-            return _cut(cutter)
-        except LearntLocal:
-            # a name outlives a statement, and is a variable from now on
-            cutter.places.clear()
-            cutter.turning.clear()
+            return _try_split(splitter)
+        except LocalPromoted:
+            # The code generated so far does not use the new state variable.
+            splitter.points.clear()
+            splitter.entered_loops.clear()
 
 
-def _cut(cutter: MethodCutter) -> list[CutStep]:
-    before, block = _beginning(cutter)
-    before = [*_kept_arguments(cutter), *before]
+def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
+    prologue, block = _split_prologue(splitter)
+    prologue = [*_save_arguments(splitter), *prologue]
     first = block.body[0] if block.body else None
-    query = cutter.reader.query(first.value) if isinstance(first, ast.Expr | ast.Assign) else None
-    steps, done, writer = list[CutStep](), set[str](), None
+    query = splitter.parser.parse(first.value) if isinstance(first, ast.Expr | ast.Assign) else None
+    steps, done, writer = list[TransactionStep](), set[str](), None
     if first is None or query is None:
-        idle = f'require_(self._doing[W] == self._Place.{IDLE})\ntitle_(self, "{cutter.name}")'
-        body = [*cutter.text(idle, cutter.tree), *before, *cutter.go(block, asked=False)]
-        steps.append(CutStep(f"{cutter.name}_begin", cutter.extra, body, cutter.tree))
+        idle = f'require_(self._doing[W] == self._Place.{IDLE})\ntitle_(self, "{splitter.name}")'
+        body = [*splitter.emit(idle, splitter.tree), *prologue, *splitter.lower_rest(block, has_queried=False)]
+        steps.append(TransactionStep(f"{splitter.name}_begin", splitter.extra_args, body, splitter.tree))
     else:
-        place = cutter.place(block, query, first)
-        cutter.first = first
-        writer = _writer(cutter, place)
-        done.add(place.label)
-    while left := [place for place in cutter.places.values() if place.label not in done]:
-        done |= {place.label for place in left}
-        steps += [step for place in left for step in _steps(cutter, place)]
+        point = splitter.point_before(block, query, first)
+        splitter.first_query = first
+        writer = _writer(splitter, point)
+        done.add(point.label)
+    while pending := [point for point in splitter.points.values() if point.label not in done]:
+        done |= {point.label for point in pending}
+        steps += [step for point in pending for step in _steps_at(splitter, point)]
     if writer is not None:
-        steps.insert(0, writer.step(before, comes_again=writer.place.label in cutter.reached))
+        steps.insert(0, writer.build_step(prologue, has_predecessor=writer.point.label in splitter.successor_labels))
     return steps
 
 
-def _writer(cutter: MethodCutter, place: StepPlace) -> StatementWriter:
-    """What writes the step of a statement in the database system that there is."""
-    return (InnodbStatement if cutter.isolation.locks_looked_at else StatementWriter)(cutter, place)
+def _writer(splitter: TransactionSplitter, point: ProgramPoint) -> StatementWriter:
+    return (InnodbWriter if splitter.isolation.locks_scans else StatementWriter)(splitter, point)
 
 
-def _beginning(cutter: MethodCutter) -> tuple[list[ast.stmt], BlockLeft]:
-    """What comes before the first statement, and belongs to its step; and what is left."""
-    before: list[ast.stmt] = []
-    block = BlockLeft(tuple(cutter.body), "method", cutter.tree)
-    if cutter.method.is_atomic:
-        whole = ast.copy_location(ast.With([], cutter.body), cutter.tree)
-        block = BlockLeft(tuple(cutter.body), "transaction", whole, BlockLeft((), "method", cutter.tree))
+def _split_prologue(splitter: TransactionSplitter) -> tuple[list[ast.stmt], Continuation]:
+    """Return the code before the first query, which joins that query's step, and the continuation after this code."""
+    prologue: list[ast.stmt] = []
+    block = Continuation(tuple(splitter.body), "method", splitter.tree)
+    if splitter.method.is_atomic:
+        atomic = ast.copy_location(ast.With([], splitter.body), splitter.tree)
+        block = Continuation(tuple(splitter.body), "transaction", atomic, Continuation((), "method", splitter.tree))
     while block.body:
-        node, rest = block.body[0], block.after(1)
+        node, rest = block.body[0], block.skip(1)
         match node:
             case ast.With():
-                block, saved = cutter.enter(node, rest)
-                before += saved
+                block, opening = splitter.enter_atomic(node, rest)
+                prologue += opening
             case ast.Try():
-                block = BlockLeft(tuple(node.body), "try", node, rest)
+                block = Continuation(tuple(node.body), "try", node, rest)
             case ast.While(ast.Constant(True)):
-                block = BlockLeft(tuple(node.body), "while", node, rest)
-            case _ if cutter.has_boundary(node):
+                block = Continuation(tuple(node.body), "while", node, rest)
+            case _ if splitter.has_boundary(node):
                 break
             case _:
-                cutter.learn(node)
-                before.append(cutter.lasting(node))
+                splitter.promote_annotated(node)
+                prologue.append(splitter.lower_locals(node))
                 block = rest
-    return before, block
+    return prologue, block
 
 
-def _kept_arguments(cutter: MethodCutter) -> list[ast.stmt]:
-    """The arguments of the method, which later steps read too."""
-    given = (f"{cutter.variable(name)} = {name}" for name in cutter.extra)
-    return [one for text in given for one in cutter.text(text, cutter.tree)]
+def _save_arguments(splitter: TransactionSplitter) -> list[ast.stmt]:
+    """Emit the statements that store the method's arguments in state variables for later steps."""
+    assignments = (f"{splitter.state_var(name)} = {name}" for name in splitter.extra_args)
+    return [stmt for source in assignments for stmt in splitter.emit(source, splitter.tree)]
 
 
-def _steps(cutter: MethodCutter, place: StepPlace) -> list[CutStep]:
-    """The steps at a place."""
-    found = [_step(cutter, place)]
-    if place.does == "commit" and cutter.loses_commits:
-        here = cutter.text(f"{_here(place)}\n{LOST}", place.node)
-        failed = cutter.fail(place.block.around, "lost", place.node)
-        found.append(CutStep(f"{place.label}_lost", ("done",), [*here, *failed], place.node))
-    return found
+def _steps_at(splitter: TransactionSplitter, point: ProgramPoint) -> list[TransactionStep]:
+    """Return the step at a program point, plus a lost-connection variant for a COMMIT if enabled."""
+    steps = [_normal_step(splitter, point)]
+    if point.op == "commit" and splitter.loses_commits:
+        body = splitter.emit(f"{_pc_guard(point)}\n{LOST_COMMIT}", point.node)
+        failure = splitter.emit_failure(point.block.outer, "lost", point.node)
+        steps.append(TransactionStep(f"{point.label}_lost", ("done",), [*body, *failure], point.node))
+    return steps
 
 
-def _here(place: StepPlace) -> str:
-    return f"require_(self._doing[W] == self._Place.{place.label})"
+def _pc_guard(point: ProgramPoint) -> str:
+    return f"require_(self._doing[W] == self._Place.{point.label})"
 
 
-def _step(cutter: MethodCutter, place: StepPlace) -> CutStep:
-    """What happens at a place."""
-    if isinstance(place.does, TableQuery):
-        return _writer(cutter, place).step(None, comes_again=True)
-    here = cutter.text(_here(place), place.node)
-    if place.does == "commit":
-        assert place.block.around is not None
-        parts = {"DONE": cutter.go(place.block.around, asked=True)}
-        text = 'in_sql_(self, None, "COMMIT")\nself._commit(W)\nDONE'
-        if cutter.isolation.is_serializable:
-            parts["REFUSED"] = cutter.fail(place.block, "serialize", place.node)
-            text = f"if self._is_refused(W):\n    REFUSED\nelse:\n{textwrap.indent(text, '    ')}"
-        body = cutter.text(f'title_(self, "COMMIT")\n{text}', place.node, **parts)
-        return CutStep(place.label, (), [*here, *body], place.node)
-    if place.does == "turn":
-        here += cutter.text('title_(self, "next turn")', place.node)
-        return CutStep(place.label, (), [*here, *cutter.go(place.block, asked=False)], place.node)
-    return CutStep(place.label, (), [*here, *cutter.go(place.block, asked=False)], place.node)
+def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> TransactionStep:
+    if isinstance(point.op, TableQuery):
+        return _writer(splitter, point).build_step(None, has_predecessor=True)
+    guard = splitter.emit(_pc_guard(point), point.node)
+    if point.op == "commit":
+        assert point.block.outer is not None
+        parts = {"DONE": splitter.lower_rest(point.block.outer, has_queried=True)}
+        source = 'in_sql_(self, None, "COMMIT")\nself._commit(W)\nDONE'
+        if splitter.isolation.is_serializable:
+            parts["REFUSED"] = splitter.emit_failure(point.block, "serialize", point.node)
+            source = f"if self._is_refused(W):\n    REFUSED\nelse:\n{textwrap.indent(source, '    ')}"
+        body = splitter.emit(f'title_(self, "COMMIT")\n{source}', point.node, **parts)
+        return TransactionStep(point.label, (), [*guard, *body], point.node)
+    if point.op == "turn":
+        guard += splitter.emit('title_(self, "next turn")', point.node)
+        return TransactionStep(
+            point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node
+        )
+    return TransactionStep(point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node)

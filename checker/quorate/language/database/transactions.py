@@ -1,4 +1,4 @@
-"""What all steps of a database share: what a client sees of a row, COMMIT, ROLLBACK, and who is in a deadlock."""
+"""The helper methods shared by all database steps: row visibility, COMMIT, ROLLBACK, savepoints, deadlock detection."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from quorate.language.database import innodb_locks
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.dialects import serializable, sqlite
-from quorate.language.database.foreign_keys import References
-from quorate.language.database.innodb_indexes import indexes_of
-from quorate.language.transform.text_templates import with_lines
+from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.innodb_indexes import table_indexes
+from quorate.language.transform.text_templates import fill_lines
 
-OLD = "self._TABLE_old[w][r].row if self._TABLE_old[w][r] is not None else "
+SNAPSHOT_READ = "self._TABLE_old[w][r].row if self._TABLE_old[w][r] is not None else "
 COMMIT = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
@@ -26,7 +26,7 @@ for r in self.TABLE_id:
             self._TABLE_new[r] = None
         self._TABLE_lock[r] = None
 """
-KEEP = """
+KEEP_VERSION = """
 for v in self._Client:
     if v != w and v in self._snapshot and self._TABLE_old[v][r] is None:
         self._TABLE_old[v][r] = self._TABLE_version(row=self.TABLE[r])
@@ -40,9 +40,9 @@ for v in self._Client:
         elif self._TABLE_new[r].is_gone:
             self._TABLE_old[v][r] = self._TABLE_version(row=old.row, is_gone=True)
 """
-"""Who has a snapshot keeps the old version; `is_gone` says that nothing new may refer to it."""
-LOSE = "self._TABLE_todo[v].discard(r)"
-"""A row that was deleted and is there anew is another one."""
+"""Template that keeps the old version for clients with a snapshot. `is_gone` forbids new references to it."""
+DROP_PENDING = "self._TABLE_todo[v].discard(r)"
+"""Template that drops a reinserted row from a waiting statement's work list, because it is a different row."""
 ROLLBACK = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
@@ -50,27 +50,27 @@ for r in self.TABLE_id:
         self._TABLE_lock[r] = None
 self._TABLE_todo[w] = set()
 """
-FORGET = """
+DROP_VERSIONS = """
 for r in self.TABLE_id:
     self._TABLE_old[w][r] = None
 """
-SHARES = """
+RELEASE_SHARES = """
 for r in self.TABLE_id:
     self._TABLE_share[r].discard(w)
     if self._TABLE_lock[r] is None:
         self._TABLE_strong[r] = False
 """
-SAVE = """
+SAVEPOINT = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
         self._TABLE_savedN[r] = self._TABLE_kept(change=self._TABLE_new[r])
 """
-RELEASE = """
+RELEASE_SAVEPOINT = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
         self._TABLE_savedN[r] = None
 """
-GO_BACK = """
+ROLLBACK_TO = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w:
         if self._TABLE_savedN[r] is None:
@@ -81,13 +81,13 @@ for r in self.TABLE_id:
             self._TABLE_savedN[r] = None
 self._TABLE_todo[w] = set()
 """
-WAKE = """
+WAKE_WAITERS = """
 for v in self._Client:
     if self._waits[v] == w:
         self._waits[v] = None
 """
-END = f"self._waits[w] = None\n{WAKE}"
-DEADLOCKED = """
+END_WAITS = f"self._waits[w] = None\n{WAKE_WAITERS}"
+IS_DEADLOCKED = """
 v = self._waits[w]
 for _ in range(len(self._Client)):
     if v is not None and v != w:
@@ -98,65 +98,71 @@ return v == w
 
 @dataclass(frozen=True)
 class DatabaseTraits:
-    """What the transactions of a model need besides rows and locks."""
+    """The features that the transactions of a model need in addition to rows and row locks."""
 
     has_snapshots: bool
-    saves: Sequence[int]
-    """The savepoints by their numbers; 0 is for a statement that may be taken back alone."""
+    savepoints: Sequence[int]
+    """The savepoint numbers in use. Savepoint 0 serves to roll back a single statement."""
 
     is_serializable: bool
     has_one_writer: bool
-    locks_looked_at: bool
+    locks_scans: bool
 
 
-def helpers(
-    tables: Mapping[str, DatabaseTable], references: References, traits: DatabaseTraits
+def helper_methods(
+    tables: Mapping[str, DatabaseTable], references: ForeignKeys, traits: DatabaseTraits
 ) -> Iterator[tuple[str, str, str]]:
-    """The methods that the steps call: name, parameters and text of each.
+    """Yield (name, parameters, source) for each helper method that the steps call.
 
-    `_jobs_now` is the newest version of a row that a client may see, `_jobs_seen` the one that its transaction sees.
+    For a table `jobs`, `_jobs_now` returns the latest row version visible to a client, `_jobs_seen` the snapshot's.
     """
 
-    def of_each(text: str, between: str = "") -> str:
-        return between.join(text.replace("TABLE", name) for name in tables)
+    def per_table(source: str, separator: str = "") -> str:
+        return separator.join(source.replace("TABLE", name) for name in tables)
 
-    commit, rollback, end_of_all = "", "", ""
-    back = with_lines(GO_BACK, UNLOCK="self._TABLE_lock[r] = None")
-    if traits.locks_looked_at:
-        back = innodb_locks.NOT_BEGUN + with_lines(GO_BACK, UNLOCK=innodb_locks.UNLOCK)
+    commit, rollback, all_cleanup = "", "", ""
+    rollback_to = fill_lines(ROLLBACK_TO, UNLOCK="self._TABLE_lock[r] = None")
+    if traits.locks_scans:
+        rollback_to = innodb_locks.CLEAR_INSERTS + fill_lines(ROLLBACK_TO, UNLOCK=innodb_locks.UNLOCK_NEW)
     if traits.is_serializable:
-        commit = of_each(serializable.NOTICE)
-        yield "_has_old", "w", f"return {of_each(serializable.HAS_OLD, ' or ')}"
-        yield "_is_refused", "w", with_lines(serializable.REFUSED, ROWS=of_each(serializable.REFUSED_FOR))
+        commit = per_table(serializable.MARK_CONFLICTS)
+        yield "_has_old", "w", f"return {per_table(serializable.HAS_OLD_VERSION, ' or ')}"
+        yield "_is_refused", "w", fill_lines(serializable.MUST_ABORT, ROWS=per_table(serializable.PIVOT_CHECK))
     for name, table in tables.items():
-        own = "self._TABLE_new[r].row if self._TABLE_new[r] is not None and self._TABLE_lock[r] == w else "
-        old = OLD if traits.has_snapshots else ""
-        yield f"_{name}_now", "w, r", f"return {own}self.TABLE[r]".replace("TABLE", name)
-        yield f"_{name}_seen", "w, r", f"return {own}{old}self.TABLE[r]".replace("TABLE", name)
-        forget = (FORGET if traits.has_snapshots else "") + (SHARES if references.is_referenced(name) else "")
-        if traits.locks_looked_at:
-            indexes = indexes_of(table)
-            forget += innodb_locks.end(indexes)
-            for method, parameters, text in innodb_locks.helpers(indexes):
-                yield method.replace("TABLE", name), parameters, text.replace("TABLE", name)
-        keep = (KEEP_REFERENCED if references.is_referenced(name) else KEEP) if traits.has_snapshots else ""
-        changed = sqlite.CHANGED if traits.has_one_writer else ""
-        # who has a snapshot still waits for the old row
-        lose = f"if v not in self._snapshot:\n    {LOSE}" if traits.has_snapshots else LOSE
-        lose = "pass" if traits.locks_looked_at else lose
-        commit += (with_lines(COMMIT, CHANGED=changed, KEEP=keep, LOSE=lose) + "\n").replace("TABLE", name)
-        saved = "".join(RELEASE.replace("savedN", f"saved{number}") for number in traits.saves)
-        saved += innodb_locks.NOT_BEGUN if traits.locks_looked_at else ""
-        rollback += (saved + ROLLBACK).replace("TABLE", name)
-        end_of_all += forget.replace("TABLE", name)
-    for number in traits.saves:
-        for method, text, end in (("_save", SAVE, ""), ("_release", RELEASE, ""), ("_roll_back_to", back, END)):
-            yield f"{method}{number}", "w", of_each(text.replace("savedN", f"saved{number}")) + end
-    end = end_of_all + END + ("self._snapshot.discard(w)\n" if traits.has_snapshots else "")
-    end += sqlite.END if traits.has_one_writer else ""
+        own_write = "self._TABLE_new[r].row if self._TABLE_new[r] is not None and self._TABLE_lock[r] == w else "
+        snapshot = SNAPSHOT_READ if traits.has_snapshots else ""
+        yield f"_{name}_now", "w, r", f"return {own_write}self.TABLE[r]".replace("TABLE", name)
+        yield f"_{name}_seen", "w, r", f"return {own_write}{snapshot}self.TABLE[r]".replace("TABLE", name)
+        cleanup = (DROP_VERSIONS if traits.has_snapshots else "") + (
+            RELEASE_SHARES if references.is_referenced(name) else ""
+        )
+        if traits.locks_scans:
+            indexes = table_indexes(table)
+            cleanup += innodb_locks.emit_lock_release(indexes)
+            for method, parameters, source in innodb_locks.lock_methods(indexes):
+                yield method.replace("TABLE", name), parameters, source.replace("TABLE", name)
+        keep = (KEEP_REFERENCED if references.is_referenced(name) else KEEP_VERSION) if traits.has_snapshots else ""
+        outdate = sqlite.OUTDATE_SNAPSHOTS if traits.has_one_writer else ""
+        # A client with a snapshot still waits for the old row.
+        drop = f"if v not in self._snapshot:\n    {DROP_PENDING}" if traits.has_snapshots else DROP_PENDING
+        drop = "pass" if traits.locks_scans else drop
+        commit += (fill_lines(COMMIT, CHANGED=outdate, KEEP=keep, LOSE=drop) + "\n").replace("TABLE", name)
+        release = "".join(RELEASE_SAVEPOINT.replace("savedN", f"saved{number}") for number in traits.savepoints)
+        release += innodb_locks.CLEAR_INSERTS if traits.locks_scans else ""
+        rollback += (release + ROLLBACK).replace("TABLE", name)
+        all_cleanup += cleanup.replace("TABLE", name)
+    for number in traits.savepoints:
+        for method, source, end in (
+            ("_save", SAVEPOINT, ""),
+            ("_release", RELEASE_SAVEPOINT, ""),
+            ("_roll_back_to", rollback_to, END_WAITS),
+        ):
+            yield f"{method}{number}", "w", per_table(source.replace("savedN", f"saved{number}")) + end
+    end = all_cleanup + END_WAITS + ("self._snapshot.discard(w)\n" if traits.has_snapshots else "")
+    end += sqlite.RELEASE_WRITE_LOCK if traits.has_one_writer else ""
     if traits.is_serializable:
-        commit += of_each(serializable.WATCH)
-        end += of_each(serializable.FORGET) + serializable.END
+        commit += per_table(serializable.RETAIN_READS)
+        end += per_table(serializable.CLEAR_READ_SETS) + serializable.CLEAR_FLAGS
     yield "_commit", "w", commit + end
     yield "_rollback", "w", rollback + end
-    yield "_is_deadlocked", "w", DEADLOCKED
+    yield "_is_deadlocked", "w", IS_DEADLOCKED

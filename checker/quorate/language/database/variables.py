@@ -1,4 +1,4 @@
-"""The variables of a model with a database: its tables, what is not committed yet, and what each client remembers."""
+"""The state variables of a database model: committed tables, uncommitted writes, locks and per-client locals."""
 
 from __future__ import annotations
 
@@ -8,80 +8,82 @@ from typing import Any
 
 from quorate.language.collections import Map, Set
 from quorate.language.database.declarations import DatabaseTable
-from quorate.language.database.foreign_keys import References
-from quorate.language.database.innodb_indexes import indexes_of
+from quorate.language.database.foreign_keys import ForeignKeys
+from quorate.language.database.innodb_indexes import table_indexes
 from quorate.language.database.program_points import IDLE
-from quorate.language.database.query_parser import ADVISORY, LastingName
+from quorate.language.database.query_parser import ADVISORY_TABLE, LiveLocal
 from quorate.language.database.transactions import DatabaseTraits
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Record
-from quorate.language.reserved_names import refused
+from quorate.language.reserved_names import error_at
 
 
 class DatabaseVariables:
-    """Gives a class its variables. `client` is the type of those who take transactions."""
+    """A builder that declares the database state variables on a model class. `client` is the type of the clients."""
 
-    def __init__(self, model: type, client: Declaration, references: References, traits: DatabaseTraits) -> None:
+    def __init__(self, model: type, client: Declaration, references: ForeignKeys, traits: DatabaseTraits) -> None:
         self.model, self.client, self.references, self.traits = model, client, references, traits
         self.tables: dict[str, DatabaseTable] = {}
 
-    def clients(self, places: Iterable[str]) -> None:
-        """Where each client stands in its method, whom it waits for, and what its snapshot needs."""
-        self.put("_Client", self.client)
-        labels = [IDLE, *(label for place in places for label in (place, f"{place}_waits"))]
-        place = enum.Enum("_Place", {label: number for number, label in enumerate(labels)})  # type: ignore[misc]
-        self.put("_Place", place)
-        self.put("_doing", Map(self.client, place, init=place[IDLE], hidden=True))
-        self.server("_waits", Map(self.client, Option(self.client), init=None))
+    def declare_clients(self, points: Iterable[str]) -> None:
+        """Declare each client's program counter, the client it waits for, and its isolation state."""
+        self.declare("_Client", self.client)
+        labels = [IDLE, *(label for point in points for label in (point, f"{point}_waits"))]
+        pc_type = enum.Enum("_Place", {label: number for number, label in enumerate(labels)})  # type: ignore[misc]
+        self.declare("_Place", pc_type)
+        self.declare("_doing", Map(self.client, pc_type, init=pc_type[IDLE], hidden=True))
+        self.declare_server_var("_waits", Map(self.client, Option(self.client), init=None))
         if self.traits.has_snapshots:
-            self.server("_snapshot", Set(self.client, init=set()))
+            self.declare_server_var("_snapshot", Set(self.client, init=set()))
         if self.traits.has_one_writer:
-            self.server("_writer", Option(self.client, init=None))
-            self.server("_outdated", Set(self.client, init=set()))
+            self.declare_server_var("_writer", Option(self.client, init=None))
+            self.declare_server_var("_outdated", Set(self.client, init=set()))
         for name in ("_strict", "_stale", "_doomed") if self.traits.is_serializable else ():
-            self.server(name, Set(self.client, init=set()))
+            self.declare_server_var(name, Set(self.client, init=set()))
 
-    def table(self, table: DatabaseTable) -> None:
-        """A table, and for each row who has it locked, and what it will be."""
+    def declare_table(self, table: DatabaseTable) -> None:
+        """Declare a table with the locks, uncommitted writes, savepoints and old versions of its rows."""
         self.tables[table.name] = table
         name, row = table.name, table.record
-        put_table(self.model, table)
+        declare_committed_table(self.model, table)
         fields: dict[str, Any] = table.columns
-        self.put(f"_{name}_seen_row", Record(id=table.id, **fields))
-        gone: dict[str, Any] = {"is_gone": Bool()} if self.references.is_referenced(name) else {}
-        change = Record(row=Option(row), fresh=Bool(), **gone)
-        self.put(f"_{name}_change", change)
-        self.server(f"_{name}_new", Map(table.id, Option(change), init=None))
-        self.server(f"_{name}_lock", Map(table.id, Option(self.client), init=None))
-        rows = ["todo", *(("read", "watched", "risky") if self.traits.is_serializable else ())]
-        for what in rows:
-            self.server(f"_{name}_{what}", Map(self.client, Set(table.id), init=set()))
+        self.declare(f"_{name}_seen_row", Record(id=table.id, **fields))
+        gone_field: dict[str, Any] = {"is_gone": Bool()} if self.references.is_referenced(name) else {}
+        change = Record(row=Option(row), fresh=Bool(), **gone_field)
+        self.declare(f"_{name}_change", change)
+        self.declare_server_var(f"_{name}_new", Map(table.id, Option(change), init=None))
+        self.declare_server_var(f"_{name}_lock", Map(table.id, Option(self.client), init=None))
+        row_sets = ["todo", *(("read", "watched", "risky") if self.traits.is_serializable else ())]
+        for suffix in row_sets:
+            self.declare_server_var(f"_{name}_{suffix}", Map(self.client, Set(table.id), init=set()))
         if self.references.is_referenced(name):
-            self.server(f"_{name}_strong", Map(table.id, Bool(), init=False))
-        if self.references.is_referenced(name) or self.traits.locks_looked_at:
-            self.server(f"_{name}_share", Map(table.id, Set(self.client), init=set()))
-        if self.traits.locks_looked_at:
-            self.server(f"_{name}_begun", Set(table.id, init=set()))
-            asked = Record(row=table.id, writes=Bool())
-            self.put(f"_{name}_asked", asked)
-            self.server(f"_{name}_asks", Map(self.client, Option(asked), init=None))
-            for index in indexes_of(table):
-                self.put(f"_{name}_any_{index.column}", index.type)
+            self.declare_server_var(f"_{name}_strong", Map(table.id, Bool(), init=False))
+        if self.references.is_referenced(name) or self.traits.locks_scans:
+            self.declare_server_var(f"_{name}_share", Map(table.id, Set(self.client), init=set()))
+        if self.traits.locks_scans:
+            self.declare_server_var(f"_{name}_begun", Set(table.id, init=set()))
+            request = Record(row=table.id, writes=Bool())
+            self.declare(f"_{name}_asked", request)
+            self.declare_server_var(f"_{name}_asks", Map(self.client, Option(request), init=None))
+            for index in table_indexes(table):
+                self.declare(f"_{name}_any_{index.column}", index.type)
                 gap: Declaration = Set(index.type) if index.is_unique else Map(index.type, Set(table.id))
-                self.server(f"_{name}_gap_{index.column}", Map(self.client, gap, init=set()))
-                if index.has_keys:
-                    self.server(f"_{name}_keys_{index.column}", Map(self.client, Set(index.type), init=set()))
-        if self.traits.saves:
-            kept = Record(change=Option(change))
-            self.put(f"_{name}_kept", kept)
-            for number in self.traits.saves:
-                self.server(f"_{name}_saved{number}", Map(table.id, Option(kept), init=None))
+                self.declare_server_var(f"_{name}_gap_{index.column}", Map(self.client, gap, init=set()))
+                if index.has_key_locks:
+                    self.declare_server_var(
+                        f"_{name}_keys_{index.column}", Map(self.client, Set(index.type), init=set())
+                    )
+        if self.traits.savepoints:
+            saved = Record(change=Option(change))
+            self.declare(f"_{name}_kept", saved)
+            for number in self.traits.savepoints:
+                self.declare_server_var(f"_{name}_saved{number}", Map(table.id, Option(saved), init=None))
         if self.traits.has_snapshots:
-            version = Record(row=Option(row), **gone)
-            self.put(f"_{name}_version", version)
-            self.server(f"_{name}_old", Map(self.client, Map(table.id, Option(version)), init=None))
+            version = Record(row=Option(row), **gone_field)
+            self.declare(f"_{name}_version", version)
+            self.declare_server_var(f"_{name}_old", Map(self.client, Map(table.id, Option(version)), init=None))
 
-    def name(self, variable: str, local: LastingName) -> None:
-        """What a name of a method is, while the method stands between two statements."""
+    def name(self, variable: str, local: LiveLocal) -> None:
+        """Declare the per-client state variable that holds a live local between steps."""
         if local.kind == "row":
             kind: Declaration = Option(getattr(self.model, f"_{local.table}_seen_row"))
         elif local.kind == "rows":
@@ -91,38 +93,37 @@ class DatabaseVariables:
             kind = Int(0, self.tables[local.table].room)
         else:
             kind = local.type or Bool()
-            if local.nothing is None and not isinstance(kind, Option):
+            if local.default is None and not isinstance(kind, Option):
                 kind = Option(kind)
-        self.put(variable, Map(self.client, kind, init=local.nothing, hidden=True))
+        self.declare(variable, Map(self.client, kind, init=local.default, hidden=True))
 
-    def server(self, name: str, variable: Declaration) -> None:
-        """A variable that the server keeps: it survives a crash of its clients, and is not shown."""
+    def declare_server_var(self, name: str, variable: Declaration) -> None:
+        """Declare a server-side variable, which survives client crashes and is hidden in traces."""
         variable.durable = variable.hidden = True
-        self.put(name, variable)
+        self.declare(name, variable)
 
-    def put(self, name: str, value: Any) -> None:
-        """An attribute of the class."""
-        put(self.model, name, value)
+    def declare(self, name: str, value: Any) -> None:
+        declare(self.model, name, value)
 
 
-def put(model: type, name: str, value: Any) -> None:
-    """Give a class an attribute, as if its body had it."""
+def declare(model: type, name: str, value: Any) -> None:
+    """Set an attribute on a model class as if its class body had declared it."""
     setattr(model, name, value)
     if isinstance(value, Declaration):
         value.__set_name__(model, name)
 
 
-def put_table(model: type, table: DatabaseTable) -> None:
-    """Give a class a table as it is committed: a map from ids to rows."""
+def declare_committed_table(model: type, table: DatabaseTable) -> None:
+    """Declare the committed content of a table as a map from ids to optional rows."""
     name = table.name
-    put(model, f"{name}_id", table.id)
-    put(model, f"_{name}_row", table.record)
-    rows = table.record(**dict(_first_values(model, table))) if table.rows is ... else table.rows
-    put(model, name, Map(table.id, Option(table.record), init=rows, durable=True, hidden=name == ADVISORY))
+    declare(model, f"{name}_id", table.id)
+    declare(model, f"_{name}_row", table.record)
+    rows = table.record(**dict(_default_row(model, table))) if table.rows is ... else table.rows
+    declare(model, name, Map(table.id, Option(table.record), init=rows, durable=True, hidden=name == ADVISORY_TABLE))
 
 
-def _first_values(model: type, table: DatabaseTable) -> Iterator[tuple[str, Any]]:
-    """What a row is at first where nothing else is said. Raises LoadError if that is not plain."""
+def _default_row(model: type, table: DatabaseTable) -> Iterator[tuple[str, Any]]:
+    """Yield (column, value) for the default initial row. Raises LoadError if a column type has no default."""
     for name, kind in table.columns.items():
         match kind:
             case Option():
@@ -134,7 +135,7 @@ def _first_values(model: type, table: DatabaseTable) -> Iterator[tuple[str, Any]
             case Members():
                 yield name, next(iter(kind.members))
             case _:
-                what = f"what {name} is at first in {table.name} is not plain"
-                raise refused(
-                    model, "Q702", what, table.name, "write rows=..., with a whole row, or rows=None for none"
+                message = f"what {name} is at first in {table.name} is not plain"
+                raise error_at(
+                    model, "Q702", message, table.name, "write rows=..., with a whole row, or rows=None for none"
                 )

@@ -1,1 +1,3 @@
-"""Parts of `with_faults`: which nodes fail, the guards of their actions, and the values to which a crash resets."""
+"""Fault injection: `with_faults` adds crashes, partitions, message loss and duplication to a model.
+Start with `injection.py`, which builds the faulty subclass.
+"""

@@ -1,4 +1,4 @@
-"""The `init=` of a variable as an expression, in which parameters stay symbolic."""
+"""Conversion of a variable's `init=` to an expression in which parameters stay symbolic, for resets after a crash."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ import operator
 from collections.abc import Mapping
 from typing import Any
 
-from quorate.language.declarations import Party, RecordConstant, constant
+from quorate.language.declarations import Party, RecordConstant, resolve_constant
 from quorate.language.model import Model
-from quorate.language.params import Computed, Expression, NodeCount, Param
+from quorate.language.params import BinaryExpression, Expression, NodeCount, Param
 from quorate.language.transform import fault_templates as templates
 from quorate.language.transform.modules import GeneratedModule
-from quorate.language.transform.syntax import call, item, load, same_code
+from quorate.language.transform.syntax import call, is_same_code, load, subscript
 from quorate.language.types import (
     BagType,
     MapType,
@@ -37,16 +37,16 @@ _OPERATORS: dict[Any, ast.operator] = {
     operator.floordiv: ast.FloorDiv(),
     operator.mod: ast.Mod(),
 }
-_UNIFORM = "it has no one initial value", "give it an init= that is the same for every node, or durable=True"
-_VERSION = "its initial Version may no longer be in use", "write durable=True, or `Version | None` with init=None"
+_NOT_UNIFORM = "it has no one initial value", "give it an init= that is the same for every node, or durable=True"
+_STALE_VERSION = "its initial Version may no longer be in use", "write durable=True, or `Version | None` with init=None"
 
 
 class InexpressibleError(Exception):
-    """An initial value has no expression. The arguments are the reason and a hint."""
+    """An initial value cannot be written as an expression. The arguments are the reason and a hint."""
 
 
-class InitialValues:
-    """Writes initial values for the methods of a generated subclass.
+class InitialValueWriter:
+    """A generator of initial-value expressions for the methods of a generated subclass.
 
     `example` is any instance of the model. Only the structure of its types is used, which no parameter changes.
     """
@@ -54,43 +54,43 @@ class InitialValues:
     def __init__(self, example: Model, module: GeneratedModule) -> None:
         self.example, self.module = example, module
 
-    def of_entry(self, init: Any, kind: MapType, place: ast.expr | None) -> ast.expr:
-        """Return the value that every entry of a map has initially. `place` is an expression for such an entry.
+    def entry_expr(self, init: Any, kind: MapType, entry: ast.expr | None) -> ast.expr:
+        """Return the initial value shared by all entries of a map. `entry` is an expression for one of them.
 
-        Raises InexpressibleError.
+        Raises InexpressibleError if the entries differ or the value has no expression.
         """
         values = init.values() if isinstance(init, Mapping) else [init]
-        first, *others = (self._value(value, kind.value_type, place) for value in values)
-        if not all(same_code([first], [other]) for other in others):
-            raise InexpressibleError(*_UNIFORM)
+        first, *others = (self._value_expr(value, kind.value_type, entry) for value in values)
+        if not all(is_same_code([first], [other]) for other in others):
+            raise InexpressibleError(*_NOT_UNIFORM)
         return first
 
-    def _value(self, init: Any, kind: Type, place: ast.expr | None = None) -> ast.expr:
+    def _value_expr(self, init: Any, kind: Type, lvalue: ast.expr | None = None) -> ast.expr:
         if init is ...:
-            raise InexpressibleError(*_UNIFORM)
+            raise InexpressibleError(*_NOT_UNIFORM)
         if not _has_parameters(init):
-            # the model itself reports a value that does not fit its type at the parameters in use
+            # The model itself reports a value that does not fit its type at the actual parameters.
             with contextlib.suppress(ModelFault):
-                init = kind.initial(constant(init, self.example._resolver))
+                init = kind.initial(resolve_constant(init, self.example._resolver))
         match kind, init:
             case MapType() as table, _:
-                return self._map(init, table, place)
+                return self._map_expr(init, table, lvalue)
             case _, None:
                 return ast.Constant(None)
             case OptionType(of=inner), _:
-                return self._value(init, inner)
+                return self._value_expr(init, inner)
             case VersionType(), _:
-                raise InexpressibleError(*_VERSION)
+                raise InexpressibleError(*_STALE_VERSION)
             case SetType() | SeqType() | BagType() as collection, _ if not isinstance(init, Expression | int):
-                return self._collection(init, collection)
+                return self._collection_expr(init, collection)
             case RecordType() | UnionType(), RecordConstant(record, fields):
-                return self._record(self.example._resolver.type(record), dict(fields))
+                return self._record_expr(self.example._resolver.type(record), dict(fields))
             case RecordType() | UnionType(), RecordValue() as value:
-                return self._record(value._type, {name: getattr(value, name) for name in value._type.fields})
+                return self._record_expr(value._type, {name: getattr(value, name) for name in value._type.fields})
             case _:
-                return self._scalar(init)
+                return self._scalar_expr(init)
 
-    def _scalar(self, init: Any) -> ast.expr:
+    def _scalar_expr(self, init: Any) -> ast.expr:
         match init:
             case enum.Enum():
                 return load(self.module.bind(type(init).__name__, type(init)), init.name)
@@ -100,37 +100,37 @@ class InitialValues:
                 return call(load("len"), load("self", name))
             case Param(name=str(name)):
                 return load("self", name)
-            case Computed() if init.function in _OPERATORS:
-                return ast.BinOp(self._scalar(init.left), _OPERATORS[init.function], self._scalar(init.right))
-            case NodeValue() if isinstance(self._member(init._type), Party):
+            case BinaryExpression() if init.function in _OPERATORS:
+                return ast.BinOp(self._scalar_expr(init.left), _OPERATORS[init.function], self._scalar_expr(init.right))
+            case NodeValue() if isinstance(self._declaration_of(init._type), Party):
                 return load("self", str(init._type.name))
         raise InexpressibleError(f"its initial value {init} cannot be written in an action", "write durable=True")
 
-    def _map(self, init: Any, kind: MapType, place: ast.expr | None) -> ast.expr:
-        value = self.of_entry(init, kind, None if place is None else item(place, load("k")))
-        keys = self._member(kind.key_type)
+    def _map_expr(self, init: Any, kind: MapType, lvalue: ast.expr | None) -> ast.expr:
+        value = self.entry_expr(init, kind, None if lvalue is None else subscript(lvalue, load("k")))
+        keys = self._declaration_of(kind.key_type)
         if keys is not None and not isinstance(keys, Party):
             return templates.uniform_map.expression(KEYS=load("self", str(kind.key_type.name)), VALUE=value)
-        if place is None:
+        if lvalue is None:
             raise InexpressibleError("the keys of a map in it have no named type", "name that type in the class body")
-        return templates.uniform_map.expression(KEYS=place, VALUE=value)
+        return templates.uniform_map.expression(KEYS=lvalue, VALUE=value)
 
-    def _collection(self, init: Any, kind: SetType | SeqType | BagType) -> ast.expr:
-        items = [self._value(value, kind.element) for value in init]
+    def _collection_expr(self, init: Any, kind: SetType | SeqType | BagType) -> ast.expr:
+        items = [self._value_expr(value, kind.element) for value in init]
         if isinstance(init, set | frozenset):
-            # a Python set of parameters has no stable order
+            # A Python set of parameters has no stable order.
             items.sort(key=ast.dump)
         if isinstance(kind, SetType):
             return ast.Set(items) if items else call(load("set"))
         return ast.Tuple(items, ast.Load())
 
-    def _record(self, kind: Any, fields: Mapping[str, Any]) -> ast.expr:
-        if self._member(kind) is None:
+    def _record_expr(self, kind: Any, fields: Mapping[str, Any]) -> ast.expr:
+        if self._declaration_of(kind) is None:
             raise InexpressibleError("a record in it has no named type", "name that type in the class body")
-        values = {name: self._value(fields[name], field) for name, field in kind.fields.items()}
+        values = {name: self._value_expr(fields[name], field) for name, field in kind.fields.items()}
         return call(load("self", kind.name), **values)
 
-    def _member(self, kind: Type) -> Any:
+    def _declaration_of(self, kind: Type) -> Any:
         """Return the class attribute that names a type; None if there is none."""
         name = kind.name
         return None if name is None or name in self.example.variables else type(self.example).lookup(name)

@@ -1,9 +1,9 @@
-"""Python files as modules: each file is loaded once, whoever asks for it, and from the text that it has now.
+"""An import hook that loads each user file as exactly one module, always from its current source.
 
-A model, a mapping and the lemmas of a proof are often asked for one by one, and import each other. Were one file loaded
-twice, its enums would be two, and `m.color == Color.WHITE` false for ever. So a file is known by its place on the disk,
-whatever name it is imported by; Python's own cache of bytecode, which takes a file for unchanged by the second in which
-it was written, is left aside.
+A model, a refinement mapping and a proof's lemmas are often loaded separately and import each other. If a file were
+loaded twice, its enums would be duplicated and `m.color == Color.WHITE` would always be false. Modules are therefore
+identified by resolved path rather than by import name. Python's bytecode cache is bypassed, because its timestamps have
+a resolution of one second and can miss an edit.
 """
 
 from __future__ import annotations
@@ -25,75 +25,73 @@ from typing import Any
 
 from quorate.data.errors import QuorateError
 from quorate.host.digest import digest
-from quorate.host.input import content_of, is_piped
-from quorate.language.source.parse_cache import compiled, parse
+from quorate.host.input import is_piped, read_input_bytes
+from quorate.language.source.parse_cache import compile_source, parse_source
 
-PREFIX = "_quorate_"
-"""How the names of modules begin that are known by their place: two files of one name never stand for each other."""
-OWN = ("quorate", "quorate_reports")
-"""The packages that run: they are never loaded again."""
-RECORD = "__quorate_texts__"
-"""Where a module keeps the texts that it was made of."""
-MOMENT = 1_000_000_000
-"""How long ago a file has to be written, in nanoseconds, to be taken for unchanged without reading it."""
-INSTALLED = ("site-packages", "dist-packages")
+MODULE_PREFIX = "_quorate_"
+"""The name prefix of modules that are identified by path, so that two files with the same name never collide."""
+QUORATE_PACKAGES = ("quorate", "quorate_reports")
+"""Quorate's own packages, which are never reloaded."""
+SOURCES_KEY = "__quorate_texts__"
+"""The module attribute that holds the `LoadedSources` from which the module was built."""
+MIN_STABLE_AGE_NS = 1_000_000_000
+"""The minimum age of a file's last change before its `stat` result is trusted to detect further edits."""
+SITE_DIRECTORIES = ("site-packages", "dist-packages")
 
 
 @dataclass(frozen=True)
-class LoadedText:
-    """The text of a file that stands at a place, and what the file system said of the file before it was read."""
+class LoadedSource:
+    """The resolved path and content of a loaded file, with its `stat` stamp from just before it was read."""
 
-    place: Path
+    path: Path
     text: bytes
     stamp: tuple[int, ...] | None
 
-    def is_that_of(self, shown: str) -> bool:
-        """True if a file still has this text."""
-        return (self.stamp is not None and self.stamp == _stamp(shown)) or content_of(Path(shown)) == self.text
+    def is_unchanged(self, name: str) -> bool:
+        """Return True if the file still has this content."""
+        return (self.stamp is not None and self.stamp == _stamp(name)) or read_input_bytes(Path(name)) == self.text
 
 
-def _stamp(shown: str) -> tuple[int, ...] | None:
-    """What changes with a file, unless it was written a moment ago: then it may change again within the same tick."""
+def _stamp(filename: str) -> tuple[int, ...] | None:
+    """Return `stat` fields that change with a file, or None if it is so new that an edit could go unnoticed."""
     try:
-        found = Path(shown).stat()
+        stat = Path(filename).stat()
     except OSError:
         return None
-    lately = time.time_ns() - found.st_ctime_ns < MOMENT
-    return None if lately else (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)
+    is_recent = time.time_ns() - stat.st_ctime_ns < MIN_STABLE_AGE_NS
+    return None if is_recent else (stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns)
 
 
 @dataclass
-class LoadedTexts:
-    """The files that were loaded together, by the names that messages have for them."""
+class LoadedSources:
+    """The files that were loaded together, keyed by the file name that messages show."""
 
-    found: dict[str, LoadedText] = field(default_factory=dict)
+    files: dict[str, LoadedSource] = field(default_factory=dict)
 
     def are_current(self) -> bool:
-        """True if each file still has its text, and its name still means it from the current folder."""
+        """Return True if every file is unchanged and its name still resolves to it from the current directory."""
         try:
-            return all(_means(shown, one.place) and one.is_that_of(shown) for shown, one in self.found.items())
+            return all(_resolves_to(name, file.path) and file.is_unchanged(name) for name, file in self.files.items())
         except QuorateError:
             return False
 
 
 def load_file(path: Path) -> ModuleType:
-    """The module that a file is, run as `python file.py` would run it: its folder comes first for its imports.
-
-    Raises OSError if it cannot be read, and whatever it raises.
-    """
-    place = _place(path)
-    with Imports(str(place.parent)) as imports:
-        imports.import_enclosing_packages(place)
-        return imports.module(place, str(path))
+    """Load a file as a module, with its directory first on the import path, as `python file.py` would. Raises OSError
+    if the file cannot be read, and propagates any exception from executing it."""
+    resolved = _resolve_path(path)
+    with SourceImporter(str(resolved.parent)) as imports:
+        imports.import_enclosing_packages(resolved)
+        return imports.load_module_at(resolved, str(path))
 
 
-def _place(path: Path) -> Path:
-    """Where a file stands. What comes through a pipe stands in the current folder."""
+def _resolve_path(path: Path) -> Path:
+    """Return a file's absolute path. Piped input is treated as a file in the current directory."""
     return Path.cwd() / path.name if is_piped(path) else path.resolve()
 
 
-def _package(folder: Path) -> tuple[str, str]:
-    """The package that a folder is, and the folder that its outermost one stands in; "" if it is none."""
+def _find_package(folder: Path) -> tuple[str, str]:
+    """Return a directory's dotted package name ("" if it has none) and the parent of its top-level package."""
     names: list[str] = []
     while (folder / "__init__.py").is_file() and folder.name.isidentifier():
         names.insert(0, folder.name)
@@ -107,290 +105,290 @@ def _top_level_imports(tree: ast.Module, package: str) -> Iterator[str]:
         if isinstance(statement, ast.Import):
             yield from (alias.name for alias in statement.names)
         elif isinstance(statement, ast.ImportFrom):
-            # Python reports a relative import that leaves the package when it executes the statement
+            # Python reports a relative import that leaves the package later, when it executes the statement.
             with contextlib.suppress(ImportError):
                 yield resolve_name("." * statement.level + (statement.module or ""), package)
 
 
 def loaded_files() -> dict[Path, bytes]:
-    """The files of the user's own that models were loaded from, with the text that each had."""
+    """Return the content, as loaded, of every user file that a model was loaded from."""
     records = [
-        vars(module)[RECORD] for module in list(sys.modules.values()) if RECORD in getattr(module, "__dict__", {})
+        vars(module)[SOURCES_KEY]
+        for module in list(sys.modules.values())
+        if SOURCES_KEY in getattr(module, "__dict__", {})
     ]
-    return {one.place: one.text for texts in records for one in texts.found.values()}
+    return {file.path: file.text for sources in records for file in sources.files.values()}
 
 
-class Imports:
-    """Has Python import files as they are now, each as one module.
+class SourceImporter:
+    """A context manager and meta path finder that imports user files from their current source, one module each.
 
-    A folder may be looked in `first`. The plain names of what stands there are forgotten at the end, so that files of
-    one name in two folders do not clash; but "" is the current folder, whose modules keep their names, as for
-    `python -m`.
+    `first_dir` is searched first. The import names of its modules are removed on exit, so that files with the same name
+    in different directories do not clash. The exception is "", the current directory, whose modules keep their names as
+    under `python -m`.
     """
 
-    def __init__(self, first: str | None = None) -> None:
-        self.first, self.folder, self.texts = first, Path(first) if first else None, LoadedTexts()
-        self.package, self.root = ("", "") if self.folder is None else _package(self.folder)
-        self.names: list[str] = []
-        self.aside: dict[str, ModuleType] = {}
+    def __init__(self, first_dir: str | None = None) -> None:
+        self.first_dir, self.folder, self.sources = first_dir, Path(first_dir) if first_dir else None, LoadedSources()
+        self.package, self.root = ("", "") if self.folder is None else _find_package(self.folder)
+        self.temporary_names: list[str] = []
+        self.hidden_modules: dict[str, ModuleType] = {}
 
-    def __enter__(self) -> Imports:
-        _forget_changed()
+    def __enter__(self) -> SourceImporter:
+        _evict_stale_modules()
         if self.folder is not None:
-            self._set_aside(self.folder)
-        if self.first is not None:
-            sys.path.insert(0, self.first)
+            self._hide_conflicting_modules(self.folder)
+        if self.first_dir is not None:
+            sys.path.insert(0, self.first_dir)
         sys.meta_path.insert(0, self)
         importlib.invalidate_caches()
         return self
 
     def __exit__(self, *_: object) -> None:
         sys.meta_path.remove(self)
-        if self.first in sys.path:
-            sys.path.remove(self.first)
-        for name in self.names:
+        if self.first_dir in sys.path:
+            sys.path.remove(self.first_dir)
+        for name in self.temporary_names:
             sys.modules.pop(name, None)
-        sys.modules.update(self.aside)
+        sys.modules.update(self.hidden_modules)
 
-    def _set_aside(self, folder: Path) -> None:
-        """Take modules out of the way that have the name of a file in the folder, and are another one."""
+    def _hide_conflicting_modules(self, folder: Path) -> None:
+        """Hide loaded user modules that have the name of a file in `folder` but come from somewhere else."""
         files = {entry.name.removesuffix(".py") for entry in folder.iterdir()}
-        names = {*files, self.package.partition(".")[0]} - {*OWN, "__main__"}
+        names = {*files, self.package.partition(".")[0]} - {*QUORATE_PACKAGES, "__main__"}
         for name, module in list(sys.modules.items()):
-            if _is_namespace(module) and any(Path(one, name, "__init__.py").is_file() for one in (folder, self.root)):
-                self.aside[name] = sys.modules.pop(name)
-            elif name.partition(".")[0] in names and _is_users(getattr(module, "__file__", None)):
-                texts = vars(module).get(RECORD)
-                if texts is None or not Path(module.__file__ or "").resolve().is_relative_to(folder):
-                    self.aside[name] = sys.modules.pop(name)
+            if _is_namespace(module) and any(Path(top, name, "__init__.py").is_file() for top in (folder, self.root)):
+                self.hidden_modules[name] = sys.modules.pop(name)
+            elif name.partition(".")[0] in names and _is_user_file(getattr(module, "__file__", None)):
+                sources = vars(module).get(SOURCES_KEY)
+                if sources is None or not Path(module.__file__ or "").resolve().is_relative_to(folder):
+                    self.hidden_modules[name] = sys.modules.pop(name)
 
-    def _make_way(self, tree: ast.Module, folder: Path) -> None:
-        """Take modules of Python's own out of the way that a text means to import from a file beside it: `queue` is
-        `queue.py`, whether or not somebody here has used Python's."""
+    def _hide_shadowed_modules(self, tree: ast.Module, folder: Path) -> None:
+        """Hide library modules that a sibling file shadows: `import queue` must find a local `queue.py` if there is
+        one."""
         imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
         imported |= {str(node.module) for node in ast.walk(tree) if isinstance(node, ast.ImportFrom) and not node.level}
-        for name in {one.partition(".")[0] for one in imported} - {*OWN, "__main__"}:
-            known = sys.modules.get(name)
-            if known is not None and RECORD not in vars(known) and (folder / f"{name}.py").is_file():
+        for name in {dotted.partition(".")[0] for dotted in imported} - {*QUORATE_PACKAGES, "__main__"}:
+            loaded = sys.modules.get(name)
+            if loaded is not None and SOURCES_KEY not in vars(loaded) and (folder / f"{name}.py").is_file():
                 for key in [key for key in sys.modules if key.partition(".")[0] == name]:
-                    self.aside[key] = sys.modules.pop(key)
+                    self.hidden_modules[key] = sys.modules.pop(key)
 
-    # -- Python's protocol for importing
+    # -- import protocol
 
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """The answer of the other finders, but for a file of the user's own a loader that reads its text."""
+        """Delegate to the other finders, but load user files with a loader that reads their current source."""
         if path is None and name == self.package.partition(".")[0]:
-            # a file in a package may import it by its name
+            # A file in a package may import that package by its absolute name.
             path = [self.root]
-        found = found_after(self, name, path, target)
+        spec = find_spec_after(self, name, path, target)
         is_sibling = False
-        if self.package and path is None and (found is None or found.origin is None):
-            # as under `python -m package.module`, the modules next to the package can be imported too, and they take
-            # precedence over a folder without `__init__.py` elsewhere on the path
-            sibling = found_after(self, name, [self.root], target)
-            is_sibling = sibling is not None and (found is None or sibling.origin is not None)
-            found = sibling if is_sibling else found
-        if found is None or name.partition(".")[0] in OWN:
-            return found
-        beside = is_sibling or self._is_beside(name, found)
-        if found.loader is None and beside:
-            # a folder without __init__.py
-            self.names.append(name)
-        if type(found.loader) is not SourceFileLoader:
-            return found
-        place = Path(str(found.origin)).resolve()
-        read = _read_for(place)
-        if read == place and not _is_users(found.origin):
-            return found
-        if beside or _loaded(place) is not None:
-            found.loader = _ByPlace(name, place, self)
-            return found
-        loader = _FromText(name, str(found.origin if read == place else read), place, self.texts)
+        if self.package and path is None and (spec is None or spec.origin is None):
+            # As under `python -m package.module`, modules next to the package are importable too, and they take
+            # precedence over a namespace package elsewhere on the path.
+            sibling = find_spec_after(self, name, [self.root], target)
+            is_sibling = sibling is not None and (spec is None or sibling.origin is not None)
+            spec = sibling if is_sibling else spec
+        if spec is None or name.partition(".")[0] in QUORATE_PACKAGES:
+            return spec
+        is_local = is_sibling or self._is_local(name, spec)
+        if spec.loader is None and is_local:
+            # A namespace package.
+            self.temporary_names.append(name)
+        if type(spec.loader) is not SourceFileLoader:
+            return spec
+        file = Path(str(spec.origin)).resolve()
+        source = _source_path(file)
+        if source == file and not _is_user_file(spec.origin):
+            return spec
+        if is_local or _find_loaded_module(file) is not None:
+            spec.loader = _PathKeyedLoader(name, file, self)
+            return spec
+        loader = _UncachedLoader(name, str(spec.origin if source == file else source), file, self.sources)
         return spec_from_file_location(
-            name, loader.path, loader=loader, submodule_search_locations=found.submodule_search_locations
+            name, loader.path, loader=loader, submodule_search_locations=spec.submodule_search_locations
         )
 
-    def _is_beside(self, name: str, found: ModuleSpec) -> bool:
-        """True if a module stands in the folder that is looked in first, or in a package there."""
+    def _is_local(self, name: str, spec: ModuleSpec) -> bool:
+        """Return True if a module is in the search directory or in a package inside it."""
         parent, _, last = name.rpartition(".")
         if parent:
-            return parent in self.names or parent.startswith(PREFIX)
-        places = [found.origin] if found.has_location else list(found.submodule_search_locations or ())
-        near = (self.folder, self.folder / last) if self.folder is not None else ()
-        return any(place in near or place.parent in near for place in (Path(str(one)).resolve() for one in places))
+            return parent in self.temporary_names or parent.startswith(MODULE_PREFIX)
+        paths = [spec.origin] if spec.has_location else list(spec.submodule_search_locations or ())
+        dirs = (self.folder, self.folder / last) if self.folder is not None else ()
+        return any(path in dirs or path.parent in dirs for path in (Path(str(entry)).resolve() for entry in paths))
 
-    def import_enclosing_packages(self, place: Path) -> None:
+    def import_enclosing_packages(self, path: Path) -> None:
         """Import the enclosing packages that the file's own imports would run, before the file itself.
 
         An `__init__.py` often re-exports names from the file, and would otherwise see it half executed. A package that
         the file does not import is not run.
         """
-        known = _loaded(place)
-        if not self.package or (known is not None and vars(known)[RECORD].are_current()):
+        loaded = _find_loaded_module(path)
+        if not self.package or (loaded is not None and vars(loaded)[SOURCES_KEY].are_current()):
             return
-        enclosing = self.package.split(".")[: -1 if place.name == "__init__.py" else None]
-        read = _read_for(place)
-        for name in _top_level_imports(parse(content_of(read), str(read)), self.package):
+        enclosing = self.package.split(".")[: -1 if path.name == "__init__.py" else None]
+        source_path = _source_path(path)
+        for name in _top_level_imports(parse_source(read_input_bytes(source_path), str(source_path)), self.package):
             for depth in range(1, len(enclosing) + 1):
                 if name.split(".")[:depth] == enclosing[:depth]:
                     importlib.import_module(".".join(enclosing[:depth]))
 
-    # -- modules by their place
+    # -- modules identified by path
 
-    def module(self, place: Path, shown: str) -> ModuleType:
-        """The module of a file, loaded if it is not, or has changed."""
-        module = self.begun(place, shown)
-        self.run(module, place)
+    def load_module_at(self, path: Path, filename: str) -> ModuleType:
+        """Return the module of a file, loading it if it is new or has changed."""
+        module = self.get_or_create_module(path, filename)
+        self.execute(module, path)
         return module
 
-    def begun(self, place: Path, shown: str) -> ModuleType:
-        """The module of a file, which may still have to `run`."""
-        known = _loaded(place)
-        if known is not None:
-            texts = vars(known)[RECORD]
-            if texts is self.texts or texts.are_current():
-                self.texts.found |= texts.found
-                return known
-        module = ModuleType(_name_of(place))
-        module.__file__ = shown
-        package = self.package if place.parent == self.folder else ""
+    def get_or_create_module(self, path: Path, filename: str) -> ModuleType:
+        """Return the file's loaded module if it is current, or else a new module that has not been executed."""
+        loaded = _find_loaded_module(path)
+        if loaded is not None:
+            sources = vars(loaded)[SOURCES_KEY]
+            if sources is self.sources or sources.are_current():
+                self.sources.files |= sources.files
+                return loaded
+        module = ModuleType(_module_name_for(path))
+        module.__file__ = filename
+        package = self.package if path.parent == self.folder else ""
         name = f"{package}.{module.__name__}" if package else module.__name__
-        module.__spec__ = ModuleSpec(name, SourceFileLoader(name, shown), origin=shown)
+        module.__spec__ = ModuleSpec(name, SourceFileLoader(name, filename), origin=filename)
         module.__package__ = package or None
         return module
 
-    def run(self, module: ModuleType, place: Path) -> None:
-        """Run the text of a module, unless that was done, or is being done."""
-        if RECORD in vars(module):
+    def execute(self, module: ModuleType, path: Path) -> None:
+        """Execute a module's source, unless its execution has already started."""
+        if SOURCES_KEY in vars(module):
             return
-        read = _read_for(place)
-        shown = str(module.__file__) if read == place else str(read)
-        stamp = _stamp(shown)
-        text = content_of(Path(shown))
-        module.__file__ = shown
-        linecache.cache.pop(shown, None)
+        source_path = _source_path(path)
+        filename = str(module.__file__) if source_path == path else str(source_path)
+        stamp = _stamp(filename)
+        content = read_input_bytes(Path(filename))
+        module.__file__ = filename
+        linecache.cache.pop(filename, None)
         with contextlib.suppress(SyntaxError, UnicodeDecodeError):
-            # what came through a pipe cannot be read again
-            linecache.cache[shown] = len(text), None, decode_source(text).splitlines(keepends=True), shown
-        self.texts.found[shown] = LoadedText(place, text, stamp)
-        setattr(module, RECORD, self.texts)
-        before = sys.modules.get(module.__name__)
+            # Piped input cannot be read again, so cache its lines now.
+            linecache.cache[filename] = len(content), None, decode_source(content).splitlines(keepends=True), filename
+        self.sources.files[filename] = LoadedSource(path, content, stamp)
+        setattr(module, SOURCES_KEY, self.sources)
+        previous = sys.modules.get(module.__name__)
         sys.modules[module.__name__] = module
         try:
-            tree = parse(text, shown)
-            self._make_way(tree, place.parent)
-            exec(compiled(tree, shown), vars(module))
+            tree = parse_source(content, filename)
+            self._hide_shadowed_modules(tree, path.parent)
+            exec(compile_source(tree, filename), vars(module))
         except BaseException:
             del sys.modules[module.__name__]
-            if before is not None:
-                sys.modules[module.__name__] = before
+            if previous is not None:
+                sys.modules[module.__name__] = previous
             raise
 
 
-class _ByPlace(SourceFileLoader):
-    """Gives an import the one module of a file."""
+class _PathKeyedLoader(SourceFileLoader):
+    """A loader that resolves an import to the single module that exists for the file's path."""
 
-    def __init__(self, name: str, place: Path, imports: Imports) -> None:
-        super().__init__(name, str(place))
-        self.place, self.imports = place, imports
+    def __init__(self, name: str, path: Path, importer: SourceImporter) -> None:
+        super().__init__(name, str(path))
+        self.resolved_path, self.importer = path, importer
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
-        """Python's protocol for importing."""
-        self.imports.names.append(spec.name)
-        here = Path.cwd()
-        shown = self.place.relative_to(here) if self.place.is_relative_to(here) else self.place
-        return self.imports.begun(self.place, str(shown))
+        self.importer.temporary_names.append(spec.name)
+        cwd = Path.cwd()
+        filename = self.resolved_path.relative_to(cwd) if self.resolved_path.is_relative_to(cwd) else self.resolved_path
+        return self.importer.get_or_create_module(self.resolved_path, str(filename))
 
     def exec_module(self, module: ModuleType) -> None:
-        """Python's protocol for importing."""
-        self.imports.run(module, self.place)
+        self.importer.execute(module, self.resolved_path)
 
 
-class _FromText(SourceFileLoader):
-    """Loads a module under its own name, from its text."""
+class _UncachedLoader(SourceFileLoader):
+    """A loader that imports a module under its usual name and records the source that it read."""
 
-    def __init__(self, name: str, path: str, place: Path, texts: LoadedTexts) -> None:
+    def __init__(self, name: str, path: str, resolved_path: Path, sources: LoadedSources) -> None:
         super().__init__(name, path)
-        self.place, self.texts = place, texts
+        self.resolved_path, self.sources = resolved_path, sources
 
     def get_code(self, fullname: str) -> Any:
-        """Python's protocol for importing: no bytecode is read or written."""
+        """Compile the current source without reading or writing cached bytecode."""
         path = self.get_filename(fullname)
         stamp = _stamp(path)
-        text = self.get_data(path)
+        content = self.get_data(path)
         linecache.cache.pop(path, None)
-        self.texts.found[path] = LoadedText(self.place, text, stamp)
-        return compiled(text, path)
+        self.sources.files[path] = LoadedSource(self.resolved_path, content, stamp)
+        return compile_source(content, path)
 
     def exec_module(self, module: ModuleType) -> None:
-        """Python's protocol for importing."""
-        setattr(module, RECORD, self.texts)
+        setattr(module, SOURCES_KEY, self.sources)
         super().exec_module(module)
 
 
 @dataclass(frozen=True)
-class ReplacedFile:
-    """Has a copy read in place of a file, while this stands in `sys.meta_path`; itself it finds nothing."""
+class FileOverride:
+    """A `sys.meta_path` marker that makes the importer read `copy` in place of the file at `path`."""
 
-    place: Path
+    path: Path
     copy: Path
 
     def find_spec(self, name: str, path: object = None, target: object = None) -> None:
-        """Python's protocol for importing."""
+        """Find nothing: this entry is only a marker."""
 
 
-def _read_for(place: Path) -> Path:
-    """The file whose text is that of a module at a place."""
-    return next((one.copy for one in sys.meta_path if isinstance(one, ReplacedFile) and one.place == place), place)
+def _source_path(path: Path) -> Path:
+    """Return the file to read for the module at `path`, honoring any `FileOverride`."""
+    return next((entry.copy for entry in sys.meta_path if isinstance(entry, FileOverride) and entry.path == path), path)
 
 
-def _means(shown: str, place: Path) -> bool:
-    """True if a name means the file that is read for a place, from the current folder."""
-    read = _read_for(place)
-    # most names are whole paths, and to follow links takes longer than to read a file
-    return shown == str(read) or _place(Path(shown)) == read
+def _resolves_to(filename: str, path: Path) -> bool:
+    """Return True if `filename`, relative to the current directory, is the file that is read for `path`."""
+    source_path = _source_path(path)
+    # Most names are absolute paths, and resolving symlinks is slower than reading the file.
+    return filename == str(source_path) or _resolve_path(Path(filename)) == source_path
 
 
-def found_after(finder: Any, name: str, path: Sequence[str] | None, target: ModuleType | None) -> ModuleSpec | None:
-    """The answer of the finders behind one in `sys.meta_path`."""
+def find_spec_after(finder: Any, name: str, path: Sequence[str] | None, target: ModuleType | None) -> ModuleSpec | None:
+    """Return the first module spec from the finders that follow `finder` in `sys.meta_path`."""
     others = sys.meta_path[sys.meta_path.index(finder) + 1 :]
-    return next((spec for one in others if (spec := one.find_spec(name, path, target)) is not None), None)
+    return next((spec for other in others if (spec := other.find_spec(name, path, target)) is not None), None)
 
 
-def _name_of(place: Path) -> str:
-    """The name of a module that is known by its place."""
-    return f"{PREFIX}{place.stem}_{digest(os.fsencode(place))[:12]}"
+def _module_name_for(path: Path) -> str:
+    """Return the unique `sys.modules` key of a module that is identified by its path."""
+    return f"{MODULE_PREFIX}{path.stem}_{digest(os.fsencode(path))[:12]}"
 
 
-def _loaded(place: Path) -> ModuleType | None:
-    """The module that was made of a file, if there is one."""
-    known = sys.modules.get(_name_of(place))
-    if known is not None:
-        return known
+def _find_loaded_module(path: Path) -> ModuleType | None:
+    loaded = sys.modules.get(_module_name_for(path))
+    if loaded is not None:
+        return loaded
     for name, module in list(sys.modules.items()):
-        if not name.startswith(PREFIX):
-            texts = getattr(module, "__dict__", {}).get(RECORD)
-            known = None if texts is None else texts.found.get(str(module.__file__))
-            if known is not None and known.place == place:
+        if not name.startswith(MODULE_PREFIX):
+            sources = getattr(module, "__dict__", {}).get(SOURCES_KEY)
+            loaded = None if sources is None else sources.files.get(str(module.__file__))
+            if loaded is not None and loaded.path == path:
                 return module
     return None
 
 
-def _forget_changed() -> None:
-    """Have modules imported anew that were loaded here under their own names, and whose text has changed."""
-    # those that are known by their place are looked at when one asks for them
-    named = [(name, module) for name, module in list(sys.modules.items()) if not name.startswith(PREFIX)]
-    texts = {name: vars(module)[RECORD] for name, module in named if RECORD in getattr(module, "__dict__", {})}
-    # modules that were loaded together share theirs
-    current = {key: one.are_current() for key, one in {id(one): one for one in texts.values()}.items()}
-    for name, one in texts.items():
-        if not current[id(one)]:
+def _evict_stale_modules() -> None:
+    """Remove normally named modules whose source has changed from `sys.modules`, so that they are imported again."""
+    # Modules that are identified by path are checked when they are requested.
+    named = [(name, module) for name, module in list(sys.modules.items()) if not name.startswith(MODULE_PREFIX)]
+    records = {
+        name: vars(module)[SOURCES_KEY] for name, module in named if SOURCES_KEY in getattr(module, "__dict__", {})
+    }
+    # Modules that were loaded together share one record, so check each record once.
+    current = {key: group.are_current() for key, group in {id(group): group for group in records.values()}.items()}
+    for name, group in records.items():
+        if not current[id(group)]:
             module, (parent, _, child) = sys.modules.pop(name), name.rpartition(".")
             package = sys.modules.get(parent)
             if package is not None and vars(package).get(child) is module:
-                # where `from package import child` looks first
+                # `from package import child` checks this attribute before `sys.modules`.
                 delattr(package, child)
 
 
@@ -399,9 +397,9 @@ def _is_namespace(module: ModuleType) -> bool:
     return isinstance(getattr(module, "__dict__", {}).get("__loader__"), NamespaceLoader)
 
 
-def _is_users(file: str | None) -> bool:
-    """True if a file is one that somebody works on, and neither Python's own nor installed."""
+def _is_user_file(file: str | None) -> bool:
+    """Return True for a `.py` file that is neither in the standard library nor in an installed package."""
     if file is None or not file.endswith(".py"):
         return False
     path = Path(file)
-    return not path.is_relative_to(Path(os.__file__).parent) and not set(INSTALLED) & set(path.parts)
+    return not path.is_relative_to(Path(os.__file__).parent) and not set(SITE_DIRECTORIES) & set(path.parts)

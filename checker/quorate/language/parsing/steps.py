@@ -1,6 +1,6 @@
-"""Values and steps as reports print them, read back: `take(w1)`, `(row=1, who=p1)`, `{s1, s2: LEADER}`.
+"""A parser for values and steps as reports print them: `take(w1)`, `(row=1, who=p1)`, `{s1, s2: LEADER}`.
 
-What a name means only a type can say: see `quorate.language.parsing.values`.
+Names stay strings, because resolving them needs a type: see `quorate.language.parsing.values`.
 """
 
 from __future__ import annotations
@@ -9,19 +9,19 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.data.lenient_parsing import composed, number_meant
+from quorate.data.lenient_parsing import normalize_name, parse_int
 
-ANY = ("...", "…")
-"""Stands for any value, or for any steps."""
+WILDCARDS = ("...", "…")
+"""The tokens that match any value or any sequence of steps."""
 TOKEN = re.compile(r"[,:=()\[\]{}]|[^,:=()\[\]{}]+")
-DEEPEST = 100
-CLOSING = {"(": ")", "[": "]", "{": "}"}
-WORDS = {"None": None, "True": True, "False": False, **dict.fromkeys(ANY, ...)}
+MAX_DEPTH = 100
+CLOSING_BRACKETS = {"(": ")", "[": "]", "{": "}"}
+KEYWORDS = {"None": None, "True": True, "False": False, **dict.fromkeys(WILDCARDS, ...)}
 
 
 @dataclass(frozen=True)
-class PrintedCall:
-    """A step, or a record: its name, which a record need not have, and its arguments by position and by name."""
+class ParsedCall:
+    """A parsed step or record: its name (empty for an anonymous record), its arguments, and its source `text`."""
 
     name: str
     positional: tuple[Any, ...] = ()
@@ -32,107 +32,107 @@ class PrintedCall:
         return self.text
 
 
-def value_printed(text: str) -> Any:
-    """The value that a text shows: names as texts, `...` as itself, records as `PrintedCall`, the rest in data form
-    (see `quorate.data.trace`). Raises ValueError for what is no value."""
-    values = _Parser(text).items()
+def parse_printed_value(text: str) -> Any:
+    """Parse one value, or raise ValueError. Names become strings, records become `ParsedCall`, wildcards become `...`,
+    and everything else is in data form (see `quorate.data.trace`)."""
+    values = _ValueParser(text).parse_list()
     if len(values) != 1:
         raise ValueError(f"{text!r} is no value")
     return values[0]
 
 
-def steps_printed(text: str) -> list[Any]:
-    """The steps that a text lists: a `PrintedCall`, or `...`, for each. Raises ValueError for a text that is none."""
-    steps = [PrintedCall(one, text=one) if isinstance(one, str) else one for one in _Parser(text).items()]
-    if not all(one is ... or (isinstance(one, PrintedCall) and one.name.isidentifier()) for one in steps):
+def parse_printed_steps(text: str) -> list[Any]:
+    """Parse a comma-separated list of steps into a `ParsedCall` or `...` for each, or raise ValueError."""
+    steps = [ParsedCall(step, text=step) if isinstance(step, str) else step for step in _ValueParser(text).parse_list()]
+    if not all(step is ... or (isinstance(step, ParsedCall) and step.name.isidentifier()) for step in steps):
         raise ValueError(f"{text!r} is no list of steps")
     return steps
 
 
-class _Parser:
-    """Goes through the tokens of a text."""
+class _ValueParser:
+    """A recursive descent parser for printed values."""
 
     def __init__(self, text: str) -> None:
-        # a long line that was copied out of a terminal has line ends in it
-        tokens = (" ".join(token.split()) for token in TOKEN.findall(composed(text)))
+        # A long line copied from a terminal may contain line breaks.
+        tokens = (" ".join(token.split()) for token in TOKEN.findall(normalize_name(text)))
         self.tokens = [token for token in tokens if token]
-        self.at = 0
+        self.position = 0
 
-    def next(self) -> str:
-        """The next token, or nothing at the end."""
-        return self.tokens[self.at] if self.at < len(self.tokens) else ""
+    def peek(self) -> str:
+        """Return the next token without consuming it, or "" at the end."""
+        return self.tokens[self.position] if self.position < len(self.tokens) else ""
 
-    def take(self, *wanted: str) -> str:
-        """Go on behind the next token. Raises ValueError if it is not one of those that are wanted."""
-        token = self.next()
-        if not token or (wanted and token not in wanted):
+    def consume(self, *expected: str) -> str:
+        """Consume and return the next token. Raises ValueError at the end, or if `expected` is given and excludes
+        it."""
+        token = self.peek()
+        if not token or (expected and token not in expected):
             raise ValueError(f"{token or 'the end'} is in the wrong place")
-        self.at += 1
+        self.position += 1
         return token
 
-    def items(self) -> list[Any]:
-        """All values, between commas."""
-        found = []
-        while self.next():
-            found.append(self.value(0))
-            if self.next():
-                self.take(",")
-        return found
+    def parse_list(self) -> list[Any]:
+        values = []
+        while self.peek():
+            values.append(self.value(0))
+            if self.peek():
+                self.consume(",")
+        return values
 
     def value(self, depth: int) -> Any:
-        """One value."""
-        if depth > DEEPEST:
+        if depth > MAX_DEPTH:
             raise ValueError("it is nested too deeply")
-        begun, token = self.at, self.take()
+        start, token = self.position, self.consume()
         if token == "[":
-            return [one for _, one in self.inside(token, depth)]
+            return [item for _, item in self.parse_bracketed(token, depth)]
         if token == "{":
-            return self.collection(depth)
-        if token == "(" or self.next() == "(":
+            return self.parse_set_or_map(depth)
+        if token == "(" or self.peek() == "(":
             name = "" if token == "(" else token
-            parts = self.inside("(" if name == "" else self.take(), depth)
+            parts = self.parse_bracketed("(" if name == "" else self.consume(), depth)
             if not name and not any(key for key, _ in parts):
-                # a tuple
-                return [one for _, one in parts]
-            positional = tuple(one for key, one in parts if key is None)
-            named = tuple((key, one) for key, one in parts if key is not None)
-            return PrintedCall(name, positional, named, self.text(begun))
-        if token in (*CLOSING.values(), ",", ":", "="):
+                # Parentheses without any names are a tuple.
+                return [item for _, item in parts]
+            positional = tuple(item for key, item in parts if key is None)
+            named = tuple((key, item) for key, item in parts if key is not None)
+            return ParsedCall(name, positional, named, self.text_since(start))
+        if token in (*CLOSING_BRACKETS.values(), ",", ":", "="):
             raise ValueError(f"{token} is in the wrong place")
-        number = number_meant(token)
-        return WORDS.get(token, token.strip("'\"")) if number is None else number
+        number = parse_int(token)
+        return KEYWORDS.get(token, token.strip("'\"")) if number is None else number
 
-    def inside(self, opening: str, depth: int) -> list[tuple[str | None, Any]]:
-        """What stands between brackets, each with its name if it has one."""
-        found = []
-        while self.next() != CLOSING[opening]:
-            name = self.take() if self.tokens[self.at + 1 : self.at + 2] == ["="] else None
+    def parse_bracketed(self, opening: str, depth: int) -> list[tuple[str | None, Any]]:
+        """Parse items up to the closing bracket into (keyword, value) pairs. The keyword is None for a positional
+        item."""
+        items = []
+        while self.peek() != CLOSING_BRACKETS[opening]:
+            name = self.consume() if self.tokens[self.position + 1 : self.position + 2] == ["="] else None
             if name is not None:
-                self.take("=")
-            found.append((name, self.value(depth + 1)))
-            if self.next() != CLOSING[opening]:
-                self.take(",")
-        self.take(CLOSING[opening])
-        return found
+                self.consume("=")
+            items.append((name, self.value(depth + 1)))
+            if self.peek() != CLOSING_BRACKETS[opening]:
+                self.consume(",")
+        self.consume(CLOSING_BRACKETS[opening])
+        return items
 
-    def collection(self, depth: int) -> dict[str, list[Any]]:
-        """A set, or a map, in which several keys may share a value: `{s1, s2: 0}`."""
+    def parse_set_or_map(self, depth: int) -> dict[str, list[Any]]:
+        """Parse a set, or a map in which several keys may share a value, as in `{s1, s2: 0}`."""
         keys, pairs = list[Any](), list[list[Any]]()
-        while self.next() != "}":
+        while self.peek() != "}":
             keys.append(self.value(depth + 1))
-            if self.next() == ":":
-                self.take()
+            if self.peek() == ":":
+                self.consume()
                 value = self.value(depth + 1)
                 pairs += [[key, value] for key in keys]
                 keys = []
-            if self.next() != "}":
-                self.take(",")
-        self.take("}")
+            if self.peek() != "}":
+                self.consume(",")
+        self.consume("}")
         if pairs and keys:
             raise ValueError(f"{keys[0]} has no value")
         return {"#map": pairs} if pairs else {"#set": keys}
 
-    def text(self, begun: int) -> str:
-        """The tokens from one on, as they are printed."""
-        text = "".join(f"{token} " if token in ",:" else token for token in self.tokens[begun : self.at])
+    def text_since(self, start: int) -> str:
+        """Return the tokens consumed since index `start`, with normalized spacing."""
+        text = "".join(f"{token} " if token in ",:" else token for token in self.tokens[start : self.position])
         return text.rstrip()

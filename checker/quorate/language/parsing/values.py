@@ -1,7 +1,7 @@
-"""What people, logs and other tools mean by a value, once its type is known: `"1"`, `1.0`, `W1`, `Role.LEADER`.
+"""Lenient, type-directed coercion of external values such as `"1"`, `1.0`, `W1` or `Role.LEADER` to data form.
 
-This is the one way to read a value that has not been made by the model: parameters and steps that somebody types,
-suites, logs and what real code reports, and traces of other tools.
+Every value that the model did not produce goes through this module: parameters and steps that a user types, suites,
+logs, observations of real code, and the traces of other tools.
 """
 
 from __future__ import annotations
@@ -10,10 +10,10 @@ import enum
 from collections.abc import Callable, Iterable, Mapping, Set
 from typing import Any, TypeAlias
 
-from quorate.data.lenient_parsing import member_meant, name_meant, number_meant, truth_meant
+from quorate.data.lenient_parsing import match_enum_member, match_name, parse_bool, parse_int
 from quorate.data.trace import Data
-from quorate.data.trace_values import fields_of
-from quorate.language.parsing.steps import PrintedCall, value_printed
+from quorate.data.trace_values import message_fields
+from quorate.language.parsing.steps import ParsedCall, parse_printed_value
 from quorate.language.types import (
     BoolType,
     EnumType,
@@ -30,143 +30,143 @@ from quorate.language.types import (
     UnionType,
 )
 
-NOTHING = ("none", "null", "")
-"""How an absent option is written, in small letters."""
+NONE_SPELLINGS = ("none", "null", "")
+"""The lowercase spellings of an empty option."""
 
 
-class MeansNothingError(ValueError):
-    """A value of a type was wanted, and this is none."""
+class CoercionError(ValueError):
+    """An input cannot be interpreted as a value of the expected type."""
 
-    def __init__(self, given: Any, kind: Type) -> None:
-        super().__init__(f"{given} is no {kind.describe()}")
-
-
-def node_meant(kind: NodeType, given: Any) -> str | None:
-    """The name of the node that is meant by its name, whatever the case."""
-    return name_meant(str(given), map(kind.label, range(kind.n)))
+    def __init__(self, raw: Any, kind: Type) -> None:
+        super().__init__(f"{raw} is no {kind.describe()}")
 
 
-NodeReader: TypeAlias = Callable[[NodeType, Any], str | None]
-"""Finds the node that is meant: programs have ids of their own."""
+def resolve_node_name(kind: NodeType, raw: Any) -> str | None:
+    """Return the name of the node that `raw` matches, ignoring case, or None."""
+    return match_name(str(raw), map(kind.label, range(kind.n)))
 
 
-def meaning(kind: Type, given: Any, node: NodeReader = node_meant) -> Data:
-    """The value that is meant, in data form (see `quorate.data.trace`).
+NodeResolver: TypeAlias = Callable[[NodeType, Any], str | None]
+"""A function that maps an external identifier to a node name. Programs have their own node IDs."""
 
-    It may be known in part only: `...` stands for any value, and a record or map has the parts that were given. Numbers
-    may be out of range: whoever asks says what that means. Raises MeansNothingError.
+
+def coerce_value(kind: Type, raw: Any, resolve_node: NodeResolver = resolve_node_name) -> Data:
+    """Coerce an external value to the data form of a type (see `quorate.data.trace`), or raise CoercionError.
+
+    The result may be partial: `...` matches any value, and a record or map has only the parts that were given. Integers
+    are not range-checked; that is left to the caller.
     """
-    if given is ...:
-        return given
-    if isinstance(given, enum.Enum) and not isinstance(kind, EnumType):
-        given = given.name
-    if isinstance(given, str) and not isinstance(kind, BoolType | IntType | EnumType | NodeType | OptionType):
-        given = _parsed(given, kind)
-    found = _meaning(kind, given, node)
-    if found is None and not isinstance(kind, OptionType):
-        raise MeansNothingError(given, kind)
-    return found
+    if raw is ...:
+        return raw
+    if isinstance(raw, enum.Enum) and not isinstance(kind, EnumType):
+        raw = raw.name
+    if isinstance(raw, str) and not isinstance(kind, BoolType | IntType | EnumType | NodeType | OptionType):
+        raw = _parse_text(raw, kind)
+    data = _coerce_by_type(kind, raw, resolve_node)
+    if data is None and not isinstance(kind, OptionType):
+        raise CoercionError(raw, kind)
+    return data
 
 
-def as_meant(kind: Type, given: Any, node: NodeReader = node_meant) -> Any:
-    """The same; but what means nothing stays as it is."""
+def coerce_or_keep(kind: Type, raw: Any, resolve_node: NodeResolver = resolve_node_name) -> Any:
+    """Coerce a value like `coerce_value`, but return it unchanged if that fails."""
     try:
-        return meaning(kind, given, node)
-    except MeansNothingError:
-        return given
+        return coerce_value(kind, raw, resolve_node)
+    except CoercionError:
+        return raw
 
 
-def _parsed(text: str, kind: Type) -> Any:
+def _parse_text(text: str, kind: Type) -> Any:
     try:
-        return value_printed(text)
+        return parse_printed_value(text)
     except ValueError:
-        raise MeansNothingError(text, kind) from None
+        raise CoercionError(text, kind) from None
 
 
-def _meaning(kind: Type, given: Any, node: NodeReader) -> Data:
+def _coerce_by_type(kind: Type, raw: Any, resolve_node: NodeResolver) -> Data:
     match kind:
         case BoolType():
-            return truth_meant(given)
+            return parse_bool(raw)
         case IntType():
-            return number_meant(given)
+            return parse_int(raw)
         case EnumType():
-            return member_meant(kind.enum, given)
+            return match_enum_member(kind.enum, raw)
         case NodeType():
-            return node(kind, given)
+            return resolve_node(kind, raw)
         case OptionType():
-            return _option(kind, given, node)
+            return _coerce_option(kind, raw, resolve_node)
         case UnionType():
-            return _union(kind, given, node)
+            return _coerce_union(kind, raw, resolve_node)
         case RecordType():
-            return _record(kind, given, node)
+            return _coerce_record(kind, raw, resolve_node)
         case MapType():
-            return _map(kind, given, node)
+            return _coerce_map(kind, raw, resolve_node)
         case NetworkType():
-            return meaning(kind.contents, given, node)
-    of: Type = kind.element  # type: ignore[attr-defined]
-    items = [meaning(of, one, node) for one in _items(kind, given)]
+            return coerce_value(kind.contents, raw, resolve_node)
+    element: Type = kind.element  # type: ignore[attr-defined]
+    items = [coerce_value(element, item, resolve_node) for item in _collection_items(kind, raw)]
     if isinstance(kind, SeqType):
         return items
     return {"#set" if isinstance(kind, SetType) else "#bag": items}
 
 
-def _option(kind: OptionType, given: Any, node: NodeReader) -> Data:
-    if given is None:
+def _coerce_option(kind: OptionType, raw: Any, resolve_node: NodeResolver) -> Data:
+    if raw is None:
         return None
     try:
-        return meaning(kind.of, given, node)
-    except MeansNothingError:
-        if isinstance(given, str) and given.strip().lower() in NOTHING:
+        return coerce_value(kind.of, raw, resolve_node)
+    except CoercionError:
+        if isinstance(raw, str) and raw.strip().lower() in NONE_SPELLINGS:
             return None
         raise
 
 
-def _union(kind: UnionType, given: Any, node: NodeReader) -> Data:
+def _coerce_union(kind: UnionType, raw: Any, resolve_node: NodeResolver) -> Data:
     for option in kind.options:
         try:
-            return meaning(option, given, node)
-        except MeansNothingError:
+            return coerce_value(option, raw, resolve_node)
+        except CoercionError:
             continue
     return None
 
 
-def _record(kind: RecordType, given: Any, node: NodeReader) -> Data:
-    """The fields that were given; those of a message with its type."""
-    tag, known = None, list(kind.fields)
-    if isinstance(given, PrintedCall):
-        tag, fields = given.name or None, {**dict(zip(known, given.positional, strict=False)), **dict(given.named)}
-        if len(given.positional) > len(known):
+def _coerce_record(kind: RecordType, raw: Any, resolve_node: NodeResolver) -> Data:
+    """Coerce the fields that are present, adding the type tag for a message. Return None if they do not fit."""
+    tag, names = None, list(kind.fields)
+    if isinstance(raw, ParsedCall):
+        tag, fields = raw.name or None, {**dict(zip(names, raw.positional, strict=False)), **dict(raw.named)}
+        if len(raw.positional) > len(names):
             return None
-    elif isinstance(given, Mapping):
-        fields = dict(given)
+    elif isinstance(raw, Mapping):
+        fields = dict(raw)
         if isinstance(kind, MessageType):
-            tag, fields = given.get("tag"), dict(fields_of(given, kind.fields.keys()))
+            tag, fields = raw.get("tag"), dict(message_fields(raw, kind.fields.keys()))
     else:
         return None
     if not fields.keys() <= kind.fields.keys() or (tag is not None and tag != kind.name):
         return None
-    found = {name: meaning(kind.fields[name], value, node) for name, value in fields.items()}
-    return {"tag": kind.name, "value": found} if isinstance(kind, MessageType) else found
+    data = {name: coerce_value(kind.fields[name], value, resolve_node) for name, value in fields.items()}
+    return {"tag": kind.name, "value": data} if isinstance(kind, MessageType) else data
 
 
-def _map(kind: MapType, given: Any, node: NodeReader) -> Data:
-    match given:
+def _coerce_map(kind: MapType, raw: Any, resolve_node: NodeResolver) -> Data:
+    match raw:
         case {"#map": list(pairs), **rest} if not rest:
             pass
         case {"#set": [], **rest} if not rest:
             pairs = []
         case Mapping():
-            pairs = list(given.items())
+            pairs = list(raw.items())
         case _:
             return None
     key, value = kind.key_type, kind.value_type
-    return {"#map": [[meaning(key, one, node), meaning(value, other, node)] for one, other in pairs]}
+    return {"#map": [[coerce_value(key, k, resolve_node), coerce_value(value, v, resolve_node)] for k, v in pairs]}
 
 
-def _items(kind: Type, given: Any) -> Iterable[Any]:
-    match given:
+def _collection_items(kind: Type, raw: Any) -> Iterable[Any]:
+    match raw:
         case {"#set": list(items), **rest} | {"#bag": list(items), **rest} if not rest:
             return items
         case list() | tuple() | Set():
-            return given
-    raise MeansNothingError(given, kind)
+            return raw
+    raise CoercionError(raw, kind)

@@ -1,6 +1,6 @@
-"""A generator method as steps: what it does between one place and the next.
+"""Splitting of a generator method into atomic steps, each running from one `yield` to the next.
 
-CPython runs such a method from `yield` to `yield`. So does each step, with the same statements at the same lines.
+A step executes the same statements, at the same source lines, as CPython does when it resumes the generator.
 """
 
 from __future__ import annotations
@@ -9,190 +9,187 @@ import ast
 from collections.abc import Iterable, Iterator
 
 from quorate.language.processes.declarations import DONE
-from quorate.language.processes.yield_points import YieldPlace, place_of, yielded
+from quorate.language.processes.yield_points import YieldPoint, as_yield, parse_yield_point
 from quorate.language.transform import process_templates as templates
-from quorate.language.transform.continuations import BlockLeft
-from quorate.language.transform.errors import StatementMistake
-from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter, is_endless
+from quorate.language.transform.continuations import Continuation
+from quorate.language.transform.errors import TransformError
+from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter, is_while_true
 
-LEADS = ast.Yield | ast.YieldFrom | ast.Return | ast.While
-LOOP = "begin the loop with a yield, so that others may come between two rounds"
+BOUNDARY_NODES = ast.Yield | ast.YieldFrom | ast.Return | ast.While
+LOOP_HINT = "begin the loop with a yield, so that others may come between two rounds"
 
 
-class GeneratorCutter(MethodSplitter):
-    """Cuts one method at its yields. `steps` has the statements of the step that begins at each place."""
+class GeneratorSplitter(MethodSplitter):
+    """A splitter for one `@process` method. `steps` maps each yield label to the body of the step starting there."""
 
-    rejoins = True
+    joins_branches = True
 
     def __init__(self, tree: ast.FunctionDef, path: str, name: str) -> None:
-        """`name` is the variable of the process. Raises StatementMistake for what a process cannot have."""
+        """Split `tree`, whose program counter is the variable `name`. Raises TransformError for unsupported code."""
         self.tree, self.path, self.name = tree, path, name
-        self.places: dict[str, YieldPlace] = {}
-        self.ends = False
-        """True if the process can come to its end."""
+        self.points: dict[str, YieldPoint] = {}
+        self.can_terminate = False
         self.steps: dict[str, list[ast.stmt]] = {}
-        whole = BlockLeft(tuple(tree.body[ast.get_docstring(tree) is not None :]), "method", tree)
-        self.first = self._first_place(whole)
-        while missing := [label for label in self.places if label not in self.steps]:
-            self.steps[missing[0]] = self.continuation(self.places[missing[0]].after)
-        if self.ends and DONE in self.places:
-            what = f"{DONE} is the place of a process that has finished"
-            raise self.mistake("Q611", what, self.places[DONE].node, "choose another name")
+        body = Continuation(tuple(tree.body[ast.get_docstring(tree) is not None :]), "method", tree)
+        self.initial_label = self._split_entry(body)
+        while missing := [label for label in self.points if label not in self.steps]:
+            self.steps[missing[0]] = self.lower_from(self.points[missing[0]].rest)
+        if self.can_terminate and DONE in self.points:
+            message = f"{DONE} is the place of a process that has finished"
+            raise self.error("Q611", message, self.points[DONE].node, "choose another name")
 
-    def mistake(self, code: str, what: str, node: ast.expr | ast.stmt, cure: str) -> StatementMistake:
-        """A mistake at a place of the text."""
-        return StatementMistake(code, what, node, self.path, cure)
+    def error(self, code: str, message: str, node: ast.expr | ast.stmt, hint: str) -> TransformError:
+        return TransformError(code, message, node, self.path, hint)
 
-    def _first_place(self, whole: BlockLeft) -> str:
-        """The place in which a process begins."""
-        node: ast.stmt | None = next(iter(whole.body), None)
-        while isinstance(node, ast.While) and is_endless(node):
+    def _split_entry(self, body: Continuation) -> str:
+        """Check that the method starts with a `yield`, register that yield point, and return its label."""
+        node: ast.stmt | None = next(iter(body.body), None)
+        while isinstance(node, ast.While) and is_while_true(node):
             node = node.body[0]
-        if node is None or yielded(node) is None:
-            cure = "begin with a yield; initial values belong into an init="
-            what = f"{self.tree.name} does something before it first waits"
-            raise self.mistake("Q612", what, node or self.tree, cure)
-        self.continuation(whole)
-        return next(iter(self.places))
+        if node is None or as_yield(node) is None:
+            hint = "begin with a yield; initial values belong into an init="
+            message = f"{self.tree.name} does something before it first waits"
+            raise self.error("Q612", message, node or self.tree, hint)
+        self.lower_from(body)
+        return next(iter(self.points))
 
     # -- splitting
 
-    def statement(self, node: ast.stmt, block: BlockLeft) -> Fragment:
-        if yielded(node) is not None:
-            return Fragment(self.arrive(node, block.after(1)), False)
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
+        if as_yield(node) is not None:
+            return Fragment(self.lower_yield(node, block.skip(1)), False)
         if self.has_boundary(node):
-            raise self.not_here(node)
+            raise self.unsupported_error(node)
         return Fragment([node], True)
 
     def has_boundary(self, node: ast.stmt) -> bool:
-        return any(isinstance(child, LEADS) for child in ast.walk(node)) or _leaves(node)
+        return any(isinstance(child, BOUNDARY_NODES) for child in ast.walk(node)) or _exits_outer_loop(node)
 
     def finish(self) -> list[ast.stmt]:
-        self.ends = True
-        return self.wait(DONE, self.tree.body[-1])
+        self.can_terminate = True
+        return self.emit_suspend(DONE, self.tree.body[-1])
 
-    def condition(self, test: ast.expr) -> ast.expr:
-        if any(isinstance(child, LEADS) for child in ast.walk(test)):
-            raise self.not_here(ast.Expr(test))
+    def lower_condition(self, test: ast.expr) -> ast.expr:
+        if any(isinstance(child, BOUNDARY_NODES) for child in ast.walk(test)):
+            raise self.unsupported_error(ast.Expr(test))
         return test
 
-    def loop_head(self, loop: BlockLeft) -> Fragment:
-        if yielded(loop.node.body[0]) is None:
-            raise self.mistake("Q612", "a step would run from one round of this loop into the next", loop.node, LOOP)
-        return super().loop_head(loop)
+    def lower_loop_head(self, loop: Continuation) -> Fragment:
+        if as_yield(loop.node.body[0]) is None:
+            raise self.error("Q612", "a step would run from one round of this loop into the next", loop.node, LOOP_HINT)
+        return super().lower_loop_head(loop)
 
-    def jump(self, node: Jump, block: BlockLeft) -> list[ast.stmt]:
+    def lower_jump(self, node: Jump, block: Continuation) -> list[ast.stmt]:
         if isinstance(node, ast.Return) and node.value is not None:
-            raise self.not_here(node)
-        return super().jump(node, block)
+            raise self.unsupported_error(node)
+        return super().lower_jump(node, block)
 
-    def arrive(self, node: ast.stmt, after: BlockLeft) -> list[ast.stmt]:
-        """The step is over: the process waits at a `yield`."""
-        place = place_of(node, after, self.path)
-        known = self.places.setdefault(place.label, place)
-        if known.node is not node:
-            what = f"{place.label} is the name of another yield already"
-            raise self.mistake("Q611", what, node, "give each place a name of its own")
-        return self.wait(place.label, node)
+    def lower_yield(self, node: ast.stmt, rest: Continuation) -> list[ast.stmt]:
+        """Register a yield point, and return the statements that end the step there."""
+        point = parse_yield_point(node, rest, self.path)
+        registered = self.points.setdefault(point.label, point)
+        if registered.node is not node:
+            message = f"{point.label} is the name of another yield already"
+            raise self.error("Q611", message, node, "give each place a name of its own")
+        return self.emit_suspend(point.label, node)
 
-    def wait(self, label: str, node: ast.stmt) -> list[ast.stmt]:
-        """The end of a step, at the line that it leads to."""
-        return templates.wait_at.statements(node, LOCATION=self.location(node), PLACE=place_name(label))
+    def emit_suspend(self, label: str, node: ast.stmt) -> list[ast.stmt]:
+        """Emit the statements that set the program counter to `label` and end the step."""
+        return templates.suspend_at.statements(node, LOCATION=self.pc_expr(node), PLACE=label_variable(label))
 
-    def location(self, where: ast.stmt) -> ast.expr:
+    def pc_expr(self, origin: ast.stmt) -> ast.expr:
         """Return the expression for the program counter, attributed to a statement."""
-        me, *node = (parameter.arg for parameter in self.tree.args.args)
+        self_name, *node = (parameter.arg for parameter in self.tree.args.args)
         if node:
-            return templates.own_location.expression(where, SELF=me, PROCESS=self.name, NODE=node[0])
-        return templates.only_location.expression(where, SELF=me, PROCESS=self.name)
+            return templates.node_pc.expression(origin, SELF=self_name, PROCESS=self.name, NODE=node[0])
+        return templates.singleton_pc.expression(origin, SELF=self_name, PROCESS=self.name)
 
-    def not_here(self, node: ast.stmt) -> StatementMistake:
-        """The mistake of waiting inside of a statement, or of leaving it."""
-        inner = next(one for one in ast.walk(node) if isinstance(one, LEADS | ast.Break | ast.Continue))
+    def unsupported_error(self, node: ast.stmt) -> TransformError:
+        """Return the error for a statement that contains a `yield` or jump at which it cannot be split."""
+        culprit = next(n for n in ast.walk(node) if isinstance(n, BOUNDARY_NODES | ast.Break | ast.Continue))
         match node:
-            case ast.For() if isinstance(inner, ast.Return):
-                what, cure = "a process cannot end inside of a for", "write break there, and return after the for"
+            case ast.For() if isinstance(culprit, ast.Return):
+                message, hint = "a process cannot end inside of a for", "write break there, and return after the for"
             case ast.For():
-                cure = "keep what is left to do in a Set of the model, and write while self.left[i]: with a yield"
-                what = "a process cannot wait inside of a for"
+                hint = "keep what is left to do in a Set of the model, and write while self.left[i]: with a yield"
+                message = "a process cannot wait inside of a for"
             case ast.Return():
-                what, cure = "a process cannot return a value", "put the result into a variable of the model"
+                message, hint = "a process cannot return a value", "put the result into a variable of the model"
             case ast.Expr(ast.YieldFrom()):
-                what, cure = "yield from is not supported", "write the yields of the other generator here"
+                message, hint = "yield from is not supported", "write the yields of the other generator here"
             case ast.Assign() | ast.AugAssign() | ast.AnnAssign() | ast.Expr():
-                what, cure = (
+                message, hint = (
                     "a yield is a statement of its own",
                     "write yield ..., or j = yield ..., on a line of its own",
                 )
             case _:
-                what = f"a process cannot wait inside of a {type(node).__name__.lower()}"
-                cure = "only if and while may have a yield in them"
-        return self.mistake("Q613", what, inner, cure)
+                message = f"a process cannot wait inside of a {type(node).__name__.lower()}"
+                hint = "only if and while may have a yield in them"
+        return self.error("Q613", message, culprit, hint)
 
-    # -- names
+    # -- local variables
 
-    def forgotten(self) -> Iterator[StatementMistake]:
-        """The names that a step reads and another one gave a value: nothing but the state outlives a yield."""
-        index = [one.arg for one in self.tree.args.args]
-        given = {one.id: one for one, is_read in _names(self.tree.body) if not is_read}
-        for name in index:
-            if name in given:
-                cure = "take another name for it"
-                yield self.mistake("Q614", f"{name} is the same in each step of a process", given[name], cure)
-        gone: dict[str, ast.Name] = {}
+    def check_locals(self) -> Iterator[TransformError]:
+        """Yield an error for each reassigned parameter, and for each local that is read across a `yield`."""
+        parameters = [arg.arg for arg in self.tree.args.args]
+        assigned = {use.id: use for use, is_read in _name_uses(self.tree.body) if not is_read}
+        for name in parameters:
+            if name in assigned:
+                hint = "take another name for it"
+                yield self.error("Q614", f"{name} is the same in each step of a process", assigned[name], hint)
+        stale: dict[str, ast.Name] = {}
         for label, body in self.steps.items():
-            own = {*index, *(name for name, _ in self.places[label].chosen)}
-            for one, is_read in _names(body):
+            defined = {*parameters, *(name for name, _ in self.points[label].choices)}
+            for use, is_read in _name_uses(body):
                 if not is_read:
-                    own.add(one.id)
-                elif one.id in given and one.id not in own:
-                    known = gone.get(one.id, one)
-                    gone[one.id] = min(one, known, key=lambda node: (node.lineno, node.col_offset))
-        for one in gone.values():
-            key = f"[{index[1]}]" if len(index) > 1 else ""
-            cure = f"make it a variable of the model: self.{one.id}{key}"
-            yield self.mistake("Q614", f"{one.id} got its value before a yield, and is gone", one, cure)
+                    defined.add(use.id)
+                elif use.id in assigned and use.id not in defined:
+                    earliest = stale.get(use.id, use)
+                    stale[use.id] = min(use, earliest, key=lambda node: (node.lineno, node.col_offset))
+        for use in stale.values():
+            key = f"[{parameters[1]}]" if len(parameters) > 1 else ""
+            hint = f"make it a variable of the model: self.{use.id}{key}"
+            yield self.error("Q614", f"{use.id} got its value before a yield, and is gone", use, hint)
 
 
-def place_name(label: str) -> str:
-    """Return the name by which generated code refers to a place."""
+def label_variable(label: str) -> str:
+    """Return the name by which generated code refers to the enum member of a label."""
     return f"place_{label}_"
 
 
-def _leaves(node: ast.AST) -> bool:
-    """True for a `break` or `continue` of a loop around a statement."""
+def _exits_outer_loop(node: ast.AST) -> bool:
+    """Return True if `node` contains a `break` or `continue` that targets a loop outside it."""
     if isinstance(node, ast.For | ast.While):
-        return any(map(_leaves, node.orelse))
-    return isinstance(node, ast.Break | ast.Continue) or any(map(_leaves, ast.iter_child_nodes(node)))
+        return any(map(_exits_outer_loop, node.orelse))
+    return isinstance(node, ast.Break | ast.Continue) or any(map(_exits_outer_loop, ast.iter_child_nodes(node)))
 
 
-def _names(body: Iterable[ast.AST], inner: frozenset[str] = frozenset()) -> Iterator[tuple[ast.Name, bool]]:
-    """The names of a function itself in the order in which Python comes to them, and whether it reads them there; those
-    of comprehensions, which are `inner`, are not."""
+def _name_uses(body: Iterable[ast.AST], bound: frozenset[str] = frozenset()) -> Iterator[tuple[ast.Name, bool]]:
+    """Yield (name, is_read) in evaluation order, skipping the names `bound` by comprehensions and lambdas."""
     for node in body:
         match node:
             case ast.Name():
-                if node.id not in inner:
+                if node.id not in bound:
                     yield node, isinstance(node.ctx, ast.Load)
             case ast.AugAssign(target=ast.Name() as target):
                 yield target, True
-                yield from _names([node.value, target], inner)
+                yield from _name_uses([node.value, target], bound)
             case ast.Assign():
-                yield from _names([node.value, *node.targets], inner)
+                yield from _name_uses([node.value, *node.targets], bound)
             case ast.AnnAssign(value=ast.expr() as value):
-                yield from _names([value, node.target], inner)
+                yield from _name_uses([value, node.target], bound)
             case ast.For():
-                yield from _names([node.iter, node.target, *node.body, *node.orelse], inner)
+                yield from _name_uses([node.iter, node.target, *node.body, *node.orelse], bound)
             case ast.NamedExpr():
-                yield from _names([node.value, node.target], inner)
+                yield from _name_uses([node.value, node.target], bound)
             case ast.MatchAs(name=str(name)) | ast.MatchStar(name=str(name)):
-                yield from _names(ast.iter_child_nodes(node), inner)
+                yield from _name_uses(ast.iter_child_nodes(node), bound)
                 yield ast.copy_location(ast.Name(name, ast.Store()), node), False
             case ast.Lambda():
-                yield from _names([node.body], inner | {one.arg for one in node.args.args})
+                yield from _name_uses([node.body], bound | {arg.arg for arg in node.args.args})
             case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
-                parts = (one for part in node.generators for one in ast.walk(part.target))
-                own = inner | {one.id for one in parts if isinstance(one, ast.Name)}
-                yield from _names(ast.iter_child_nodes(node), own)
+                targets = (child for part in node.generators for child in ast.walk(part.target))
+                scope = bound | {child.id for child in targets if isinstance(child, ast.Name)}
+                yield from _name_uses(ast.iter_child_nodes(node), scope)
             case _:
-                yield from _names(ast.iter_child_nodes(node), inner)
+                yield from _name_uses(ast.iter_child_nodes(node), bound)

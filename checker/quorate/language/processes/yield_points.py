@@ -1,4 +1,4 @@
-"""The `yield` of a process: `yield "take"`, or `j = yield "take", self.Job`."""
+"""Parsing of the yield points of a process: `yield "take"`, or `j = yield "take", self.Job`."""
 
 from __future__ import annotations
 
@@ -6,70 +6,70 @@ import ast
 import keyword
 from dataclasses import dataclass
 
-from quorate.language.transform.continuations import BlockLeft
-from quorate.language.transform.errors import StatementMistake
+from quorate.language.transform.continuations import Continuation
+from quorate.language.transform.errors import TransformError
 
-WRITE = 'write yield "waiting", with the name of the step that goes on there'
+LABEL_HINT = 'write yield "waiting", with the name of the step that goes on there'
 
 
 @dataclass(frozen=True)
-class YieldPlace:
-    """A place where a process waits. `after` is what comes next; `chosen` has what each name is chosen from.
+class YieldPoint:
+    """A labeled `yield` at which a process pauses, with the continuation that resumes it.
 
-    The name of a message that nobody reads is empty.
+    `choices` pairs each target name with the expression it is chosen from. An unassigned message has an empty name.
     """
 
     label: str
     node: ast.stmt
-    chosen: tuple[tuple[str, ast.expr], ...]
-    after: BlockLeft
+    choices: tuple[tuple[str, ast.expr], ...]
+    rest: Continuation
 
 
-def yielded(node: ast.stmt) -> ast.Yield | None:
-    """The `yield` that a statement is; None if it is another one."""
+def as_yield(node: ast.stmt) -> ast.Yield | None:
+    """Return the `yield` that is the entire value of a statement, or None."""
     value = node.value if isinstance(node, ast.Expr | ast.Assign | ast.AnnAssign) else None
     return value if isinstance(value, ast.Yield) else None
 
 
-def place_of(node: ast.stmt, after: BlockLeft, path: str) -> YieldPlace:
-    """The place that a statement with a `yield` is. Raises StatementMistake."""
-    found = yielded(node)
-    assert found is not None
-    label, kinds = found.value, list[ast.expr]()
+def parse_yield_point(node: ast.stmt, rest: Continuation, path: str) -> YieldPoint:
+    """Parse the label and choices of a `yield` statement. Raises TransformError if they are malformed."""
+    yield_expr = as_yield(node)
+    assert yield_expr is not None
+    label, domains = yield_expr.value, list[ast.expr]()
     if isinstance(label, ast.Tuple) and label.elts:
-        label, *kinds = label.elts
+        label, *domains = label.elts
     if not isinstance(label, ast.Constant) or not isinstance(label.value, str):
-        raise StatementMistake("Q611", "this yield has no name", node, path, WRITE)
+        raise TransformError("Q611", "this yield has no name", node, path, LABEL_HINT)
     name = label.value
     if not name.isidentifier() or keyword.iskeyword(name) or name.startswith("_"):
-        raise StatementMistake("Q611", f"{name!r} is no name for a step", label, path, "use letters, digits and _")
-    names = _names(node, path) or [""] * (len(kinds) == 1)
-    if len(names) != len(kinds):
-        cure = f'write j = yield "{name}", self.Job'
-        if len(names) < len(kinds):
-            what = "the choice has no name here"
+        raise TransformError("Q611", f"{name!r} is no name for a step", label, path, "use letters, digits and _")
+    names = _target_names(node, path) or [""] * (len(domains) == 1)
+    if len(names) != len(domains):
+        hint = f'write j = yield "{name}", self.Job'
+        if len(names) < len(domains):
+            message = "the choice has no name here"
         else:
-            what = f"there is nothing to choose for {names[-1]}"
-            if len(kinds) == 1:
-                cure = f'write pair = yield "{name}", {ast.unparse(kinds[0])}, and {", ".join(names)} = pair below it'
-        raise StatementMistake("Q611", what, node, path, cure)
-    return YieldPlace(name, node, tuple(zip(names, kinds, strict=True)), after)
+            message = f"there is nothing to choose for {names[-1]}"
+            if len(domains) == 1:
+                hint = f'write pair = yield "{name}", {ast.unparse(domains[0])}, and {", ".join(names)} = pair below it'
+        raise TransformError("Q611", message, node, path, hint)
+    return YieldPoint(name, node, tuple(zip(names, domains, strict=True)), rest)
 
 
-def _names(node: ast.stmt, path: str) -> list[str]:
-    """The names that are given what a `yield` chooses."""
+def _target_names(node: ast.stmt, path: str) -> list[str]:
+    """Return the names to which a `yield` statement assigns its choices."""
     targets = node.targets if isinstance(node, ast.Assign) else [node.target] if isinstance(node, ast.AnnAssign) else []
     if not targets:
         return []
     if len(targets) > 1:
-        cure = "write j = yield ..., and assign the other names below it"
-        raise StatementMistake("Q611", "a yield cannot be part of a chained assignment", targets[1], path, cure)
-    names = targets[0].elts if isinstance(targets[0], ast.Tuple) else targets
-    for one in names:
-        if not isinstance(one, ast.Name):
-            cure = f"write j = yield ..., and {ast.unparse(one)} = j below it"
-            raise StatementMistake("Q611", "a yield cannot be assigned to the state directly", one, path, cure)
-    chosen = [one.id for one in names if isinstance(one, ast.Name)]
-    if len(set(chosen)) < len(chosen):
-        raise StatementMistake("Q611", "two choices have the same name", targets[0], path, "give each its own name")
-    return chosen
+        hint = "write j = yield ..., and assign the other names below it"
+        raise TransformError("Q611", "a yield cannot be part of a chained assignment", targets[1], path, hint)
+    elements = targets[0].elts if isinstance(targets[0], ast.Tuple) else targets
+    for target in elements:
+        if not isinstance(target, ast.Name):
+            hint = f"write j = yield ..., and {ast.unparse(target)} = j below it"
+            raise TransformError("Q611", "a yield cannot be assigned to the state directly", target, path, hint)
+    names = [target.id for target in elements if isinstance(target, ast.Name)]
+    if len(set(names)) < len(names):
+        raise TransformError("Q611", "two choices have the same name", targets[0], path, "give each its own name")
+    return names

@@ -1,1 +1,3 @@
-"""Declarations of properties."""
+"""Declarations of invariants, LTL formulas, fairness and probabilistic queries.
+Read `base.py` first.
+"""

@@ -1,4 +1,4 @@
-"""What must hold of a model: properties of states and of steps."""
+"""The `Property` class and the decorators for invariants, reachability checks and state constraints."""
 
 from __future__ import annotations
 
@@ -10,39 +10,38 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.data.trace import TEMPORAL
-from quorate.language.properties.ltl import Condition, Formula, Operator
+from quorate.data.trace import TEMPORAL_KINDS
+from quorate.language.properties.ltl import Formula, Operator, Predicate
 
-SHORT: Mapping[str, tuple[Operator, ...]] = {
+LTL_SHORTHANDS: Mapping[str, tuple[Operator, ...]] = {
     "eventually": ("eventually",),
     "always_eventually": ("always", "eventually"),
     "eventually_always": ("eventually", "always"),
 }
-"""The kinds of properties that are formulas about one condition, with the operators in front of it."""
+"""The LTL operators, outermost first, that each shorthand property kind applies to its predicate."""
 
 
 @dataclass(frozen=True)
 class Property:
-    """A predicate with a name. `kind` is "invariant", "step_invariant", "reachable", "constraint" or one of `TEMPORAL`.
+    """A named property. `kind` is "invariant", "step_invariant", "reachable", "constraint" or one of `TEMPORAL_KINDS`.
 
-    The predicate takes the model in a state (for a step invariant: in the old and in the new state). A property of runs
-    that is made of several has a `formula`; the predicate is then its first condition, and `given` the name that was
-    given to it.
+    `predicate` takes the model bound to a state, or to the old and new state for a step invariant. A composite temporal
+    property has a `formula`, and `predicate` is then its first atom. `given` is the explicit name, if any.
     """
 
     kind: str
-    predicate: Condition
+    predicate: Predicate
     formula: Formula | None = None
     given: str = ""
     each: tuple[tuple[str, Any], ...] = ()
-    """The types of the other arguments of the predicates: it is promised for each choice of them."""
+    """The names and types of quantified arguments. The property must hold for every choice of their values."""
     is_decorator: bool = field(default=False, compare=False)
-    """True if it stands above the function. Formulas then mean the function by its name, not what is promised of it."""
-    goal: Condition | None = field(default=None, compare=False, repr=False)
-    """The last condition of the formula. Given instead of a formula, it makes `predicate ~> goal`."""
+    """True if created by a decorator. Inside a formula, its name then means the bare predicate."""
+    goal: Predicate | None = field(default=None, compare=False, repr=False)
+    """The formula's last atom. Passing a goal instead of a formula creates `predicate ~> goal`."""
 
     def __post_init__(self) -> None:
-        # release b837b05 had the goal as the third argument
+        # Release b837b05 took the goal as the third positional argument.
         third: Any = self.formula
         formula, goal = (None, third) if callable(third) else (self.formula, self.goal)
         if formula is None and goal is not None:
@@ -53,79 +52,79 @@ class Property:
 
     @property
     def name(self) -> str:
-        """The name of the function; of a formula, the name given to it or one made of its conditions' names."""
+        """The explicit name, or else a name derived from the predicate or the formula."""
         if self.given or self.formula is None:
             return self.given or self.predicate.__name__
         if self.kind == "leads_to":
-            return "_leads_to_".join(part.__name__ for part in both_sides(self.formula))
+            return "_leads_to_".join(part.__name__ for part in leads_to_operands(self.formula))
         return re.sub(r"\W+", "_", str(self.formula)).strip("_")
 
     def __set_name__(self, owner: type, name: str) -> None:
-        found = (one for one in vars(owner).values() if isinstance(one, Property))
-        # where several speak of one function, its name is not enough
-        is_one_of_several = sum(self.predicate in one.conditions for one in found) > 1
-        if (self.formula is not None or self.each or is_one_of_several) and not self.given:
+        siblings = (prop for prop in vars(owner).values() if isinstance(prop, Property))
+        # The predicate's name is ambiguous if several properties use it.
+        is_shared = sum(self.predicate in prop.conditions for prop in siblings) > 1
+        if (self.formula is not None or self.each or is_shared) and not self.given:
             object.__setattr__(self, "given", name)
 
     @property
     def is_temporal(self) -> bool:
-        """True if it speaks of runs, not of single states or steps."""
-        return self.kind in TEMPORAL
+        """True if the property is about whole behaviors instead of single states or steps."""
+        return self.kind in TEMPORAL_KINDS
 
     @property
-    def conditions(self) -> tuple[Condition, ...]:
-        """The predicates: one, or those of a formula."""
+    def conditions(self) -> tuple[Predicate, ...]:
+        """The state predicates: the formula's atoms, or just `predicate`."""
         return (self.predicate,) if self.formula is None else self.formula.conditions
 
     @property
     def functions(self) -> tuple[Callable[..., Any], ...]:
-        """The functions of its text."""
+        """All Python functions that the property refers to."""
         return self.conditions
 
     @functools.cached_property
     def of_runs(self) -> Formula:
-        """The formula that a property of runs stands for."""
+        """The LTL formula of a temporal property, with shorthands expanded."""
         if self.formula is not None:
             return self.formula
-        found = Formula("is", (self.predicate,))
-        for operator in reversed(SHORT[self.kind]):
-            found = Formula(operator, (found,))
-        return found
+        formula = Formula("is", (self.predicate,))
+        for operator in reversed(LTL_SHORTHANDS[self.kind]):
+            formula = Formula(operator, (formula,))
+        return formula
 
     @property
     def doc(self) -> str:
-        """The docstring of the function; of a formula, its text, or a sentence made of both names."""
-        stands_above = self.given.partition("(")[0] == self.predicate.__name__
-        if self.formula is None or (stands_above and self.predicate.__doc__):
+        """A description: the predicate's docstring, a generated leads-to sentence or the formula's source."""
+        is_decorated = self.given.partition("(")[0] == self.predicate.__name__
+        if self.formula is None or (is_decorated and self.predicate.__doc__):
             return (self.predicate.__doc__ or "").strip()
         if self.kind == "leads_to":
-            words = (condition.__name__.replace("_", " ") for condition in both_sides(self.formula))
+            words = (condition.__name__.replace("_", " ") for condition in leads_to_operands(self.formula))
             return "Whenever {}, sooner or later {}.".format(*words)
         return str(self.formula)
 
     def chosen(self, values: tuple[tuple[str, Any], ...]) -> Property:
-        """The promise for one choice of the arguments."""
+        """Instantiate a quantified property for `values`, a tuple of (argument name, value) pairs."""
         name = f"{self.name}({', '.join(str(value) for _, value in values)})"
-        others = {condition: with_values(condition, values) for condition in self.conditions}
-        return replace(self.with_conditions(others), given=name, each=())
+        bound = {condition: bind_arguments(condition, values) for condition in self.conditions}
+        return replace(self.with_conditions(bound), given=name, each=())
 
-    def with_conditions(self, others: Mapping[Condition, Condition]) -> Property:
-        """The property with others in the place of some conditions."""
+    def with_conditions(self, others: Mapping[Predicate, Predicate]) -> Property:
+        """Return a copy in which each predicate that is a key of `others` is replaced by its value."""
         formula = None if self.formula is None else self.formula.with_conditions(others)
         return replace(self, predicate=others.get(self.predicate, self.predicate), formula=formula)
 
     def overridden_by(self, predicate: Callable[..., bool]) -> Property:
-        """Return the same kind of property with the predicate that a subclass gives it.
+        """Return a copy that uses a subclass's overriding method as its `predicate`.
 
-        Raises DeclarationError for a formula of several conditions: no one of them is the one that is overridden.
+        Raises DeclarationError for a formula with several atoms, since the override would be ambiguous.
         """
         if len(self.conditions) > 1:
-            what = f"{self.name} is a formula of several conditions, and cannot be overridden by a method"
-            raise DeclarationError("Q021", what, f"override one of its conditions, or assign {self.name} anew")
+            msg = f"{self.name} is a formula of several conditions, and cannot be overridden by a method"
+            raise DeclarationError("Q021", msg, f"override one of its conditions, or assign {self.name} anew")
         return self.with_conditions({self.predicate: predicate})
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
-        # declared in a class body it can still be called as a method by other properties
+        # Let other methods call the predicate as an ordinary method.
         return self if instance is None else self.predicate.__get__(instance, owner)
 
     def __call__(self, *states: Any) -> bool:
@@ -133,69 +132,68 @@ class Property:
 
 
 @functools.cache
-def with_values(function: Callable[..., bool], values: tuple[tuple[str, Any], ...]) -> Callable[..., bool]:
-    """The same function with values for some of its arguments. It is one function, however often it is asked for."""
-    given, code = dict(values), function.__code__
+def bind_arguments(function: Callable[..., bool], values: tuple[tuple[str, Any], ...]) -> Callable[..., bool]:
+    """Copy `function` with `values` as its defaults. Cached, so equal arguments return the same object."""
+    by_name, code = dict(values), function.__code__
     names = code.co_varnames[1 : code.co_argcount]
-    chosen = types.FunctionType(
-        code, function.__globals__, function.__name__, tuple(given[name] for name in names), function.__closure__
+    bound = types.FunctionType(
+        code, function.__globals__, function.__name__, tuple(by_name[name] for name in names), function.__closure__
     )
-    chosen.__kwdefaults__ = function.__kwdefaults__
-    return functools.update_wrapper(chosen, function, updated=())
+    bound.__kwdefaults__ = function.__kwdefaults__
+    return functools.update_wrapper(bound, function, updated=())
 
 
-def both_sides(formula: Formula) -> tuple[Condition, Condition]:
-    """The premise and the goal of `always(implies(premise, eventually(goal)))`; formulas if they are no conditions."""
+def leads_to_operands(formula: Formula) -> tuple[Predicate, Predicate]:
+    """Return P and Q of `always(implies(P, eventually(Q)))`, as predicates if atomic and otherwise as formulas."""
     (implication,) = formula.parts
     premise, goal = implication.parts
-    return tuple(one.parts[0] if one.operator == "is" else one for one in (premise, goal.parts[0]))
+    return tuple(side.parts[0] if side.operator == "is" else side for side in (premise, goal.parts[0]))
 
 
 def invariant(predicate: Callable[[Any], bool]) -> Property:
-    """Must be true in every reachable state."""
+    """Declare an invariant: the decorated method must return True in every reachable state."""
     return Property("invariant", predicate)
 
 
 def step_invariant(predicate: Callable[[Any, Any], bool]) -> Property:
-    """Must be true of every step: the predicate takes the model before and after it."""
+    """Declare a predicate that must hold for every step. It takes the model before and after the step."""
     return Property("step_invariant", predicate)
 
 
 def reachable(predicate: Callable[[Any], bool]) -> Property:
-    """Must be true in some reachable state; otherwise the check is vacuous."""
+    """Declare a predicate that must hold in at least one reachable state. Otherwise the check is vacuous."""
     return Property("reachable", predicate)
 
 
 def constraint(predicate: Callable[[Any], bool]) -> Property:
-    """Limits the search: a state that violates it is dropped and counted as cut. No property is checked in it."""
+    """Declare a search bound. A state that violates it is pruned, counted as cut and not checked."""
     return Property("constraint", predicate)
 
 
 @dataclass(frozen=True)
-class Violates:
-    """The violation expected of a broken variant: the promise or its name, the smallest bounds at which it is found
-    (beside the defaults), and bounds that hide it."""
+class ExpectedViolation:
+    """The property that a broken variant violates, the smallest bounds that expose the bug, and bounds that hide it."""
 
-    promise: Property | str
+    target: Property | str
     found_at: dict[str, Any]
     hidden_at: dict[str, Any] | None
 
     @property
     def property(self) -> str:
-        """The name of the promise. One that is assigned in the same class body has it only when that is at its end."""
-        return self.promise if isinstance(self.promise, str) else self.promise.name
+        """The property's name. It is computed lazily because it may be assigned at the end of the class body."""
+        return self.target if isinstance(self.target, str) else self.target.name
 
-    def is_about(self, name: str) -> bool:
-        """True of the promise by this name, and if it is made for each node, of that for one: `served(c1)`."""
+    def matches(self, name: str) -> bool:
+        """Return True if `name` is the expected property or one of its instances, such as `served(c1)`."""
         return name == self.property or name.startswith(f"{self.property}(")
 
 
 def violates(
     property: Property | str, *, found_at: dict[str, Any] | None = None, hidden_at: dict[str, Any] | None = None
-) -> Violates:
-    """Declare the expected verdict of a broken variant: `expected = violates(agreement, found_at=…, hidden_at=…)`.
+) -> ExpectedViolation:
+    """Declare the violation expected of a broken variant: `expected = violates(agreement, found_at=…, hidden_at=…)`.
 
-    Without `found_at` the bug shows at the default bounds. `hidden_at` are parameters at which the same mistake does no
-    harm, if there are any.
+    `property` is a property or its name. `found_at` gives parameter values that expose the bug, if the defaults do not.
+    `hidden_at` optionally gives parameter values at which the bug causes no violation.
     """
-    return Violates(property, found_at or {}, hidden_at)
+    return ExpectedViolation(property, found_at or {}, hidden_at)

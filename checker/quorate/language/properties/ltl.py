@@ -1,6 +1,6 @@
-"""Temporal formulas: what they are made of, and whether one is true of a run that ends in a loop.
+"""LTL formulas and their evaluation on lassos and finite prefixes.
 
-There is no `next`: whether a run rests for a while makes no difference to any formula.
+There is no `next` operator, so every formula is stutter-invariant.
 """
 
 from __future__ import annotations
@@ -9,42 +9,42 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal, TypeAlias, assert_never
 
-Condition: TypeAlias = Callable[..., bool]
+Predicate: TypeAlias = Callable[..., bool]
 Connective: TypeAlias = Literal["not", "and", "or", "implies"]
 Operator: TypeAlias = Literal["is", Connective, "until", "always", "eventually"]
 Truth: TypeAlias = "bool | None"
-"""None if it is not known."""
+"""A value of Kleene's three-valued logic. None means unknown."""
 
 
 @dataclass(frozen=True)
 class Formula:
-    """A condition on states ("is"), or an operator with the formulas that it combines."""
+    """An LTL formula: an atomic state predicate (operator "is"), or an operator applied to subformulas."""
 
     operator: Operator
     parts: tuple[Any, ...]
 
     @property
-    def conditions(self) -> tuple[Condition, ...]:
-        """The conditions in it, each once, in the order of the text."""
+    def conditions(self) -> tuple[Predicate, ...]:
+        """The distinct atoms, from left to right."""
         if self.operator == "is":
             return self.parts
-        return tuple(dict.fromkeys(one for part in self.parts for one in part.conditions))
+        return tuple(dict.fromkeys(atom for part in self.parts for atom in part.conditions))
 
     @property
-    def is_of_one_state(self) -> bool:
-        """True if it speaks of the first state of a run only."""
+    def is_propositional(self) -> bool:
+        """True if the formula has no temporal operator."""
         if self.operator == "is":
             return True
-        return self.operator in ("not", "and", "or", "implies") and all(part.is_of_one_state for part in self.parts)
+        return self.operator in ("not", "and", "or", "implies") and all(part.is_propositional for part in self.parts)
 
-    def with_conditions(self, others: Mapping[Condition, Condition]) -> Formula:
-        """The formula with others in the place of some conditions."""
+    def with_conditions(self, replacements: Mapping[Predicate, Predicate]) -> Formula:
+        """Return a copy with atoms substituted according to `replacements`."""
         if self.operator == "is":
-            return Formula("is", (others.get(self.parts[0], self.parts[0]),))
-        return Formula(self.operator, tuple(part.with_conditions(others) for part in self.parts))
+            return Formula("is", (replacements.get(self.parts[0], self.parts[0]),))
+        return Formula(self.operator, tuple(part.with_conditions(replacements) for part in self.parts))
 
     def __str__(self) -> str:
-        """The text that makes it, with the names of the conditions."""
+        """Format the formula as the source code that builds it."""
         if self.operator == "is":
             return str(self.parts[0].__name__)
         name = f"{self.operator}_" if self.operator in ("not", "and", "or") else self.operator
@@ -52,21 +52,20 @@ class Formula:
 
 
 @dataclass(frozen=True)
-class TruthAlongRun:
-    """The truth of conditions at each position of a run, of which the last leads back to the one at `loop`."""
+class LassoValuation:
+    """An LTL evaluator for a lasso of `size` states, whose last state leads back to the position `loop`."""
 
-    true: Mapping[Condition, Sequence[bool]]
+    atom_values: Mapping[Predicate, Sequence[bool]]
     size: int
     loop: int
 
     def holds(self, formula: Formula) -> bool:
-        """True if the formula is true of the run."""
         return self._values(formula)[0] is True
 
     def _values(self, formula: Formula) -> list[Truth]:
-        """The truth of a formula from each position of the run on."""
+        """Evaluate a formula at each position of the lasso."""
         if formula.operator == "is":
-            return [bool(value) for value in self.true[formula.parts[0]]]
+            return [bool(value) for value in self.atom_values[formula.parts[0]]]
         parts = [*map(self._values, formula.parts)]
         match formula.operator:
             case "always":
@@ -76,107 +75,107 @@ class TruthAlongRun:
             case "until":
                 return self._until(*parts)
             case connective:
-                return _at_each_position(connective, parts)
+                return _apply_connective(connective, parts)
 
-    def _until(self, waiting: list[Truth], comes: list[Truth]) -> list[Truth]:
-        found: list[Truth] = [False] * self.size
-        # a second time round: what waits at the end of the loop may be served at its beginning
+    def _until(self, left: list[Truth], right: list[Truth]) -> list[Truth]:
+        values: list[Truth] = [False] * self.size
+        # Two passes, because an obligation at the end of the loop may be fulfilled at its start.
         for _ in range(2):
             for position in reversed(range(self.size)):
-                after = found[position + 1] if position + 1 < self.size else found[self.loop]
-                found[position] = comes[position] or (waiting[position] and after)
-        return found
+                after = values[position + 1] if position + 1 < self.size else values[self.loop]
+                values[position] = right[position] or (left[position] and after)
+        return values
 
-    def decides(self, formula: Formula, *, at: int = 0, value: bool = False) -> tuple[Condition, int]:
-        """A condition and the position whose value there makes the formula have its `value` from a position on."""
+    def blame(self, formula: Formula, *, at: int = 0, value: bool = False) -> tuple[Predicate, int]:
+        """Return an atom and a position that explain why `formula` has `value` at the position `at`."""
         if formula.operator == "is":
             return formula.parts[0], at
         first, *rest = formula.parts
         match formula.operator:
             case "not":
-                return self.decides(first, at=at, value=not value)
+                return self.blame(first, at=at, value=not value)
             case "implies":
-                # if it is false, what does not follow
+                # Blame the conclusion, unless the implication holds because its premise is false.
                 is_premise = value and not self._values(first)[at]
-                return self.decides(first, at=at) if is_premise else self.decides(rest[0], at=at, value=value)
+                return self.blame(first, at=at) if is_premise else self.blame(rest[0], at=at, value=value)
             case "and" | "or":
                 parts = [part for part in formula.parts if self._values(part)[at] is value]
-                return self.decides(parts[-1], at=at, value=value)
+                return self.blame(parts[-1], at=at, value=value)
             case "until" if not value:
-                waits, comes = (self._values(part) for part in formula.parts)
-                given_up = next((one for one in self._from(at) if not waits[one] and not comes[one]), None)
-                return self.decides(rest[0], at=self.loop) if given_up is None else self.decides(first, at=given_up)
+                left, right = (self._values(part) for part in formula.parts)
+                broken = next((i for i in self._positions_from(at) if not left[i] and not right[i]), None)
+                return self.blame(rest[0], at=self.loop) if broken is None else self.blame(first, at=broken)
         goal = formula.parts[-1]
         if (formula.operator == "always") is value:
-            # it is so everywhere: the loop shows it for good
-            return self.decides(goal, at=self.loop, value=value)
+            # The operand has this value at every remaining position, so point to the loop.
+            return self.blame(goal, at=self.loop, value=value)
         values = self._values(goal)
-        return self.decides(goal, at=next(one for one in self._from(at) if values[one] is value), value=value)
+        return self.blame(goal, at=next(i for i in self._positions_from(at) if values[i] is value), value=value)
 
-    def _from(self, at: int) -> list[int]:
-        """The positions from one on, in the order of the run, each once."""
+    def _positions_from(self, at: int) -> list[int]:
+        """Return each position reachable from `at` once, in execution order."""
         return [*range(at, self.size), *range(self.loop, at)]
 
 
-def is_refuted(formula: Formula, true: Mapping[Condition, Sequence[bool]], size: int) -> bool:
-    """True if a formula is false of each run that begins with `size` positions, however it goes on."""
-    return _known(formula, true, size)[0] is False
+def is_refuted(formula: Formula, atom_values: Mapping[Predicate, Sequence[bool]], size: int) -> bool:
+    """Return True if three-valued evaluation shows that no extension of a finite prefix satisfies `formula`."""
+    return _evaluate_prefix(formula, atom_values, size)[0] is False
 
 
-def _known(formula: Formula, true: Mapping[Condition, Sequence[bool]], size: int) -> list[Truth]:
-    """The truth of a formula from each position on; None where it depends on what comes after the last one."""
+def _evaluate_prefix(formula: Formula, atom_values: Mapping[Predicate, Sequence[bool]], size: int) -> list[Truth]:
+    """Evaluate a formula at each position of a prefix. None means that the value depends on later states."""
     if formula.operator == "is":
-        return [bool(value) for value in true[formula.parts[0]]]
-    parts = [_known(part, true, size) for part in formula.parts]
+        return [bool(value) for value in atom_values[formula.parts[0]]]
+    parts = [_evaluate_prefix(part, atom_values, size) for part in formula.parts]
     operator = formula.operator
     if operator != "always" and operator != "eventually" and operator != "until":
-        return _at_each_position(operator, parts)
-    found: list[Truth] = [None]
+        return _apply_connective(operator, parts)
+    values: list[Truth] = [None]
     for position in reversed(range(size)):
-        now, later = parts[0][position], found[-1]
+        now, later = parts[0][position], values[-1]
         match operator:
             case "always":
-                found.append(_all((now, later)))
+                values.append(_kleene_and((now, later)))
             case "eventually":
-                found.append(_any((now, later)))
+                values.append(_kleene_or((now, later)))
             case "until":
-                found.append(_any((parts[1][position], _all((now, later)))))
+                values.append(_kleene_or((parts[1][position], _kleene_and((now, later)))))
             case _:
                 assert_never(operator)
-    return found[:0:-1]
+    return values[:0:-1]
 
 
-def _at_each_position(operator: Connective, parts: Sequence[list[Truth]]) -> list[Truth]:
-    """The truth of what an operator makes of its parts in the same state: "not", "and", "or" or "implies"."""
-    together = zip(*parts, strict=True)
+def _apply_connective(operator: Connective, parts: Sequence[list[Truth]]) -> list[Truth]:
+    """Apply a Boolean connective pointwise to the values of its operands."""
+    columns = zip(*parts, strict=True)
     match operator:
         case "not":
-            return [_opposite(value) for (value,) in together]
+            return [_kleene_not(value) for (value,) in columns]
         case "and":
-            return [_all(values) for values in together]
+            return [_kleene_and(values) for values in columns]
         case "implies":
-            return [_any((_opposite(one), other)) for one, other in together]
+            return [_kleene_or((_kleene_not(premise), conclusion)) for premise, conclusion in columns]
         case "or":
-            return [_any(values) for values in together]
+            return [_kleene_or(values) for values in columns]
         case _:
             assert_never(operator)
 
 
-def _opposite(value: Truth) -> Truth:
+def _kleene_not(value: Truth) -> Truth:
     return None if value is None else not value
 
 
-def _all(values: Sequence[Truth]) -> Truth:
+def _kleene_and(values: Sequence[Truth]) -> Truth:
     return False if False in values else None if None in values else True
 
 
-def _any(values: Sequence[Truth]) -> Truth:
+def _kleene_or(values: Sequence[Truth]) -> Truth:
     return True if True in values else None if None in values else False
 
 
-def premise_of(formula: Formula) -> Formula | None:
-    """The condition on a state without which a formula promises nothing, if there is one."""
+def propositional_premise(formula: Formula) -> Formula | None:
+    """Return P if the formula is `implies(P, ...)` under any number of `always` and P is propositional."""
     while formula.operator == "always":
         (formula,) = formula.parts
     premise: Formula = formula.parts[0]
-    return premise if formula.operator == "implies" and premise.is_of_one_state else None
+    return premise if formula.operator == "implies" and premise.is_propositional else None

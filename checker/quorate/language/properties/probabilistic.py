@@ -1,4 +1,4 @@
-"""Questions of chance beside the properties of a model: how likely something is, and how long it takes."""
+"""Probabilistic queries: reachability probabilities (`@chance`) and expected rewards (`@expected`)."""
 
 from __future__ import annotations
 
@@ -11,16 +11,15 @@ from quorate.data.errors import DeclarationError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
-from quorate.language.properties.ltl import Condition
+from quorate.language.properties.ltl import Predicate
 
 
 @dataclass(frozen=True)
-class Question(Property):
-    """A question about a condition. `kind` is "chance" (how likely it ever comes true) or "expected" (how long it takes
-    until then).
+class MdpQuery(Property):
+    """A query for the probability of reaching a predicate ("chance") or the expected reward until then ("expected").
 
-    `reward` is what counts: steps of the action with that name, steps from the states in which a condition is true, or
-    all steps if it is None. With `within`, the condition has to come true before more than that many are counted.
+    `reward` selects the steps to count: those of a named action, those from states that satisfy a predicate, or all
+    steps if it is None. With `within`, the predicate must become true before the count exceeds that bound.
     """
 
     reward: str | Callable[..., bool] | None = None
@@ -28,61 +27,61 @@ class Question(Property):
 
     @property
     def functions(self) -> tuple[Callable[..., Any], ...]:
-        """The condition, and the reward if that is one too."""
+        """The target predicate, and the reward if it is a predicate."""
         return (*self.conditions, *([self.reward] if callable(self.reward) else []))
 
-    def with_conditions(self, others: Mapping[Condition, Condition]) -> Property:
-        """Return the question with some conditions replaced, its reward among them."""
+    def with_conditions(self, others: Mapping[Predicate, Predicate]) -> Property:
+        """Return a copy with predicates substituted, including a reward predicate."""
         reward = others.get(self.reward, self.reward) if callable(self.reward) else self.reward
         return replace(self, predicate=others.get(self.predicate, self.predicate), reward=reward)
 
     @property
-    def counted(self) -> str:
-        """What is counted, as a name; empty if it is steps of all kinds."""
+    def reward_name(self) -> str:
+        """The name of the reward action or predicate, or "" if all steps count."""
         return self.reward if isinstance(self.reward, str) else getattr(self.reward, "__name__", "")
 
 
 def chance(predicate: Any = None, *, within: int | Expression | None = None, reward: Any = None) -> Any:
-    """Ask how likely it is that a condition ever comes true: `@chance` above a method that says whether it is.
+    """Query the probability that the decorated predicate eventually becomes true.
 
-    `@chance(within=9)` asks how likely that is within nine steps, `@chance(within=9, reward=next_round)` within nine
-    steps of that action. See `expected` for what else can be a `reward`.
+    `@chance(within=9)` limits this to nine steps, and `@chance(within=9, reward=next_round)` to nine steps of that
+    action. See `expected` for the other forms of `reward`.
     """
     if within is not None and (isinstance(within, bool) or not isinstance(within, int | Expression)):
         raise DeclarationError("Q018", f"within={within!r} is no whole number", "write @chance(within=9)")
     if reward is not None and within is None:
-        cure = "write @chance(within=9, reward=...); @expected(reward=...) asks for their number"
-        raise DeclarationError("Q018", "@chance counts nothing without within=", cure)
+        hint = "write @chance(within=9, reward=...); @expected(reward=...) asks for their number"
+        raise DeclarationError("Q018", "@chance counts nothing without within=", hint)
     if predicate is None:
-        return lambda condition: Question("chance", _condition(condition), reward=_reward(reward), within=within)
-    return Question("chance", _condition(predicate))
+        return lambda condition: MdpQuery("chance", _as_predicate(condition), reward=_as_reward(reward), within=within)
+    return MdpQuery("chance", _as_predicate(predicate))
 
 
 def expected(predicate: Any = None, *, reward: Any = None) -> Any:
-    """Ask how many steps it takes on average until a condition comes true.
+    """Query the expected number of steps until the decorated predicate becomes true.
 
-    `reward` is what to count instead: an action (`reward=tick`, or its name), for the steps of that action alone, or a
-    condition, for the steps from states in which it is true.
+    `reward` restricts which steps count. An action (`reward=tick`) or its name counts only that action's steps. A
+    predicate counts the steps from states in which it holds.
     """
     if predicate is None:
-        return lambda condition: Question("expected", _condition(condition), reward=_reward(reward))
-    return Question("expected", _condition(predicate))
+        return lambda condition: MdpQuery("expected", _as_predicate(condition), reward=_as_reward(reward))
+    return MdpQuery("expected", _as_predicate(predicate))
 
 
-def _condition(given: Any) -> Callable[..., bool]:
-    predicate = given.predicate if isinstance(given, Property) else given
+def _as_predicate(value: Any) -> Callable[..., bool]:
+    predicate = value.predicate if isinstance(value, Property) else value
     if not isinstance(predicate, types.FunctionType):
-        cure = "write it above a method that returns whether it is so"
-        raise DeclarationError("Q018", "@chance and @expected ask about a condition", cure)
+        hint = "write it above a method that returns whether it is so"
+        raise DeclarationError("Q018", "@chance and @expected ask about a condition", hint)
     return predicate
 
 
-def _reward(given: Any) -> str | Callable[..., bool] | None:
-    if given is None or isinstance(given, str):
-        return given
-    if isinstance(given, ActionDeclaration):
-        return given.name
-    if isinstance(given, Property | types.FunctionType):
-        return _condition(given)
-    cure = "a reward is an action of the model, or a condition"
-    raise DeclarationError("Q018", f"{given!r} cannot be counted", cure)
+def _as_reward(value: Any) -> str | Callable[..., bool] | None:
+    if value is None or isinstance(value, str):
+        return value
+    if isinstance(value, ActionDeclaration):
+        return value.name
+    if isinstance(value, Property | types.FunctionType):
+        return _as_predicate(value)
+    hint = "a reward is an action of the model, or a condition"
+    raise DeclarationError("Q018", f"{value!r} cannot be counted", hint)

@@ -1,1 +1,2 @@
-"""Access to a model's source code."""
+"""Access to a model's source code: parsing it, locating declarations, and editing it. Start with `parse_cache`, which
+holds the shared syntax trees."""

@@ -1,4 +1,4 @@
-"""The text of a Python file, and what becomes of it by small changes. It keeps its encoding and its line ends."""
+"""Byte-offset edits of Python source files that preserve their encoding and line endings."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class TextEdit:
-    """From byte `start` to `end`, in UTF-8, a text becomes `replacement`."""
+    """A replacement of the UTF-8 bytes from `start` up to, but not including, `end`."""
 
     start: int
     end: int
@@ -24,7 +24,7 @@ class TextEdit:
 
 
 class FileText:
-    """The text of a Python file as it is now, or of the cell of a notebook. Raises OSError if it cannot be read."""
+    """A snapshot of a Python file or notebook cell, for editing. Raises OSError if it cannot be read."""
 
     def __init__(self, path: Path) -> None:
         cell = "".join(linecache.getlines(str(path))) if not path.exists() else ""
@@ -36,52 +36,50 @@ class FileText:
         self._lines = self._bytes.splitlines(keepends=True)
 
     @functools.cached_property
-    def _starts(self) -> list[int]:
+    def _line_offsets(self) -> list[int]:
         return list(itertools.accumulate(map(len, self._lines), initial=0))
 
     @property
     def newline(self) -> str:
-        """How its lines end."""
+        """The file's line ending, taken from its first line."""
         first = self._lines[0].decode() if self._lines else "\n"
         return first[len(first.rstrip("\r\n")) :] or "\n"
 
     @property
-    def lines(self) -> int:
-        """The number of its lines."""
+    def line_count(self) -> int:
         return len(self._lines)
 
-    def at(self, line: int, column: int) -> int:
-        """The byte at a place, as syntax trees have it: lines count from 1, columns in bytes."""
-        return self._starts[line - 1] + column
+    def offset(self, line: int, column: int) -> int:
+        """Return the byte offset of an AST position: a 1-based line and a 0-based column in bytes."""
+        return self._line_offsets[line - 1] + column
 
-    def end(self, line: int) -> int:
-        """The byte behind a line and its end."""
-        return self._starts[line]
+    def line_end(self, line: int) -> int:
+        """Return the byte offset just past a line's terminator."""
+        return self._line_offsets[line]
 
     def line(self, number: int) -> str:
-        """A line without its end."""
+        """Return the line with this 1-based number, without its terminator."""
         return self._lines[number - 1].decode().rstrip("\r\n")
 
-    def changed(self, edits: Iterable[TextEdit]) -> str:
-        """The text with some edits, which lie apart from each other."""
+    def apply_edits(self, edits: Iterable[TextEdit]) -> str:
+        """Return the text with the edits applied. The edits must not overlap."""
         text = self._bytes
-        for edit in sorted(edits, key=lambda one: one.start, reverse=True):
+        for edit in sorted(edits, key=lambda item: item.start, reverse=True):
             text = text[: edit.start] + edit.replacement.encode() + text[edit.end :]
         return text.decode()
 
-    def content(self, text: str) -> bytes:
-        """A text as the file would have it."""
+    def encode(self, text: str) -> bytes:
         return text.encode(self.encoding)
 
 
-def changed_lines(before: str, after: str) -> list[tuple[list[str], list[str]]]:
-    """The lines that are gone from a text, each time with those that are there instead."""
+def diff_hunks(before: str, after: str) -> list[tuple[list[str], list[str]]]:
+    """Return (removed lines, added lines) for each region in which two texts differ."""
     old, new = before.splitlines(), after.splitlines()
-    found = difflib.SequenceMatcher(None, old, new).get_opcodes()
-    return [(old[a:b], new[c:d]) for kind, a, b, c, d in found if kind != "equal"]
+    opcodes = difflib.SequenceMatcher(None, old, new).get_opcodes()
+    return [(old[a:b], new[c:d]) for kind, a, b, c, d in opcodes if kind != "equal"]
 
 
 def short_diff(before: str, after: str) -> str:
-    """The lines that change, as a unified diff without context."""
-    signed = [(("-", was), ("+", now)) for was, now in changed_lines(before, after)]
-    return "\n".join(f"{sign}{line}" for each in signed for sign, lines in each for line in lines)
+    """Format the changed lines with `-` and `+` prefixes, without context or headers."""
+    signed = [(("-", removed), ("+", added)) for removed, added in diff_hunks(before, after)]
+    return "\n".join(f"{sign}{line}" for hunk in signed for sign, lines in hunk for line in lines)

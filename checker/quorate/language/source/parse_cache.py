@@ -1,6 +1,6 @@
-"""The text of a Python file, parsed once: that takes longer than a small search, and many ask for it.
+"""A cache of parsed Python files. Parsing takes longer than a small search, and many modules need the same tree.
 
-The trees are shared by all who read them, so nobody changes one.
+The syntax trees are shared, so callers must not modify them.
 """
 
 from __future__ import annotations
@@ -12,96 +12,96 @@ import types
 from typing import Any
 
 
-def parse(text: str | bytes, path: str) -> ast.Module:
-    """The syntax tree of a text. Raises SyntaxError if Python cannot read it, be it for its depth."""
+def parse_source(source: str | bytes, path: str) -> ast.Module:
+    """Parse source code. Raises SyntaxError if it is invalid or nested too deeply."""
     try:
-        return ast.parse(text, path)
+        return ast.parse(source, path)
     except (RecursionError, MemoryError):
         raise SyntaxError("it is nested too deeply", (path, 1, 1, None)) from None
 
 
-def compiled(text: ast.Module | str | bytes, path: str, optimize: int = 0) -> types.CodeType:
-    """What Python makes of a text. Its asserts stay in, also where Python was told to leave them out (PYTHONOPTIMIZE):
-    they are a part of the model. Raises SyntaxError."""
-    made: types.CodeType = compile(text, path, "exec", dont_inherit=True, optimize=optimize)
-    return made
+def compile_source(source: ast.Module | str | bytes, path: str, optimize: int = 0) -> types.CodeType:
+    """Compile source code, or raise SyntaxError. By default, asserts are kept even under PYTHONOPTIMIZE, because they
+    are part of the model."""
+    code: types.CodeType = compile(source, path, "exec", dont_inherit=True, optimize=optimize)
+    return code
 
 
-def names_in(code: types.CodeType) -> set[str]:
-    """The names of attributes and globals in a function's code, also in that of its comprehensions."""
+def referenced_names(code: types.CodeType) -> set[str]:
+    """Return the attribute and global names that a code object uses, including those in nested code objects."""
     inner = (constant for constant in code.co_consts if isinstance(constant, types.CodeType))
-    return set(code.co_names).union(*map(names_in, inner))
+    return set(code.co_names).union(*map(referenced_names, inner))
 
 
-def run_text(text: str, place: str, scope: dict[str, Any]) -> dict[str, Any]:
-    """Run a text that stands in no file, and return its names. `linecache` knows it by its place, which is where the
-    compiler and messages look for the source of a function."""
-    linecache.cache[place] = (len(text), None, text.splitlines(keepends=True), place)
-    exec(compiled(text, place), scope)
+def exec_source(source: str, filename: str, scope: dict[str, Any]) -> dict[str, Any]:
+    """Execute generated source in `scope`, and return `scope`. The source is registered in `linecache` under
+    `filename`, where the compiler and error messages look it up."""
+    linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)
+    exec(compile_source(source, filename), scope)
     return scope
 
 
-class SourceText:
-    """What Python reads in a text: its syntax tree, its classes and functions, and their code."""
+class ParsedSource:
+    """The syntax tree of a source file, with lazily built indexes of its classes, functions and code objects."""
 
-    def __init__(self, text: str, path: str) -> None:
-        """Raises SyntaxError if Python cannot read the text."""
+    def __init__(self, source: str, path: str) -> None:
+        """Parse the source, or raise SyntaxError."""
         self.path = path
-        self.tree = parse(text, path)
+        self.tree = parse_source(source, path)
 
     @functools.cached_property
-    def _defined(self) -> list[ast.ClassDef | ast.FunctionDef]:
+    def _definitions(self) -> list[ast.ClassDef | ast.FunctionDef]:
         return [node for node in ast.walk(self.tree) if isinstance(node, ast.ClassDef | ast.FunctionDef)]
 
     @functools.cached_property
     def classes(self) -> dict[str, ast.ClassDef]:
-        """Its classes by name; of several with one name the last."""
-        return {node.name: node for node in self._defined if isinstance(node, ast.ClassDef)}
+        """The class definitions by name. The last of several with the same name wins."""
+        return {node.name: node for node in self._definitions if isinstance(node, ast.ClassDef)}
 
     @functools.cached_property
     def functions(self) -> dict[tuple[int, str], ast.FunctionDef]:
-        """Its functions by first line, which is that of the first decorator, and name: as their code has them."""
-        functions = [node for node in self._defined if isinstance(node, ast.FunctionDef)]
+        """The function definitions by (`co_firstlineno`, `co_name`). Decorators count toward the first line."""
+        functions = [node for node in self._definitions if isinstance(node, ast.FunctionDef)]
         return {(min([f.lineno, *(d.lineno for d in f.decorator_list)]), f.name): f for f in functions}
 
     @functools.cached_property
-    def parts(self) -> dict[type[ast.AST], list[ast.Call | ast.stmt]]:
-        """Its calls and its statements."""
+    def nodes_by_type(self) -> dict[type[ast.AST], list[ast.Call | ast.stmt]]:
+        """The calls and the statements, keyed by `ast.Call` and `ast.stmt`."""
         nodes = list(ast.walk(self.tree))
         return {kind: [node for node in nodes if isinstance(node, kind)] for kind in (ast.Call, ast.stmt)}
 
     @functools.cached_property
     def branches(self) -> list[tuple[ast.expr, ast.If | ast.IfExp]]:
-        """Its branches, each with the condition that chooses one."""
+        """The `if` statements and conditional expressions, as (condition, node) pairs."""
         return [(node.test, node) for node in ast.walk(self.tree) if isinstance(node, ast.If | ast.IfExp)]
 
     @functools.cached_property
-    def codes(self) -> dict[tuple[int, str], types.CodeType]:
-        """What Python makes of its functions, by first line and name."""
-        return self.codes_without(0)
+    def code_objects(self) -> dict[tuple[int, str], types.CodeType]:
+        """The unoptimized code objects, keyed by first line and name."""
+        return self.compile_code_objects(0)
 
-    def codes_without(self, optimize: int) -> dict[tuple[int, str], types.CodeType]:
-        """The same without what Python leaves out at a level of optimisation: asserts, then docstrings too."""
-        found = {}
-        todo = [compiled(self.tree, self.path, optimize)]
+    def compile_code_objects(self, optimize: int) -> dict[tuple[int, str], types.CodeType]:
+        """Compile the code objects at an optimization level: 1 strips asserts, and 2 also strips docstrings."""
+        codes = {}
+        todo = [compile_source(self.tree, self.path, optimize)]
         while todo:
             code = todo.pop()
-            found[code.co_firstlineno, code.co_name] = code
+            codes[code.co_firstlineno, code.co_name] = code
             todo += [constant for constant in code.co_consts if isinstance(constant, types.CodeType)]
-        return found
+        return codes
 
 
-def tree_in_text(function: Any) -> ast.FunctionDef | None:
-    """The syntax tree of a function that Python has just read; None if there is no text of it."""
+def find_function_def(function: Any) -> ast.FunctionDef | None:
+    """Return the syntax tree of a freshly loaded function, or None if its source is unavailable."""
     code: types.CodeType = function.__code__
-    # a module may have been edited, and loaded again
+    # The module may have been edited and reloaded.
     linecache.checkcache(code.co_filename)
-    return text_of(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
+    return parse_file(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
 
 
-def text_of(path: str) -> SourceText:
-    """The text of a file as `linecache` has it. Raises SyntaxError if Python cannot read it."""
-    return _parsed("".join(linecache.getlines(path)), path)
+def parse_file(path: str) -> ParsedSource:
+    """Return the cached parse of a file's content in `linecache`. Raises SyntaxError if it is invalid."""
+    return _parse_cached("".join(linecache.getlines(path)), path)
 
 
-_parsed = functools.lru_cache(maxsize=64)(SourceText)
+_parse_cached = functools.lru_cache(maxsize=64)(ParsedSource)

@@ -1,4 +1,4 @@
-"""What is left to do of a method that is cut into steps, block by block."""
+"""Continuations: the code that remains to run at a point of a method that is being split into steps."""
 
 from __future__ import annotations
 
@@ -9,45 +9,45 @@ from typing import Any, Literal
 
 
 @dataclass(frozen=True, eq=False)
-class BlockLeft:
-    """The rest of a block, and then of the one `around` it. `node` is the statement that it is in."""
+class Continuation:
+    """The remaining statements of a block, followed by the `outer` continuation. `node` is the block's statement."""
 
     body: tuple[ast.stmt, ...]
     kind: Literal["method", "branch", "transaction", "savepoint", "try", "while"]
     node: Any
-    around: BlockLeft | None = None
+    outer: Continuation | None = None
 
-    def after(self, number: int) -> BlockLeft:
-        """The same without its first statements."""
-        return dataclasses.replace(self, body=self.body[number:])
+    def skip(self, count: int) -> Continuation:
+        """Return this continuation without its first `count` statements."""
+        return dataclasses.replace(self, body=self.body[count:])
 
     @property
-    def transaction(self) -> BlockLeft | None:
-        """The transaction that is open here."""
-        block: BlockLeft | None = self
+    def transaction(self) -> Continuation | None:
+        """The enclosing transaction block, or None outside a transaction."""
+        block: Continuation | None = self
         while block is not None and block.kind != "transaction":
-            block = block.around
+            block = block.outer
         return block
 
     @property
     def loops(self) -> list[ast.stmt]:
-        """The loops that it is in."""
-        around = [] if self.around is None else self.around.loops
-        return [*around, self.node] if self.kind == "while" else around
+        """The enclosing `while` statements, outermost first."""
+        outer = [] if self.outer is None else self.outer.loops
+        return [*outer, self.node] if self.kind == "while" else outer
 
     @property
-    def savepoints(self) -> int:
-        """The number of savepoints to go back to."""
-        around = 0 if self.around is None else self.around.savepoints
-        return around + (self.kind == "savepoint")
+    def savepoint_depth(self) -> int:
+        """The number of enclosing savepoint blocks."""
+        outer = 0 if self.outer is None else self.outer.savepoint_depth
+        return outer + (self.kind == "savepoint")
 
 
-def names_after(block: BlockLeft | None) -> set[str]:
-    """The names that may be read from here on."""
-    found: set[str] = set()
+def live_names(block: Continuation | None) -> set[str]:
+    """Return an over-approximation of the names that a continuation may read."""
+    names: set[str] = set()
     while block is not None:
-        # a loop may begin again, and an error may lead to an `except`
-        whole = [block.node] if block.kind in ("while", "try") else []
-        found |= {one.id for part in [*block.body, *whole] for one in ast.walk(part) if isinstance(one, ast.Name)}
-        block = block.around
-    return found
+        # A loop may repeat, and an error may reach an `except` clause.
+        outer = [block.node] if block.kind in ("while", "try") else []
+        names |= {node.id for part in [*block.body, *outer] for node in ast.walk(part) if isinstance(node, ast.Name)}
+        block = block.outer
+    return names

@@ -1,17 +1,17 @@
-"""What is wrong in a method with statements, with its place and cure."""
+"""The error raised when a process or transaction cannot be split into steps."""
 
 from __future__ import annotations
 
 import ast
 
 from quorate.data.errors import Diagnostic
-from quorate.language.source.locations import name_span, span_of
+from quorate.language.source.locations import name_span, node_span
 
 
-class StatementMistake(Exception):  # noqa: N818 - it becomes a diagnostic, and is never seen
-    """A part of a method that cannot be meant."""
+class TransformError(Exception):
+    """An unsupported or invalid construct in a process, transaction or query, carrying its diagnostic."""
 
     def __init__(self, code: str, message: str, node: ast.expr | ast.stmt, path: str, hint: str) -> None:
         super().__init__(message)
-        span = name_span(node, path) if isinstance(node, ast.FunctionDef) else span_of(node, path)
+        span = name_span(node, path) if isinstance(node, ast.FunctionDef) else node_span(node, path)
         self.diagnostic = Diagnostic(code, message, span, hint)

@@ -1,6 +1,6 @@
 # ruff: noqa: N802, N803
 # mypy: disallow-untyped-decorators=False
-"""The code that `with_faults` adds to a model."""
+"""Templates for the variables, actions and guards that `with_faults` adds to a model."""
 
 from __future__ import annotations
 
@@ -12,28 +12,28 @@ from quorate.language.declarations import Int
 from quorate.language.params import Param
 from quorate.language.transform.templates import Block, template
 
-NAMES = {"Int": Int, "Param": Param, "Set": Set, "action": action, "receive": receive}
-NAMES |= {"require": require, "within": within}
-"""The global names that the templates use."""
+GLOBALS = {"Int": Int, "Param": Param, "Set": Set, "action": action, "receive": receive}
+GLOBALS |= {"require": require, "within": within}
+"""The global namespace of the generated code."""
 
 # -- declarations
 
 
 @template
 def budget(DEFAULT: int, MAXIMUM: int, DOC: str) -> Any:
-    """The parameter that limits how often a fault occurs."""
+    """Declare the parameter that limits how often a fault occurs."""
     return Param(DEFAULT, minimum=0, maximum=MAXIMUM, doc=DOC)
 
 
 @template
-def counter(BUDGET: Param) -> Any:
-    """The variable that counts the occurrences of a fault."""
+def fault_counter(BUDGET: Param) -> Any:
+    """Declare the variable that counts the occurrences of a fault."""
     return Int(0, BUDGET, init=0)
 
 
 @template
 def node_set(Base: Any) -> Any:
-    """The variable for the nodes that are down, or on the far side of a partition."""
+    """Declare the variable for the nodes that are down, or on the far side of a partition."""
     return Set(Base.NODE, init=set())
 
 
@@ -42,7 +42,7 @@ def node_set(Base: Any) -> Any:
 
 @template
 def crash(Base: Any, ROLLBACK: Block, RESETS: Block) -> None:
-    """Crash and recovery of a node."""
+    """Define the actions that crash and restart a node."""
 
     @action(i=Base.NODE)
     def crash(self: Any, i: Any) -> None:
@@ -61,26 +61,26 @@ def crash(Base: Any, ROLLBACK: Block, RESETS: Block) -> None:
 
 
 @template
-def reset(self: Any, KEY: Any, VALUE: Any) -> None:
-    """A crash resets the node's entry of a volatile map."""
+def reset_entry(self: Any, KEY: Any, VALUE: Any) -> None:
+    """Reset a crashed node's entry in a volatile map."""
     self.VARIABLE[KEY] = VALUE
 
 
 @template
 def rollback(self: Any, CLIENT: Any) -> None:
-    """The database aborts the transaction of a client that crashes."""
+    """Abort the database transaction of a client that crashes."""
     self._rollback(CLIENT)
 
 
 @template
 def client_number(self: Any, i: Any) -> Any:
-    """The number of node `i` among database clients of several types."""
+    """Return the client number of node `i` when the database has clients of several types."""
     return i.index + self.FIRST
 
 
 @template
 def partition(Base: Any) -> None:
-    """A partition into two sides, which eventually heals."""
+    """Define the actions that split the network into two sides and eventually heal it."""
 
     @action(side=Set(Base.NODE))
     def partition(self: Any, side: Any) -> None:
@@ -98,9 +98,7 @@ def partition(Base: Any) -> None:
 
 
 @template
-def lose(Base: Any) -> None:
-    """Loss of one type of message."""
-
+def lose_message(Base: Any) -> None:
     @receive(Base.MESSAGE)
     def NAME(self: Any, m: Any) -> None:
         """The network drops a message."""
@@ -109,8 +107,8 @@ def lose(Base: Any) -> None:
 
 
 @template
-def duplicate(Base: Any) -> None:
-    """Duplication in a bag. Receiving has removed the message, so it is sent twice."""
+def duplicate_message(Base: Any) -> None:
+    """Define duplication in a bag network. Receiving removes the message, so the action sends it twice."""
 
     @receive(Base.MESSAGE)
     def NAME(self: Any, m: Any) -> None:
@@ -123,8 +121,8 @@ def duplicate(Base: Any) -> None:
 
 
 @template
-def repeat(MESSAGES: Any, DOMAINS: Any, QUEUED: int, GUARD: Block, DELIVER: Block) -> None:
-    """Duplication in a queue."""
+def redeliver(MESSAGES: Any, DOMAINS: Any, QUEUED: int, GUARD: Block, DELIVER: Block) -> None:
+    """Define duplication in a FIFO network: deliver the head of a queue and enqueue it again."""
 
     @receive(MESSAGES, **DOMAINS)
     def NAME(self: Any, M: Any, *ARGUMENTS: Any) -> None:
@@ -138,8 +136,8 @@ def repeat(MESSAGES: Any, DOMAINS: Any, QUEUED: int, GUARD: Block, DELIVER: Bloc
 
 
 @template
-def queued(self: Any, M: Any) -> Any:
-    """The number of messages of one type on the link of a message."""
+def backlog(self: Any, M: Any) -> Any:
+    """Count the messages of one type that have the same sender and receiver as `M`."""
     return sum(1 for OTHER in self.NETWORK.of(self.MESSAGE) if OTHER.src == M.src and OTHER.dst == M.dst)
 
 
@@ -148,38 +146,34 @@ def queued(self: Any, M: Any) -> Any:
 
 @template
 def guard(CONDITION: bool) -> None:
-    """A condition of a step."""
     require(CONDITION)
 
 
 @template
 def is_up(self: Any, NODE: Any) -> Any:
-    """The node has not crashed, or has restarted."""
     return NODE not in self.down
 
 
 @template
-def on_same_side(self: Any, SENDER: Any, RECEIVER: Any) -> None:
-    """No partition separates two nodes."""
+def require_same_side(self: Any, SENDER: Any, RECEIVER: Any) -> None:
     require((SENDER in self.away) == (RECEIVER in self.away))
 
 
 @template
-def on_near_side(self: Any, NODE: Any) -> None:
-    """No partition separates a node from the parties, which are never `away`."""
+def require_near_side(self: Any, NODE: Any) -> None:
+    """Require that no partition separates a node from the parties, which are never `away`."""
     require(NODE not in self.away)
 
 
 @template
-def if_message_is(self: Any, M: Any, GUARD: Block) -> None:
-    """The guard for one of several types of message."""
+def guard_by_type(self: Any, M: Any, GUARD: Block) -> None:
     if isinstance(M, self.MESSAGE):
         GUARD()
 
 
 @template
-def if_present(END: Any, PRESENT: Block, ABSENT: Block) -> None:
-    """The guards for a message whose `src` or `dst` is optional."""
+def guard_by_presence(END: Any, PRESENT: Block, ABSENT: Block) -> None:
+    """Select a guard by whether a message's optional `src` or `dst` is set."""
     if END is not None:
         PRESENT()
     else:
@@ -191,5 +185,4 @@ def if_present(END: Any, PRESENT: Block, ABSENT: Block) -> None:
 
 @template
 def uniform_map(KEYS: Any, VALUE: Any) -> Any:
-    """A map with the same value for every key."""
-    return {k: VALUE for k in KEYS}  # noqa: C420 - the modelling language has no dict.fromkeys
+    return {k: VALUE for k in KEYS}  # noqa: C420 - the modeling language has no dict.fromkeys

@@ -1,7 +1,7 @@
-"""Functions that Quorate makes of a method in the author's text.
+"""Compilation of functions that are derived from a method of the user's model.
 
-Each part of such a function stands at the author's line that it comes from, so that mistakes, debuggers and
-explanations lead there. Its text is in no file: whoever wants its syntax tree asks `tree_of`.
+Every node keeps the source position of the code it came from, so diagnostics, debuggers and explanations point at the
+user's lines. The generated source is in no file; `generated_tree` returns its syntax tree.
 """
 
 from __future__ import annotations
@@ -12,39 +12,38 @@ from collections.abc import Mapping
 from types import CellType, CodeType, FunctionType
 from typing import Any
 
-from quorate.language.source.parse_cache import compiled
+from quorate.language.source.parse_cache import compile_source
 
-_TREE = "__quorate_tree__"
-
-
-def tree_of(function: FunctionType) -> ast.FunctionDef | None:
-    """The syntax tree of a function that Quorate made; None for one that stands in a text."""
-    found: ast.FunctionDef | None = vars(function).get(_TREE)
-    return found
+_TREE_ATTRIBUTE = "__quorate_tree__"
 
 
-def is_written(node: ast.AST) -> bool:
-    """True for a part of a syntax tree that Quorate wrote itself, at a place of the author's text."""
+def generated_tree(function: FunctionType) -> ast.FunctionDef | None:
+    """Return the syntax tree of a generated function, or None for a handwritten one."""
+    tree: ast.FunctionDef | None = vars(function).get(_TREE_ATTRIBUTE)
+    return tree
+
+
+def is_generated(node: ast.AST) -> bool:
+    """Return True if Quorate generated this node, although it carries a position in the user's source."""
     return getattr(node, "is_written", False)
 
 
-def made_function(tree: ast.FunctionDef, like: FunctionType, names: Mapping[str, Any]) -> FunctionType:
-    """The function that a syntax tree is, in the place of another one: it sees what that one sees, and some names."""
-    cells = dict(zip(like.__code__.co_freevars, like.__closure__ or (), strict=True))
+def compile_function(tree: ast.FunctionDef, original: FunctionType, names: Mapping[str, Any]) -> FunctionType:
+    """Compile `tree` to a function with the globals and closure of `original`, plus `names` as closure variables."""
+    cells = dict(zip(original.__code__.co_freevars, original.__closure__ or (), strict=True))
     cells |= {name: CellType(value) for name, value in names.items()}
-    around = ast.parse(f"def around({', '.join(cells)}): pass").body[0]
-    assert isinstance(around, ast.FunctionDef)
-    around.body = [tree]
-    module = ast.fix_missing_locations(ast.Module([around], []))
-    inside = _code(compiled(module, like.__code__.co_filename), "around")
-    code = _code(inside, tree.name)
+    wrapper = ast.parse(f"def around({', '.join(cells)}): pass").body[0]
+    assert isinstance(wrapper, ast.FunctionDef)
+    wrapper.body = [tree]
+    module = ast.fix_missing_locations(ast.Module([wrapper], []))
+    wrapper_code = _nested_code(compile_source(module, original.__code__.co_filename), "around")
+    code = _nested_code(wrapper_code, tree.name)
     closure = tuple(cells[name] for name in code.co_freevars)
-    made = types.FunctionType(code, like.__globals__, tree.name, None, closure)
-    made.__module__, made.__kwdefaults__ = like.__module__, like.__kwdefaults__
-    vars(made)[_TREE] = tree
-    return made
+    function = types.FunctionType(code, original.__globals__, tree.name, None, closure)
+    function.__module__, function.__kwdefaults__ = original.__module__, original.__kwdefaults__
+    vars(function)[_TREE_ATTRIBUTE] = tree
+    return function
 
 
-def _code(around: CodeType, name: str) -> CodeType:
-    """The code of a function in the code around it."""
-    return next(one for one in around.co_consts if isinstance(one, CodeType) and one.co_name == name)
+def _nested_code(outer: CodeType, name: str) -> CodeType:
+    return next(const for const in outer.co_consts if isinstance(const, CodeType) and const.co_name == name)

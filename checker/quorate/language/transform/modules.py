@@ -2,7 +2,7 @@
 
 They are printed and compiled under a pseudo file name such as `<Raft with faults 1a2b3c4d>`, so that explanations,
 coverage reports and tracebacks can quote them. Code that is derived from a method of the model keeps that method's
-source positions instead: see `made_functions.py`.
+source positions instead: see `generated_functions.py`.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from quorate.host.digest import digest
-from quorate.language.source.parse_cache import run_text
+from quorate.language.source.parse_cache import exec_source
 from quorate.language.transform.substitution import substitute
 
 
@@ -28,21 +28,21 @@ class GeneratedModule:
             name += "_"
         return name
 
-    def run(self, definitions: Sequence[ast.stmt]) -> dict[str, Any]:
-        """Execute definitions and return the resulting namespace. Equal code gets the same path."""
-        text = source_of(definitions)
-        self.path = f"<{self.title} {digest(str(self.names.get('__name__')) + text)[:8]}>"
-        return run_text(text, self.path, self.names)
+    def execute(self, definitions: Sequence[ast.stmt]) -> dict[str, Any]:
+        """Execute definitions and return the resulting namespace. Identical code gets the same `path`."""
+        source = unparse_definitions(definitions)
+        self.path = f"<{self.title} {digest(str(self.names.get('__name__')) + source)[:8]}>"
+        return exec_source(source, self.path, self.names)
 
 
-def source_of(definitions: Sequence[ast.stmt]) -> str:
-    """Print definitions. Baselines record the text of conditions, so this format has to stay stable."""
+def unparse_definitions(definitions: Sequence[ast.stmt]) -> str:
+    """Return the source of definitions. Baselines record the text of conditions, so the format must stay stable."""
     module = ast.fix_missing_locations(ast.Module(substitute(definitions, {}), []))
-    return ast.unparse(_Parentheses().visit(module)) + "\n"
+    return ast.unparse(_ParenthesisFixer().visit(module)) + "\n"
 
 
-class _Parentheses(ast.NodeTransformer):
-    """Replaces the expressions that `ast.unparse` would parenthesize differently with their printed form."""
+class _ParenthesisFixer(ast.NodeTransformer):
+    """A pass that pre-renders expressions for which `ast.unparse` would add or omit parentheses."""
 
     def visit(self, node: ast.AST) -> ast.AST:
         self.generic_visit(node)

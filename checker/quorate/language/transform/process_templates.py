@@ -1,5 +1,5 @@
 # ruff: noqa: N802, N803
-"""The code that is generated around the statements of a process. Names ending in `_` avoid those of the model."""
+"""Templates for the code generated around the statements of a process. A trailing `_` avoids name clashes."""
 
 from __future__ import annotations
 
@@ -11,44 +11,44 @@ from quorate.language.transform.templates import Block, template
 
 @template
 def step(BODY: Block) -> None:
-    """The action that starts at a `yield`."""
+    """Define the action that resumes a process at a `yield`."""
 
     def LABEL(*PARAMETERS: Any) -> None:
         BODY()
 
 
 @template
-def own_location(SELF: Any, NODE: Any) -> Any:
-    """The program counter of one node's process."""
+def node_pc(SELF: Any, NODE: Any) -> Any:
+    """Return the program counter of one node's process."""
     return SELF.PROCESS[NODE]
 
 
 @template
-def only_location(SELF: Any) -> Any:
-    """The program counter of a process that belongs to no node."""
+def singleton_pc(SELF: Any) -> Any:
+    """Return the program counter of a process that belongs to no node."""
     return SELF.PROCESS
 
 
 @template
-def start_at(LOCATION: Any, PLACE: Any) -> None:
-    """The guard of a step."""
+def require_pc(LOCATION: Any, PLACE: Any) -> None:
+    """Require that the process is at the yield point where the step starts."""
     require_(LOCATION == PLACE)
 
 
 @template
-def addressed_to(MESSAGE: Any, NODE: Any) -> None:
-    """A process receives only the messages for its own node."""
+def require_dst(MESSAGE: Any, NODE: Any) -> None:
+    """Require that a received message is addressed to the process's own node."""
     require_(MESSAGE.dst == NODE)
 
 
 @template
-def addressed_if(SELF: Any, MESSAGE: Any, NODE: Any) -> None:
-    """The same for one of several types of message, which do not all have a `dst`."""
+def require_dst_if(SELF: Any, MESSAGE: Any, NODE: Any) -> None:
+    """Require that a message of type `KIND` is addressed to the node; other types may have no `dst`."""
     require_(not isinstance(MESSAGE, SELF.KIND) or MESSAGE.dst == NODE)
 
 
 @template
-def wait_at(LOCATION: Any, PLACE: Any) -> None:
-    """The end of a step."""
+def suspend_at(LOCATION: Any, PLACE: Any) -> None:
+    """Set the program counter and end the step."""
     LOCATION = PLACE  # noqa: F841, N806
     return

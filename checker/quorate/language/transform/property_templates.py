@@ -1,5 +1,5 @@
 # ruff: noqa: N802, N803
-"""The predicate that applies a property template, such as `mutual_exclusion`, to the variables of a model."""
+"""Code templates that apply a property template, such as `mutual_exclusion`, to the variables of a model."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from quorate.language.transform.templates import template
 
 @template
 def predicate(CONDITION: bool) -> None:
-    """A predicate of one state, or of the old and new state of a step."""
+    """Define a predicate over one state, or over the old and new state of a step."""
 
     def NAME(*STATES: Any) -> bool:
         return CONDITION
 
 
 @template
-def members(MAP: Any) -> Any:
-    """The set for which a map to Bool stands."""
+def true_keys(MAP: Any) -> Any:
+    """Return the set of keys that a Boolean map sends to True."""
     return {k for k in MAP if MAP[k]}

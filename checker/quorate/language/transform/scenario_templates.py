@@ -1,7 +1,7 @@
 # ruff: noqa: N802, N803, N806, F841
-"""The code that restricts a model to a scenario (`--along`).
+"""Templates for the code that restricts a model to a scenario (`--along`).
 
-PROGRESS is a variable with one bit for each position in the scenario that the run may have reached.
+The scenario is simulated as an NFA: PROGRESS has one bit for each position that the run may have reached.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from quorate.language.actions import within
 from quorate.language.declarations import Bool, Int
 from quorate.language.transform.templates import template
 
-NAMES = {"Bool": Bool, "Int": Int, "within": within}
-"""The global names that the templates use."""
+GLOBALS = {"Bool": Bool, "Int": Int, "within": within}
+"""The global namespace of the generated code."""
 
 
 @template
-def progress(ALL_BITS: int) -> None:
-    """The variable, and the one bound that all actions share, so that a verdict can name it."""
+def declare_progress(ALL_BITS: int) -> None:
+    """Declare the progress bit set, and a single bound shared by all actions so that a verdict can name it."""
     PROGRESS = Int(0, ALL_BITS, init=1)
 
     def KEEP(self: Any, CONDITION: bool) -> None:
@@ -26,8 +26,8 @@ def progress(ALL_BITS: int) -> None:
 
 
 @template
-def memory() -> None:
-    """Whether an earlier state violated, or reached, the watched property."""
+def declare_history() -> None:
+    """Declare the flag that records whether an earlier state violated, or reached, the watched property."""
     MET = Bool(init=False)
 
 
@@ -36,40 +36,40 @@ def memory() -> None:
 
 @template
 def stay_in_gaps(self: Any, GAPS: int) -> None:
-    """Any step may be taken at a `...`."""
+    """Keep the positions that are at a `...`, which matches any step."""
     NEXT = self.PROGRESS & GAPS
 
 
 @template
 def is_at(self: Any, POSITION: int) -> Any:
-    """The run may be at a position."""
+    """Test whether the run may be at a position."""
     return (self.PROGRESS & POSITION) != 0
 
 
 @template
 def advance(MATCHES: bool, NEXT: int, FOLLOWING: int) -> None:
-    """The step is the one that the scenario lists at a position."""
+    """Move to the following position if the step matches the one that the scenario lists."""
     if MATCHES:
         NEXT |= FOLLOWING
 
 
 @template
-def forget_earlier(NEXT: int, GAP: int, FROM_GAP: int) -> None:
-    """A run that may wait at a `...` has no use for earlier positions."""
+def drop_before_gap(NEXT: int, GAP: int, FROM_GAP: int) -> None:
+    """Drop the positions before a `...` that the run has reached, because the gap subsumes them."""
     if (NEXT & GAP) != 0:
         NEXT &= FROM_GAP
 
 
 @template
-def commit(self: Any, NEXT: int) -> None:
-    """Cut a step that leaves the scenario."""
+def commit_progress(self: Any, NEXT: int) -> None:
+    """Store the new positions, and prune the step if none remains."""
     self.KEEP(NEXT != 0)
     self.PROGRESS = NEXT
 
 
 @template
-def remember(self: Any, VALUE: bool) -> None:
-    """Store whether the watched property was met up to the state before the step."""
+def record_history(self: Any, VALUE: bool) -> None:
+    """Record whether the watched property was violated, or reached, up to the state before the step."""
     self.MET = VALUE
 
 
@@ -77,8 +77,8 @@ def remember(self: Any, VALUE: bool) -> None:
 
 
 @template
-def taken(POSITION: int) -> None:
-    """The run has reached a position."""
+def reached_position(POSITION: int) -> None:
+    """Define a predicate that holds once the run has reached a position."""
 
     def NAME(self: Any) -> Any:
         return self.PROGRESS >= POSITION
@@ -86,15 +86,15 @@ def taken(POSITION: int) -> None:
 
 @template
 def unfinished(END: int) -> None:
-    """The run has not taken all steps."""
+    """Define a predicate that holds until the run has completed the scenario."""
 
     def NAME(self: Any) -> Any:
         return self.PROGRESS < END
 
 
 @template
-def unseen(END: int, WAS_MET: bool) -> None:
-    """No run that takes all steps has met the watched property."""
+def never_witnessed(END: int, WAS_MET: bool) -> None:
+    """Define the invariant that no run completing the scenario has violated, or reached, the watched property."""
 
     def NAME(self: Any) -> Any:
         return self.PROGRESS < END or not WAS_MET
@@ -102,7 +102,7 @@ def unseen(END: int, WAS_MET: bool) -> None:
 
 @template
 def reached_at_end(END: int, PREDICATE: Any) -> None:
-    """A reachability property, once all steps are taken."""
+    """Restrict a reachability property to states in which the scenario is complete."""
 
     def NAME(new: Any) -> Any:
         return new.PROGRESS >= END and PREDICATE(new)
@@ -110,7 +110,7 @@ def reached_at_end(END: int, PREDICATE: Any) -> None:
 
 @template
 def holds_at_end(END: int, PREDICATE: Any, new: Any) -> None:
-    """An invariant of states or steps, once all steps are taken."""
+    """Restrict a state or step invariant to states in which the scenario is complete."""
 
     def NAME(*STATES: Any) -> Any:
         return new.PROGRESS < END or PREDICATE(*STATES)
@@ -121,53 +121,48 @@ def holds_at_end(END: int, PREDICATE: Any, new: Any) -> None:
 
 @template
 def equals(VALUE: Any, EXPECTED: Any) -> Any:
-    """A scalar."""
     return VALUE == EXPECTED
 
 
 @template
 def is_none(VALUE: Any) -> Any:
-    """An absent optional value."""
     return VALUE is None
 
 
 @template
 def is_not_none(VALUE: Any) -> Any:
-    """A present optional value."""
     return VALUE is not None
 
 
 @template
 def is_false(VALUE: Any) -> Any:
-    """A false Boolean."""
     return not VALUE
 
 
 @template
 def is_node(self: Any, VALUE: Any, INDEX: int) -> Any:
-    """A node of a symmetric type, which has no `index`."""
+    """Match a node of a symmetric type by position, since such nodes have no `index`."""
     return VALUE == [n for n in self.NODE][INDEX]  # noqa: C416, SIM300 - stored searches digest this tree
 
 
 @template
 def has_length(VALUE: Any, LENGTH: int) -> Any:
-    """The size of a collection."""
     return len(VALUE) == LENGTH
 
 
 @template
 def has_entry(VALUE: Any, KEY_MATCHES: bool, VALUE_MATCHES: bool) -> Any:
-    """An entry of a map. The conditions refer to `k` and `v`."""
+    """Match the value of every map entry whose key matches. The conditions refer to `k` and `v`."""
     return all(not KEY_MATCHES or VALUE_MATCHES for k, v in VALUE.items())
 
 
 @template
 def has_element(VALUE: Any, MATCHES: bool) -> Any:
-    """An element of a set or bag. The condition refers to `x`."""
+    """Match a set or bag with at least one matching element. The condition refers to `x`."""
     return any(MATCHES for x in VALUE)
 
 
 @template
 def has_elements(VALUE: Any, MATCHES: bool, COUNT: int) -> Any:
-    """Several elements that match the same pattern."""
+    """Match a collection in which at least `COUNT` elements match the same pattern."""
     return sum(1 for x in VALUE if MATCHES) >= COUNT

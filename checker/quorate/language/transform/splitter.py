@@ -11,28 +11,28 @@ import dataclasses
 from abc import ABC, abstractmethod
 from typing import ClassVar, NamedTuple, TypeVar
 
-from quorate.language.transform.continuations import BlockLeft
+from quorate.language.transform.continuations import Continuation
 
 Node = TypeVar("Node", bound=ast.AST)
 Jump = ast.Return | ast.Break | ast.Continue
 
 
 class Fragment(NamedTuple):
-    """Statements of a step, and whether some path through them reaches their end."""
+    """Generated statements of a step, with a flag that is True if some path reaches their end."""
 
     statements: list[ast.stmt]
     falls_through: bool
 
 
 class MethodSplitter(ABC):
-    """Generates the statements of the step that starts at a given point of a method."""
+    """Base class that generates the statements of the atomic step starting at a given point of a method."""
 
-    rejoins: ClassVar[bool]
-    """Whether the branches of an `if` share the code after it. Otherwise each branch gets its own copy."""
+    joins_branches: ClassVar[bool]
+    """True if the branches of an `if` share the code after it; otherwise each branch gets its own copy."""
 
     @abstractmethod
-    def statement(self, node: ast.stmt, block: BlockLeft) -> Fragment:
-        """Translate the first statement of `block`, which is not control flow that this class follows."""
+    def lower_statement(self, node: ast.stmt, block: Continuation) -> Fragment:
+        """Translate the first statement of `block`, unless it is control flow that the base class handles."""
 
     @abstractmethod
     def has_boundary(self, node: ast.stmt) -> bool:
@@ -42,88 +42,87 @@ class MethodSplitter(ABC):
     def finish(self) -> list[ast.stmt]:
         """Return the statements that end the method."""
 
-    def condition(self, test: ast.expr) -> ast.expr:
+    def lower_condition(self, test: ast.expr) -> ast.expr:
         """Translate the condition of an `if` or `while`."""
         return test
 
-    def leave(self, block: BlockLeft, jump: Jump | None) -> Fragment:
+    def leave_block(self, block: Continuation, jump: Jump | None) -> Fragment:
         """Return the statements that run when control leaves a block, at its end or by a jump."""
         return Fragment([], True)
 
-    def continuation(self, block: BlockLeft | None) -> list[ast.stmt]:
+    def lower_from(self, block: Continuation | None) -> list[ast.stmt]:
         """Return the statements from the start of `block` up to the next boundary on every path."""
         if block is None:
             return self.finish()
-        statements, falls_through = self._remainder(block)
-        return [*statements, *self.continuation(block.around)] if falls_through else statements
+        statements, falls_through = self._lower_block(block)
+        return [*statements, *self.lower_from(block.outer)] if falls_through else statements
 
-    def loop_head(self, loop: BlockLeft) -> Fragment:
-        """Test the condition of a `while`, and continue with its body or its `else`."""
+    def lower_loop_head(self, loop: Continuation) -> Fragment:
+        """Emit the test of a `while`, followed by its body or its `else` block."""
         node: ast.While = loop.node
-        body = self.loop_body(BlockLeft(tuple(node.body), "while", node, loop.around))
-        if is_endless(node):
+        body = self.lower_loop_body(Continuation(tuple(node.body), "while", node, loop.outer))
+        if is_while_true(node):
             return Fragment(body, False)
-        after, falls_through = self._arm(BlockLeft(tuple(node.orelse), "branch", node, loop.around))
-        if self.rejoins:
-            return Fragment([self._if(node, body, []), *after], falls_through)
-        return Fragment([self._if(node, body, after)], False)
+        after, falls_through = self._lower_arm(Continuation(tuple(node.orelse), "branch", node, loop.outer))
+        if self.joins_branches:
+            return Fragment([self._make_if(node, body, []), *after], falls_through)
+        return Fragment([self._make_if(node, body, after)], False)
 
-    def loop_body(self, body: BlockLeft) -> list[ast.stmt]:
-        """Start an iteration of a `while`."""
-        return self.continuation(body)
+    def lower_loop_body(self, body: Continuation) -> list[ast.stmt]:
+        """Emit a new iteration of a `while`, up to the next boundary."""
+        return self.lower_from(body)
 
-    def jump(self, node: Jump, block: BlockLeft) -> list[ast.stmt]:
-        """Leave the enclosing blocks, and continue at the target of a jump."""
+    def lower_jump(self, node: Jump, block: Continuation) -> list[ast.stmt]:
+        """Emit the code that leaves the enclosing blocks and continues at the target of a jump."""
         statements: list[ast.stmt] = []
-        while block.around is not None and (isinstance(node, ast.Return) or block.kind != "while"):
-            leaving = self.leave(block, node)
-            statements += leaving.statements
-            if not leaving.falls_through:
+        while block.outer is not None and (isinstance(node, ast.Return) or block.kind != "while"):
+            cleanup = self.leave_block(block, node)
+            statements += cleanup.statements
+            if not cleanup.falls_through:
                 return statements
-            block = block.around
+            block = block.outer
         if isinstance(node, ast.Return):
             return statements + self.finish()
-        target = dataclasses.replace(block, body=()) if isinstance(node, ast.Continue) else block.around
-        return statements + self.continuation(target)
+        target = dataclasses.replace(block, body=()) if isinstance(node, ast.Continue) else block.outer
+        return statements + self.lower_from(target)
 
-    def _remainder(self, block: BlockLeft) -> Fragment:
-        """Translate the rest of one block."""
+    def _lower_block(self, block: Continuation) -> Fragment:
+        """Translate the remaining statements of one block, without its outer continuation."""
         statements: list[ast.stmt] = []
-        for number, node in enumerate(block.body):
-            fragment = self._first(node, block.after(number))
+        for index, node in enumerate(block.body):
+            fragment = self._lower_first(node, block.skip(index))
             statements += fragment.statements
             if not fragment.falls_through:
                 return Fragment(statements, False)
-        end = self.loop_head(block) if block.kind == "while" else self.leave(block, None)
+        end = self.lower_loop_head(block) if block.kind == "while" else self.leave_block(block, None)
         return Fragment(statements + end.statements, end.falls_through)
 
-    def _first(self, node: ast.stmt, block: BlockLeft) -> Fragment:
+    def _lower_first(self, node: ast.stmt, block: Continuation) -> Fragment:
         if isinstance(node, ast.If) and self.has_boundary(node):
-            arms = (BlockLeft(tuple(arm), "branch", node, block.after(1)) for arm in (node.body, node.orelse))
-            then, otherwise = map(self._arm, arms)
-            branch = self._if(node, then.statements, otherwise.statements)
+            arms = (Continuation(tuple(arm), "branch", node, block.skip(1)) for arm in (node.body, node.orelse))
+            then, otherwise = map(self._lower_arm, arms)
+            branch = self._make_if(node, then.statements, otherwise.statements)
             return Fragment([branch], then.falls_through or otherwise.falls_through)
         if isinstance(node, ast.While):
-            return self.loop_head(BlockLeft((), "while", node, block.after(1)))
+            return self.lower_loop_head(Continuation((), "while", node, block.skip(1)))
         if isinstance(node, Jump):
-            return Fragment(self.jump(node, block), False)
-        return self.statement(node, block)
+            return Fragment(self.lower_jump(node, block), False)
+        return self.lower_statement(node, block)
 
-    def _arm(self, block: BlockLeft) -> Fragment:
-        return self._remainder(block) if self.rejoins else Fragment(self.continuation(block), False)
+    def _lower_arm(self, block: Continuation) -> Fragment:
+        return self._lower_block(block) if self.joins_branches else Fragment(self.lower_from(block), False)
 
-    def _if(self, node: ast.If | ast.While, then: list[ast.stmt], otherwise: list[ast.stmt]) -> ast.stmt:
+    def _make_if(self, node: ast.If | ast.While, then: list[ast.stmt], otherwise: list[ast.stmt]) -> ast.stmt:
         then = then or [ast.copy_location(ast.Pass(), node)]
-        branch = ast.copy_location(ast.If(self.condition(node.test), then, otherwise), node)
+        branch = ast.copy_location(ast.If(self.lower_condition(node.test), then, otherwise), node)
         vars(branch)["made_from"] = node
         return branch
 
 
-def original(node: Node) -> Node:
+def source_node(node: Node) -> Node:
     """Return the node of the model's source from which a node of a step was derived."""
     return getattr(node, "made_from", node)
 
 
-def is_endless(node: ast.While) -> bool:
-    """Return True for `while True`."""
+def is_while_true(node: ast.While) -> bool:
     return isinstance(node.test, ast.Constant) and bool(node.test.value)

@@ -33,15 +33,15 @@ class TemplateError(TypeError):
 
 
 def substitute(
-    nodes: Sequence[ast.AST], parts: Mapping[str, Part], where: ast.AST | None = None, *, is_template: bool = True
+    nodes: Sequence[ast.AST], parts: Mapping[str, Part], origin: ast.AST | None = None, *, is_template: bool = True
 ) -> list[Any]:
     """Return a copy of `nodes` with `parts` in place of their placeholders.
 
-    With `where`, the copied nodes take its source position and are marked as generated. Parts keep their own position
-    and are shared, not copied. Unless `is_template`, only plain variables are replaced, as expressions or as whole
+    With `origin`, the copied nodes take its source position and are marked as generated. Parts keep their own position
+    and are shared, not copied. Unless `is_template`, only bare variables are replaced, as expressions or as whole
     statements. Raises TemplateError for a part of the wrong kind.
     """
-    return _Substitution(parts, where, is_template).each(nodes)
+    return _Substitution(parts, origin, is_template).rewrite_list(nodes)
 
 
 def identifiers(node: ast.AST) -> set[str]:
@@ -51,52 +51,52 @@ def identifiers(node: ast.AST) -> set[str]:
 
 
 class _Substitution:
-    def __init__(self, parts: Mapping[str, Part], where: ast.AST | None, is_template: bool) -> None:
-        self.parts, self.where, self.is_template = parts, where, is_template
+    def __init__(self, parts: Mapping[str, Part], origin: ast.AST | None, is_template: bool) -> None:
+        self.parts, self.origin, self.is_template = parts, origin, is_template
 
-    def each(self, nodes: Sequence[Any]) -> list[Any]:
+    def rewrite_list(self, nodes: Sequence[Any]) -> list[Any]:
         """Substitute in a list of nodes, where one placeholder may expand to any number of them."""
         result: list[Any] = []
         for node in nodes:
             match node:
-                case ast.Expr(ast.Name(name)) if self._is(name, list):
-                    result += self._items(name, list, ast.stmt)
+                case ast.Expr(ast.Name(name)) if self._is_part_of_type(name, list):
+                    result += self._checked_items(name, list, ast.stmt)
                 case ast.Expr(ast.Call(ast.Name(name), [], [])) if name in self.parts and self.is_template:
-                    result += self._items(name, list, ast.stmt)
-                case ast.Starred(ast.Name(name) as like) if name in self.parts and self.is_template:
-                    result += [self._copy(like, id=item) for item in self._names(name)]
+                    result += self._checked_items(name, list, ast.stmt)
+                case ast.Starred(ast.Name(name) as variable) if name in self.parts and self.is_template:
+                    result += [self._copy(variable, id=item) for item in self._checked_names(name)]
                 case ast.keyword(None, ast.Name(name)) if name in self.parts and self.is_template:
-                    values = self._part(name, dict)
-                    result += [self._copy(node, arg=_valid(key), value=value) for key, value in values.items()]
+                    values = self._checked_part(name, dict)
+                    result += [self._copy(node, arg=_checked_name(key), value=value) for key, value in values.items()]
                 case _:
-                    result.append(self.one(node))
+                    result.append(self.rewrite(node))
         return result
 
-    def one(self, node: Any) -> Any:
+    def rewrite(self, node: Any) -> Any:
         if not isinstance(node, ast.AST):
             return node
         if isinstance(node, ast.Name) and node.id in self.parts:
-            return self._expression(node)
+            return self._replace_name(node)
         if isinstance(node, ast.arguments) and node.vararg is not None and node.vararg.arg in self.parts:
-            more = [self._copy(node.vararg, arg=name) for name in self._names(node.vararg.arg)]
-            node = self._copy(node, args=[*node.args, *more], vararg=None)
+            extra_args = [self._copy(node.vararg, arg=name) for name in self._checked_names(node.vararg.arg)]
+            node = self._copy(node, args=[*node.args, *extra_args], vararg=None)
         fields: dict[str, Any] = {
-            field: self.each(value) if isinstance(value, list) else self.one(value)
+            field: self.rewrite_list(value) if isinstance(value, list) else self.rewrite(value)
             for field, value in ast.iter_fields(node)
         }
-        named = _IDENTIFIER_FIELDS.get(type(node))
-        if named is not None and fields[named] in self.parts and self.is_template:
-            fields[named] = _valid(self._part(fields[named], str))
+        name_field = _IDENTIFIER_FIELDS.get(type(node))
+        if name_field is not None and fields[name_field] in self.parts and self.is_template:
+            fields[name_field] = _checked_name(self._checked_part(fields[name_field], str))
         if fields.get("body") == []:
             fields["body"] = [self._copy(ast.Pass())]
         return self._copy(node, **fields)
 
-    def _expression(self, node: ast.Name) -> ast.expr:
+    def _replace_name(self, node: ast.Name) -> ast.expr:
         part = self.parts[node.id]
         result: ast.expr
         match part:
             case str():
-                result = self._copy(node, id=_valid(part))
+                result = self._copy(node, id=_checked_name(part))
             case int():
                 result = self._copy(ast.Constant(part))
             case ast.Name() if not hasattr(part, "lineno"):
@@ -106,36 +106,36 @@ class _Substitution:
                 stored.ctx = node.ctx
                 result = stored
             case _:
-                result = self._part(node.id, ast.expr)
+                result = self._checked_part(node.id, ast.expr)
         return result
 
     def _copy(self, node: ast.AST, **fields: Any) -> Any:
         result = type(node).__new__(type(node))
         vars(result).update(vars(node), **fields)
-        if self.where is not None and isinstance(result, ast.expr | ast.stmt | ast.arg | ast.keyword):
-            ast.copy_location(result, self.where)
+        if self.origin is not None and isinstance(result, ast.expr | ast.stmt | ast.arg | ast.keyword):
+            ast.copy_location(result, self.origin)
             vars(result)["is_written"] = True
         return result
 
-    def _is(self, name: str, kind: type) -> bool:
+    def _is_part_of_type(self, name: str, kind: type) -> bool:
         return isinstance(self.parts.get(name), kind)
 
-    def _part(self, name: str, kind: type) -> Any:
-        if not self._is(name, kind):
+    def _checked_part(self, name: str, kind: type) -> Any:
+        if not self._is_part_of_type(name, kind):
             raise TemplateError(f"placeholder {name} takes {kind.__name__}, not {type(self.parts[name]).__name__}")
         return self.parts[name]
 
-    def _items(self, name: str, kind: type, item: type) -> list[Any]:
-        items = list(self._part(name, kind))
-        if not all(isinstance(value, item) for value in items):
-            raise TemplateError(f"placeholder {name} takes a {kind.__name__} of {item.__name__}")
+    def _checked_items(self, name: str, kind: type, item_type: type) -> list[Any]:
+        items = list(self._checked_part(name, kind))
+        if not all(isinstance(value, item_type) for value in items):
+            raise TemplateError(f"placeholder {name} takes a {kind.__name__} of {item_type.__name__}")
         return items
 
-    def _names(self, name: str) -> list[str]:
-        return [_valid(item) for item in self._items(name, tuple, str)]
+    def _checked_names(self, name: str) -> list[str]:
+        return [_checked_name(item) for item in self._checked_items(name, tuple, str)]
 
 
-def _valid(identifier: str) -> str:
+def _checked_name(identifier: str) -> str:
     if not identifier.isidentifier() or keyword.iskeyword(identifier):
         raise TemplateError(f"{identifier!r} is not an identifier")
     return identifier

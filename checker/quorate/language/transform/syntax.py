@@ -1,4 +1,4 @@
-"""Constructors for small syntax trees, and for those of variable length, which a template cannot spell."""
+"""Constructors for small syntax trees, and for variable-length ones that a template cannot express."""
 
 from __future__ import annotations
 
@@ -18,8 +18,7 @@ def attribute(value: ast.expr, *names: str) -> ast.expr:
     return value
 
 
-def item(value: ast.expr, key: ast.expr) -> ast.expr:
-    """Return `value[key]`."""
+def subscript(value: ast.expr, key: ast.expr) -> ast.expr:
     return ast.Subscript(value, key, ast.Load())
 
 
@@ -29,7 +28,6 @@ def call(function: ast.expr, /, *arguments: ast.expr, **keywords: ast.expr) -> a
 
 
 def assign(name: str, value: ast.expr) -> ast.stmt:
-    """Return `name = value`."""
     return ast.Assign([ast.Name(name, ast.Store())], value, lineno=0)
 
 
@@ -41,12 +39,12 @@ def generator(element: ast.expr, loops: Iterable[tuple[str, ast.expr]]) -> ast.e
 
 def conjunction(operands: Sequence[ast.expr]) -> ast.expr:
     """Return `a and b and ...`, which is `True` without operands."""
-    return _joined(ast.And(), operands) if operands else ast.Constant(True)
+    return _bool_op(ast.And(), operands) if operands else ast.Constant(True)
 
 
 def disjunction(operands: Sequence[ast.expr]) -> ast.expr:
     """Return `a or b or ...`, which is `False` without operands."""
-    return _joined(ast.Or(), operands) if operands else ast.Constant(False)
+    return _bool_op(ast.Or(), operands) if operands else ast.Constant(False)
 
 
 def fold(operator: ast.operator, operands: Sequence[ast.expr]) -> ast.expr:
@@ -57,16 +55,16 @@ def fold(operator: ast.operator, operands: Sequence[ast.expr]) -> ast.expr:
     return result
 
 
-def parenthesized(value: ast.expr) -> ast.expr:
+def parenthesize(value: ast.expr) -> ast.expr:
     """Mark an expression to be printed in parentheses, even where precedence does not require them."""
     vars(value)["parenthesized"] = True
     return value
 
 
-def same_code(left: Sequence[ast.AST], right: Sequence[ast.AST]) -> bool:
+def is_same_code(left: Sequence[ast.AST], right: Sequence[ast.AST]) -> bool:
     """Return True if two lists of nodes are equal apart from their source positions."""
     return list(map(ast.dump, left)) == list(map(ast.dump, right))
 
 
-def _joined(operator: ast.boolop, operands: Sequence[ast.expr]) -> ast.expr:
+def _bool_op(operator: ast.boolop, operands: Sequence[ast.expr]) -> ast.expr:
     return operands[0] if len(operands) == 1 else ast.BoolOp(operator, list(operands))

@@ -18,15 +18,15 @@ import functools
 from collections.abc import Callable
 from typing import Any, TypeAlias
 
-from quorate.language.source.parse_cache import tree_in_text
+from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.substitution import Part, TemplateError, identifiers, substitute
 
 Block: TypeAlias = Callable[[], None]
-"""The annotation of a placeholder for statements, which the body writes as `BODY()`."""
+"""The annotation of a statement placeholder, which a template body writes as `BODY()`."""
 
 
 class Template:
-    """The body of a function, without its docstring and annotations.
+    """The body of a `@template` function as a syntax tree, without its docstring and annotations.
 
     Each method takes one part per placeholder, and raises TemplateError if one is missing, unused or of the wrong kind.
     `where` is the node of the model's source to which the generated nodes are attributed.
@@ -36,7 +36,6 @@ class Template:
         self._function = function
 
     def statements(self, where: ast.AST | None = None, /, **parts: Part) -> list[ast.stmt]:
-        """Instantiate the body."""
         if parts.keys() != self._placeholders:
             missing, unused = sorted(self._placeholders - parts.keys()), sorted(parts.keys() - self._placeholders)
             raise TemplateError(f"template {self._function.__name__}: missing {missing}, unused {unused}")
@@ -58,7 +57,7 @@ class Template:
 
     @functools.cached_property
     def _body(self) -> list[ast.stmt]:
-        tree = tree_in_text(self._function)
+        tree = find_function_def(self._function)
         if tree is None:
             raise TemplateError(f"the source of template {self._function.__name__} is not available")
         body = copy.deepcopy(tree.body[ast.get_docstring(tree) is not None :])
@@ -75,5 +74,5 @@ class Template:
 
 
 def template(function: Callable[..., Any]) -> Template:
-    """Declare a function to be a template."""
+    """Turn the decorated function into a `Template`."""
     return Template(function)

@@ -1,5 +1,5 @@
 # ruff: noqa: N803
-"""The action `tick`, which is generated for the timers of a model."""
+"""Templates for the `tick` action, which advances the timers of a model."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Any
 from quorate.language.actions import require
 from quorate.language.transform.templates import Block, template
 
-NAMES = {"require": require}
-"""The global names that the templates use."""
+GLOBALS = {"require": require}
+"""The global namespace of the generated code."""
 
 
 @template
 def tick(NONE_DUE: Block, SOME_RUNNING: bool, COUNT_DOWN: Block) -> None:
-    """One unit of time."""
+    """Define the action that lets one unit of time pass."""
 
     def tick(self: Any) -> None:
         """Time passes, for all timers alike; not while one of them is due."""
@@ -24,32 +24,28 @@ def tick(NONE_DUE: Block, SOME_RUNNING: bool, COUNT_DOWN: Block) -> None:
 
 
 @template
-def not_due(SOME_DUE: bool) -> None:
-    """The guard for one variable."""
+def require_not_due(SOME_DUE: bool) -> None:
     require(not SOME_DUE)
 
 
 @template
 def is_due(TIMER: int | None) -> bool:
-    """The timer has expired."""
     return TIMER == 0
 
 
 @template
 def is_running(TIMER: int | None) -> bool:
-    """The timer is not switched off."""
     return TIMER is not None
 
 
 @template
 def count_down(TIMER: int | None) -> None:
-    """One timer advances."""
     if TIMER is not None:
         TIMER -= 1  # noqa: N806
 
 
 @template
 def for_each_key(MAP: Any, BODY: Block) -> None:
-    """The loop over one level of a map of timers."""
+    """Loop over one level of a map of timers."""
     for KEY in MAP.keys():  # noqa: B007, N806, SIM118 - stored searches digest this tree
         BODY()

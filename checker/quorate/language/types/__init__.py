@@ -1,23 +1,23 @@
-"""The kinds of values: a file for each, with its type, and with its values as native Python has them.
+"""Concrete finite types and their Python values, with one module per kind of type.
 
-A model declares them as `quorate.language.declarations` has it.
+Read `base.py` first. Models create these types through `quorate.language.declarations`.
 """
 
 from quorate.language.types.bags import BagType, BagValue
-from quorate.language.types.base import UNSET, Compound, ModelFault, Place, Type, is_set
+from quorate.language.types.base import UNSET, Compound, ModelFault, StatePath, Type, is_initialized
 from quorate.language.types.maps import MapType, MapValue
-from quorate.language.types.networks import NetworkType, NetworkValue, losses
+from quorate.language.types.networks import NetworkType, NetworkValue, loss_actions
 from quorate.language.types.options import NothingType, OptionType
 from quorate.language.types.records import (
     MessageType,
     RecordType,
     RecordValue,
     UnionType,
-    as_class,
-    refuse_other_fields,
+    as_pattern_class,
+    check_field_names,
 )
 from quorate.language.types.scalars import (
-    WIDE,
+    WIDE_INT,
     BoolType,
     EndlessType,
     EnumType,
@@ -27,12 +27,12 @@ from quorate.language.types.scalars import (
     node_types,
 )
 from quorate.language.types.sequences import SeqType, SeqValue
-from quorate.language.types.sets import Mixed, SetType, SetValue, canonical, order
-from quorate.language.types.versions import GivenType, LaterType, VersionType, versions_in
+from quorate.language.types.sets import SetType, SetValue, UntypedSetType, to_hashable, untyped_sort_key
+from quorate.language.types.versions import GivenType, LaterType, VersionType, version_types
 
 __all__ = [
     "UNSET",
-    "WIDE",
+    "WIDE_INT",
     "BagType",
     "BagValue",
     "BoolType",
@@ -45,7 +45,6 @@ __all__ = [
     "MapType",
     "MapValue",
     "MessageType",
-    "Mixed",
     "ModelFault",
     "NetworkType",
     "NetworkValue",
@@ -53,22 +52,23 @@ __all__ = [
     "NodeValue",
     "NothingType",
     "OptionType",
-    "Place",
     "RecordType",
     "RecordValue",
     "SeqType",
     "SeqValue",
     "SetType",
     "SetValue",
+    "StatePath",
     "Type",
     "UnionType",
+    "UntypedSetType",
     "VersionType",
-    "as_class",
-    "canonical",
-    "is_set",
-    "losses",
+    "as_pattern_class",
+    "check_field_names",
+    "is_initialized",
+    "loss_actions",
     "node_types",
-    "order",
-    "refuse_other_fields",
-    "versions_in",
+    "to_hashable",
+    "untyped_sort_key",
+    "version_types",
 ]

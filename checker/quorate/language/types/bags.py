@@ -1,4 +1,4 @@
-"""Bags, in which an element may be several times."""
+"""The bounded multiset type and its values."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from quorate.language.types.base import Compound, ModelFault, Type
-from quorate.language.types.options import elements_in_words
+from quorate.language.types.options import describe_collection
 
 
 class BagType(Type):
@@ -19,13 +19,12 @@ class BagType(Type):
         self.element, self.capacity = element, capacity
 
     @property
-    def most_elements(self) -> int:
-        """The most elements that a bag can have."""
+    def max_elements(self) -> int:
         return self.capacity
 
     @property
     def slots(self) -> int:
-        """One slot for each element that there may be."""
+        """The number of element slots in the packed representation."""
         return self.capacity
 
     def key(self) -> tuple[Any, ...]:
@@ -35,8 +34,8 @@ class BagType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.element,)
 
-    def in_words(self) -> str:
-        return elements_in_words("bag", self.element)
+    def noun_phrase(self) -> str:
+        return describe_collection("bag", self.element)
 
     def describe(self) -> str:
         return f"Bag({self.element.describe()}, {self.capacity})"
@@ -47,8 +46,8 @@ class BagType(Type):
 
     def check(self, value: Any) -> BagValue:
         if not isinstance(value, list | tuple | BagValue):
-            raise self._refuse(value)
-        items = sorted((self.element.check(item) for item in value), key=self.element.sorting)
+            raise self._range_fault(value)
+        items = sorted((self.element.check(item) for item in value), key=self.element.sort_key)
         if len(items) > self.capacity:
             raise ModelFault("capacity", f"{len(items)} elements in a bag of capacity {self.capacity}")
         return BagValue(self, tuple(items))
@@ -61,12 +60,12 @@ class BagType(Type):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, Mapping) or not isinstance(data.get("#bag"), list):
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return self.check([self.element.from_data(item) for item in data["#bag"]])
 
 
 class BagValue(Compound):
-    """A multiset with a largest size; iterates over its elements, equal ones as often as they are in it, in order."""
+    """A bounded multiset. Iteration yields the elements in sorted order, including duplicates."""
 
     __slots__ = ()
     _items: tuple[Any, ...]
@@ -81,26 +80,25 @@ class BagValue(Compound):
         return len(self._items)
 
     def count(self, item: Any) -> int:
-        """How often an element is in the bag."""
+        """Return the number of occurrences of `item`."""
         return self._items.count(item)
 
     def add(self, item: Any) -> None:
-        """Put an element in once more; a fault when the bag is full."""
+        """Add one occurrence of `item`. The step fails if the bag is full."""
         self._update(lambda current: BagValue(self._type, (*current._items, item)))
 
     def discard(self, item: Any) -> None:
-        """Take an element out once, if it is there."""
+        """Remove one occurrence of `item`, if there is any."""
 
-        def without(current: BagValue) -> BagValue:
+        def remove_item(current: BagValue) -> BagValue:
             items = list(current._items)
             if item in items:
                 items.remove(item)
             return BagValue(self._type, tuple(items))
 
-        self._update(without)
+        self._update(remove_item)
 
     def clear(self) -> None:
-        """Take everything out."""
         self._update(lambda current: BagValue(self._type, ()))
 
     def __eq__(self, other: object) -> bool:

@@ -1,8 +1,8 @@
-"""What every kind of value has: a finite type, which orders its values, and values as native Python sees them.
+"""The base classes of finite types and compound values.
 
-Values are immutable snapshots, whose mutators write through to the state. Reading `self.log[i]` gives a snapshot of
-that sequence which remembers where it was read. `self.log[i].append(e)` stores a new sequence at that place; a snapshot
-kept in a local variable never changes.
+Values are immutable snapshots whose mutators write through to the state. Reading `self.log[i]` returns a snapshot that
+remembers its location, and `self.log[i].append(e)` stores a new sequence there. A snapshot held in a local variable
+never changes.
 """
 
 from __future__ import annotations
@@ -14,8 +14,7 @@ from typing import Any, Self
 
 
 class Unset:
-    """What has no value: a declaration without `init=`, which names a type; and in an `@init`, a variable or a part of
-    one that was left to it."""
+    """The sentinel for a missing `init=`, and for a variable or component that `@init` has not assigned yet."""
 
     def __repr__(self) -> str:
         return "UNSET"
@@ -24,61 +23,59 @@ class Unset:
 UNSET = Unset()
 
 
-def is_set(value: Any) -> bool:
-    """True if a value, and each of its parts, is there."""
-    return all(map(is_set, value._items)) if isinstance(value, Compound) else value is not UNSET
+def is_initialized(value: Any) -> bool:
+    """Return True if neither the value nor any of its components is `UNSET`."""
+    return all(map(is_initialized, value._items)) if isinstance(value, Compound) else value is not UNSET
 
 
-class ModelFault(Exception):  # noqa: N818 - a fault of the model's step, in the sense of `trace.Fault`
-    """A step or property did what its model does not allow; `kind` is one of `trace.Fault`'s."""
+class ModelFault(Exception):  # noqa: N818 - named after `trace.Fault`
+    """A runtime error in a step or property, such as an out-of-range value. `kind` is a `trace.Fault` kind."""
 
     def __init__(self, kind: str, message: str) -> None:
         super().__init__(message)
         self.kind = kind
 
 
-MANY = 1 << 2**20
-"""How many values a type is said to have where the number has more than a million binary digits: those take long."""
+MAX_COUNT = 1 << 2**20
+"""The cap on cardinalities. Exact numbers with more than a million bits are too slow to compute."""
 
 
-def power(base: int, exponent: int) -> int:
-    """How many ways there are to choose one of `base` values so many times; `MANY` if they are more."""
-    return MANY if base > 1 and exponent * base.bit_length() > MANY.bit_length() else int(base**exponent)
+def capped_power(base: int, exponent: int) -> int:
+    """Return `base ** exponent`, or `MAX_COUNT` if its estimated size exceeds that cap."""
+    return MAX_COUNT if base > 1 and exponent * base.bit_length() > MAX_COUNT.bit_length() else int(base**exponent)
 
 
 class Type:
-    """A finite type of state values. `name` is the one that the model gives it, if any."""
+    """A finite type of state values. `name` is the name that the model gives it, if any."""
 
     name: str | None = None
     is_scalar = False
-    """True if a value has no parts: it is a truth value, a number, or one of some names."""
+    """True for types without components: Booleans, integers, enums and nodes."""
     has_order = True
-    """True if its values have ranks, provided that those of its parts have."""
+    """True if the values can be ranked, provided that the values of all component types can."""
     has_bits = False
-    """True for sets with a bit for each possible element; others, and bags, have slots for as many as there may be."""
+    """True for sets stored as one bit per possible element. Other sets and bags are stored in slots."""
     made_as: frozenset[type] = frozenset()
-    """Python's own collections that a value in a body may be, none for a value of the state: see `compiler.natives`."""
+    """The Python collection types that a local value may have; empty for state values. See `compiler.natives`."""
 
-    def named(self, name: str | None) -> Self:
-        """The same type under a name."""
-        named = copy.copy(self)
-        named.name = name
-        return named
+    def with_name(self, name: str | None) -> Self:
+        clone = copy.copy(self)
+        clone.name = name
+        return clone
 
     def key(self) -> tuple[Any, ...]:
-        """What makes the type equal to another."""
+        """Return the tuple that defines equality and hashing for this type."""
         raise NotImplementedError
 
     @property
     def parts(self) -> tuple[Type, ...]:
-        """The types of what its values are made of."""
+        """The direct component types."""
         return ()
 
     @property
-    def is_open(self) -> bool:
-        """True if a number in it has an end that is not known, or nodes are without number: both are computed from a
-        parameter without a value."""
-        return any(part.is_open for part in self.parts)
+    def is_parametric(self) -> bool:
+        """True if an integer bound or a node count in the type depends on a symbolic parameter."""
+        return any(part.is_parametric for part in self.parts)
 
     def __eq__(self, other: object) -> bool:
         return self is other or (type(self) is type(other) and self.key() == other.key())
@@ -91,7 +88,7 @@ class Type:
         return hash((type(self).__name__, self.key()))
 
     def __getstate__(self) -> dict[str, Any]:
-        # a copy may get another name, and another process hashes text in its own way
+        # Drop the cached hash: a copy may be renamed, and string hashes differ between processes.
         return {name: value for name, value in vars(self).items() if name != "_hash"}
 
     def __repr__(self) -> str:
@@ -99,50 +96,49 @@ class Type:
 
     @property
     def cardinality(self) -> int:
-        """How many values the type has."""
         raise NotImplementedError
 
     def values(self) -> Iterator[Any]:
-        """All values in rank order."""
+        """Iterate over all values in rank order."""
         return (self.unrank(rank) for rank in range(self.cardinality))
 
     def rank(self, value: Any) -> int:
-        """The position of a canonical value in the order of the type."""
+        """Return the zero-based position of a canonical value in the type's order."""
         raise NotImplementedError
 
     def unrank(self, rank: int) -> Any:
-        """The value at a position."""
+        """Return the value with the given rank."""
         raise NotImplementedError
 
-    def sorting(self, value: Any) -> Any:
-        """A key in the order of the ranks, which native versions have too, whose numbers go beyond those of ranks."""
+    def sort_key(self, value: Any) -> Any:
+        """Return a key that sorts in rank order and, unlike `rank`, also handles arbitrarily large versions."""
         return self.rank(value)
 
     def check(self, value: Any) -> Any:
-        """The canonical form of a value. Raises ModelFault ("range", "capacity" or "none") if it is not in the type."""
+        """Return `value` in canonical form. Raise ModelFault ("range", "capacity" or "none") if it is invalid."""
         raise NotImplementedError
 
     def initial(self, value: Any) -> Any:
-        """The canonical value that an `init=` means."""
+        """Convert an `init=` argument to a canonical value."""
         return self.check(value)
 
     def unset(self) -> Any:
-        """What a variable with `init=...` is until an `@init` gives it a value: a map or record without its parts."""
+        """Return the placeholder for `init=...`: `UNSET`, or a map or record whose components are unset."""
         return UNSET
 
     def show(self, value: Any) -> str:
-        """A canonical value as readable text."""
+        """Format a canonical value for display."""
         return str(value)
 
     def to_data(self, value: Any) -> Any:
-        """A canonical value in the plain form of `quorate.data.trace`."""
+        """Convert a canonical value to the JSON-compatible format of `quorate.data.trace`."""
         return value
 
     def from_data(self, data: Any) -> Any:
-        """The canonical value that plain data means. Raises ModelFault if it means none."""
+        """Invert `to_data`. Raise ModelFault if `data` does not encode a value of this type."""
         return self.check(data)
 
-    # -- a named type is a domain: `for j in self.Server`, `len(self.Server)`
+    # -- a named type is also a collection of its values: `for j in self.Server`, `len(self.Server)`
 
     def __iter__(self) -> Iterator[Any]:
         return self.values()
@@ -151,7 +147,7 @@ class Type:
         return self.cardinality
 
     def __bool__(self) -> bool:
-        # a type is never "empty", and the number of its values may be too great for a length
+        # Do not fall back to `__len__`, which overflows for large types.
         return True
 
     def __contains__(self, value: object) -> bool:
@@ -161,22 +157,22 @@ class Type:
             return False
         return True
 
-    def _refuse(self, value: Any) -> ModelFault:
+    def _range_fault(self, value: Any) -> ModelFault:
         kind = "none" if value is None else "range"
         return ModelFault(kind, f"{value!r} is not in {self.describe()}")
 
     def describe(self) -> str:
-        """The type in a modeller's words."""
+        """Format the type as a model would write it."""
         return self.name or repr(self)
 
-    def in_words(self) -> str:
-        """One of its values in a message: "a Role", "an integer (0..3)"."""
+    def noun_phrase(self) -> str:
+        """Describe one value of the type for a message, such as "a Role" or "an integer (0..3)"."""
         name = self.describe()
         return f"{'an' if name[0] in 'AEIOU' else 'a'} {name}"
 
 
-class Place:
-    """Where in the working state a value was read: a variable and the keys below it."""
+class StatePath:
+    """A writable location in the working state: a variable and a path of keys into it."""
 
     __slots__ = ("keys", "state", "types", "variable")
 
@@ -185,8 +181,8 @@ class Place:
     ) -> None:
         self.state, self.types, self.variable, self.keys = state, types, variable, keys
 
-    def below(self, key: Any) -> Place:
-        return Place(self.state, self.types, self.variable, (*self.keys, key))
+    def child(self, key: Any) -> StatePath:
+        return StatePath(self.state, self.types, self.variable, (*self.keys, key))
 
     def read(self) -> Any:
         value = self.state[self.variable]
@@ -196,39 +192,39 @@ class Place:
 
     def write(self, value: Any) -> None:
         root = self.state[self.variable]
-        self.state[self.variable] = self.types[self.variable].check(_replaced(root, self.keys, value))
+        self.state[self.variable] = self.types[self.variable].check(_replace_at(root, self.keys, value))
 
     def __str__(self) -> str:
         return self.variable + "".join(f".{k}" if isinstance(k, str) else f"[{k}]" for k in self.keys)
 
 
-def _replaced(value: Any, keys: tuple[Any, ...], new: Any) -> Any:
+def _replace_at(value: Any, keys: tuple[Any, ...], new: Any) -> Any:
     if not keys:
         return new
-    return value.with_component(keys[0], _replaced(value.component(keys[0]), keys[1:], new))
+    return value.with_component(keys[0], _replace_at(value.component(keys[0]), keys[1:], new))
 
 
 class Compound:
-    """A value with parts, its `_items`. `_type` is its type, `_place` where it was read: None if not in the state."""
+    """An immutable value with components. `_place` is the state location that it was read from, or None."""
 
     __slots__ = ("_items", "_place", "_type")
     _type: Any
     _items: Any
-    _place: Place | None
+    _place: StatePath | None
 
-    def __init__(self, kind: Type, items: Any, place: Place | None = None) -> None:
-        self._type, self._items, self._place = kind, items, place
+    def __init__(self, kind: Type, items: Any, path: StatePath | None = None) -> None:
+        self._type, self._items, self._place = kind, items, path
 
     def component(self, key: Any) -> Any:
-        """The part under a key, bare."""
+        """Return the component at `key` without attaching a location to it."""
         raise NotImplementedError
 
     def with_component(self, key: Any, new: Any) -> Any:
-        """This value with one part exchanged, unchecked."""
+        """Return a copy with the component at `key` replaced. The result is checked when it is stored."""
         raise NotImplementedError
 
-    def at(self, place: Place) -> Self:
-        """The same value, remembering where it was read."""
+    def at(self, place: StatePath) -> Self:
+        """Return a copy whose mutators write through to `place`."""
         return type(self)(self._type, self._items, place)
 
     def __hash__(self) -> int:
@@ -237,12 +233,12 @@ class Compound:
     def __repr__(self) -> str:
         return str(self._type.show(self))
 
-    def _part(self, key: Any) -> Any:
+    def _read_component(self, key: Any) -> Any:
         part = self.component(key)
         if part is UNSET:
             raise ModelFault("none", f"there is no value yet at {key!r}")
         if self._place is not None and isinstance(part, Compound):
-            return part.at(self._place.below(key))
+            return part.at(self._place.child(key))
         return part
 
     def _update(self, change: Callable[[Any], Any]) -> None:

@@ -1,15 +1,15 @@
-"""Maps, which have a value for each key."""
+"""The total map type and its values."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from quorate.language.types.base import UNSET, Compound, ModelFault, Type, power
+from quorate.language.types.base import UNSET, Compound, ModelFault, Type, capped_power
 
 
 class MapType(Type):
-    """A value of one type for every value of another."""
+    """A total map from a finite key type to a value type."""
 
     def __init__(self, key: Type, value: Type) -> None:
         self.key_type, self.value_type = key, value
@@ -21,7 +21,7 @@ class MapType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.key_type, self.value_type)
 
-    def in_words(self) -> str:
+    def noun_phrase(self) -> str:
         return f"a map from {self.key_type.describe()} to {self.value_type.describe()}"
 
     def describe(self) -> str:
@@ -29,7 +29,7 @@ class MapType(Type):
 
     @property
     def cardinality(self) -> int:
-        return power(self.value_type.cardinality, self.key_type.cardinality)
+        return capped_power(self.value_type.cardinality, self.key_type.cardinality)
 
     def rank(self, value: Any) -> int:
         rank = 0
@@ -37,8 +37,8 @@ class MapType(Type):
             rank = rank * self.value_type.cardinality + self.value_type.rank(item)
         return rank
 
-    def sorting(self, value: Any) -> Any:
-        return tuple(map(self.value_type.sorting, value._items))
+    def sort_key(self, value: Any) -> Any:
+        return tuple(map(self.value_type.sort_key, value._items))
 
     def unrank(self, rank: int) -> MapValue:
         items = []
@@ -49,16 +49,16 @@ class MapType(Type):
 
     def check(self, value: Any) -> MapValue:
         if isinstance(value, MapValue) and value._type == self:
-            # an @init fills a map key by key
+            # An @init method fills a map key by key, so some values may still be unset.
             items = (item if item is UNSET else self.value_type.check(item) for item in value._items)
             return MapValue(self, tuple(items))
         if not isinstance(value, Mapping):
-            raise self._refuse(value)
-        given = {self.key_type.check(key): item for key, item in value.items()}
-        missing = [key for key in self.key_type.values() if key not in given]
+            raise self._range_fault(value)
+        entries = {self.key_type.check(key): item for key, item in value.items()}
+        missing = [key for key in self.key_type.values() if key not in entries]
         if missing:
             raise ModelFault("range", f"the map has no value for {missing[0]!r}")
-        return MapValue(self, tuple(self.value_type.check(given[key]) for key in self.key_type.values()))
+        return MapValue(self, tuple(self.value_type.check(entries[key]) for key in self.key_type.values()))
 
     def unset(self) -> MapValue:
         return MapValue(self, (self.value_type.unset(),) * self.key_type.cardinality)
@@ -66,8 +66,8 @@ class MapType(Type):
     def initial(self, value: Any) -> MapValue:
         if not isinstance(value, Mapping):
             return MapValue(self, (self.value_type.initial(value),) * self.key_type.cardinality)
-        given = {self.key_type.check(key): item for key, item in value.items()}
-        return self.check({key: self.value_type.initial(item) for key, item in given.items()})
+        entries = {self.key_type.check(key): item for key, item in value.items()}
+        return self.check({key: self.value_type.initial(item) for key, item in entries.items()})
 
     def show(self, value: Any) -> str:
         pairs = zip(self.key_type.values(), value._items, strict=True)
@@ -79,27 +79,27 @@ class MapType(Type):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, Mapping) or not isinstance(data.get("#map"), list):
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return self.check({self.key_type.from_data(k): self.value_type.from_data(v) for k, v in data["#map"]})
 
 
 class MapValue(Compound, Mapping[Any, Any]):
-    """A total map from a finite type: every key has a value."""
+    """A total map, stored as a tuple of values in key rank order."""
 
     __slots__ = ()
     _items: tuple[Any, ...]
 
-    def _rank(self, key: Any) -> int:
+    def _key_rank(self, key: Any) -> int:
         try:
             return self._type.key_type.rank(self._type.key_type.check(key))  # type: ignore[no-any-return]
         except ModelFault as fault:
             raise KeyError(f"{key!r} is not a key: {fault}") from None
 
     def __getitem__(self, key: Any) -> Any:
-        return self._part(key)
+        return self._read_component(key)
 
     def __setitem__(self, key: Any, value: Any) -> None:
-        self._rank(key)
+        self._key_rank(key)
         self._update(lambda current: current.with_component(key, value))
 
     def __iter__(self) -> Iterator[Any]:
@@ -110,16 +110,16 @@ class MapValue(Compound, Mapping[Any, Any]):
 
     def __contains__(self, key: object) -> bool:
         try:
-            self._rank(key)
+            self._key_rank(key)
         except KeyError:
             return False
         return True
 
     def component(self, key: Any) -> Any:
-        return self._items[self._rank(key)]
+        return self._items[self._key_rank(key)]
 
     def with_component(self, key: Any, new: Any) -> MapValue:
-        rank = self._rank(key)
+        rank = self._key_rank(key)
         return MapValue(self._type, (*self._items[:rank], new, *self._items[rank + 1 :]))
 
     def __eq__(self, other: object) -> bool:

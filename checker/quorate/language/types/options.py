@@ -1,4 +1,4 @@
-"""Values that may be absent, and the type of what there is none of."""
+"""The option type and the empty (bottom) type."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from quorate.language.types.base import Type
 
 
 class OptionType(Type):
-    """A value of a type, or None."""
+    """A value of the type `of`, or None."""
 
     def __init__(self, of: Type) -> None:
         self.of = of
@@ -21,8 +21,8 @@ class OptionType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.of,)
 
-    def in_words(self) -> str:
-        return "None" if isinstance(self.of, NothingType) else super().in_words()
+    def noun_phrase(self) -> str:
+        return "None" if isinstance(self.of, NothingType) else super().noun_phrase()
 
     def describe(self) -> str:
         return f"Option({self.of.describe()})"
@@ -34,8 +34,8 @@ class OptionType(Type):
     def rank(self, value: Any) -> int:
         return 0 if value is None else 1 + self.of.rank(value)
 
-    def sorting(self, value: Any) -> Any:
-        return (0,) if value is None else (1, self.of.sorting(value))
+    def sort_key(self, value: Any) -> Any:
+        return (0,) if value is None else (1, self.of.sort_key(value))
 
     def unrank(self, rank: int) -> Any:
         return None if rank == 0 else self.of.unrank(rank - 1)
@@ -54,7 +54,7 @@ class OptionType(Type):
 
 
 class NothingType(Type):
-    """The type without values: of the elements of an empty display, and of what `None` would otherwise hold."""
+    """The bottom type, which has no values. It is the element type of an empty literal and the payload of `None`."""
 
     def key(self) -> tuple[Any, ...]:
         return ()
@@ -70,6 +70,6 @@ class NothingType(Type):
         return iter(())
 
 
-def elements_in_words(collection: str, element: Type) -> str:
-    """A collection in a message: "a set of Node", "an empty set"."""
+def describe_collection(collection: str, element: Type) -> str:
+    """Describe a collection for a message, such as "a set of Node" or "an empty set"."""
     return f"an empty {collection}" if isinstance(element, NothingType) else f"a {collection} of {element.describe()}"

@@ -1,4 +1,4 @@
-"""Records, and the messages that travel through a network."""
+"""Record, message and tagged union types, and record values."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Any
 
-from quorate.language.types.base import Compound, ModelFault, Place, Type
+from quorate.language.types.base import Compound, ModelFault, StatePath, Type
 
 
-def refuse_other_fields(name: str | None, declared: Mapping[str, Any], given: Mapping[str, Any]) -> None:
-    """Refuse a record that is made without all its fields, or with others. Raises TypeError."""
+def check_field_names(name: str | None, declared: Mapping[str, Any], given: Mapping[str, Any]) -> None:
+    """Raise TypeError unless `given` has exactly the declared fields."""
     if given.keys() != declared.keys():
-        wrong = sorted(given.keys() ^ declared.keys())
-        raise TypeError(f"{name} has the fields {', '.join(declared)}; wrong or missing: {', '.join(wrong)}")
+        mismatched = sorted(given.keys() ^ declared.keys())
+        raise TypeError(f"{name} has the fields {', '.join(declared)}; wrong or missing: {', '.join(mismatched)}")
 
 
 class RecordType(Type):
-    """Named fields. Called with its fields it makes a value: `self.Entry(term=1, value=v)`."""
+    """A type with named fields. Call it to construct a value: `self.Entry(term=1, value=v)`."""
 
     def __init__(self, **fields: Type) -> None:
         self.fields = fields
@@ -42,8 +42,8 @@ class RecordType(Type):
             rank = rank * field.cardinality + field.rank(item)
         return rank
 
-    def sorting(self, value: Any) -> Any:
-        return tuple(field.sorting(item) for field, item in zip(self.fields.values(), value._items, strict=True))
+    def sort_key(self, value: Any) -> Any:
+        return tuple(field.sort_key(item) for field, item in zip(self.fields.values(), value._items, strict=True))
 
     def unrank(self, rank: int) -> RecordValue:
         items: list[Any] = []
@@ -56,12 +56,12 @@ class RecordType(Type):
         return RecordValue(self, tuple(field.unset() for field in self.fields.values()))
 
     def __call__(self, **fields: Any) -> RecordValue:
-        refuse_other_fields(self.name, self.fields, fields)
+        check_field_names(self.name, self.fields, fields)
         return RecordValue(self, tuple(kind.check(fields[name]) for name, kind in self.fields.items()))
 
     def check(self, value: Any) -> RecordValue:
         if not isinstance(value, RecordValue) or value._type.name != self.name:
-            raise self._refuse(value)
+            raise self._range_fault(value)
         if value._type == self and value._place is None:
             return value
         return self(**dict(zip(value._type.fields, value._items, strict=True)))
@@ -76,21 +76,20 @@ class RecordType(Type):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, Mapping) or data.keys() != self.fields.keys():
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return self(**{name: kind.from_data(data[name]) for name, kind in self.fields.items()})
 
     def __instancecheck__(self, value: object) -> bool:
-        """`isinstance(m, self.Ask)` in a model."""
+        """Support `isinstance(m, self.Ask)` in a model."""
         return isinstance(value, RecordValue) and value._type.name == self.name
 
 
 class MessageType(RecordType):
-    """A record that is told with its name: a message of a `Network`, or one of several types that a value may have. The
-    fields `src` and `dst` of a message, if it has them, say between whom."""
+    """A record type tagged with its name: a union variant, or a message from its optional field `src` to `dst`."""
 
     @property
     def options(self) -> tuple[MessageType, ...]:
-        """The types that it may be of, as a union has them."""
+        """This type alone, so that it can be treated as a union with one variant."""
         return (self,)
 
     def to_data(self, value: Any) -> Any:
@@ -98,15 +97,15 @@ class MessageType(RecordType):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, Mapping) or data.get("tag") != self.name:
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return super().from_data(data.get("value"))
 
 
 class UnionType(Type):
-    """Records of one of several types, such as the messages that a `Network` carries."""
+    """A tagged union of record types, such as the messages that a `Network` carries."""
 
     def __init__(self, options: tuple[Any, ...]) -> None:
-        # a `MessageType` each; the links of a network are told without the names of their types
+        # Each option is a `MessageType`, except that network links are untagged records.
         self.options = options
         self.offsets = {}
         offset = 0
@@ -124,26 +123,24 @@ class UnionType(Type):
 
     @property
     def fields(self) -> dict[str, Type]:
-        """The fields that all its types have, in one kind."""
+        """The fields that have the same name and type in every variant."""
         first, *others = self.options
         return {
-            name: kind for name, kind in first.fields.items() if all(one.fields.get(name) == kind for one in others)
+            name: kind for name, kind in first.fields.items() if all(other.fields.get(name) == kind for other in others)
         }
 
     @property
-    def names(self) -> frozenset[str | None]:
-        """The names of its types."""
+    def variant_names(self) -> frozenset[str | None]:
         return frozenset(self.offsets)
 
-    def position(self, record: str | None) -> int:
-        """The position of one of its types, by the name."""
-        return list(self.offsets).index(record)
+    def variant_index(self, name: str | None) -> int:
+        return list(self.offsets).index(name)
 
     def describe(self) -> str:
         return " | ".join(option.describe() for option in self.options)
 
-    def in_words(self) -> str:
-        return " or ".join(option.in_words() for option in self.options)
+    def noun_phrase(self) -> str:
+        return " or ".join(option.noun_phrase() for option in self.options)
 
     @property
     def cardinality(self) -> int:
@@ -152,8 +149,8 @@ class UnionType(Type):
     def rank(self, value: Any) -> int:
         return self.offsets[value._type.name] + int(value._type.rank(value))
 
-    def sorting(self, value: Any) -> Any:
-        return self.offsets[value._type.name], value._type.sorting(value)
+    def sort_key(self, value: Any) -> Any:
+        return self.offsets[value._type.name], value._type.sort_key(value)
 
     def unrank(self, rank: int) -> Any:
         for option in self.options:
@@ -166,7 +163,7 @@ class UnionType(Type):
         for option in self.options:
             if isinstance(value, RecordValue) and value._type.name == option.name:
                 return option.check(value)
-        raise self._refuse(value)
+        raise self._range_fault(value)
 
     def show(self, value: Any) -> str:
         return str(value._type.show(value))
@@ -181,16 +178,15 @@ class UnionType(Type):
             if not isinstance(option, MessageType):
                 with suppress(ModelFault):
                     return option.from_data(data)
-        raise self._refuse(data)
+        raise self._range_fault(data)
 
     def __instancecheck__(self, value: object) -> bool:
-        """`isinstance(m, self.Request)`, with `Request = Ask | Vote`."""
+        """Support `isinstance(m, self.Request)` for `Request = Ask | Vote`."""
         return any(isinstance(value, option) for option in self.options)
 
 
-class RecordClass(type):
-    """The class of what a body reads as `self.Ask`: the type itself, for all that is asked of it. But it is a class of
-    Python's too, for `case self.Ask(src=s):` takes no other."""
+class RecordProxyMeta(type):
+    """The metaclass of proxies for record and union types, since `case self.Ask(src=s):` requires a real class."""
 
     _kind: RecordType | UnionType
 
@@ -230,27 +226,27 @@ class RecordClass(type):
 
 
 @functools.cache
-def as_class(kind: RecordType | UnionType) -> RecordClass:
-    """A type of records as a class that `match` takes."""
-    return RecordClass(kind.describe(), (), {"_kind": kind})
+def as_pattern_class(kind: RecordType | UnionType) -> RecordProxyMeta:
+    """Wrap a record or union type in a class that `match` statements accept."""
+    return RecordProxyMeta(kind.describe(), (), {"_kind": kind})
 
 
 class RecordValue(Compound):
-    """A record or message: fields by name."""
+    """A record or message whose fields are attributes."""
 
     __slots__ = ()
     _items: tuple[Any, ...]
 
-    def __init__(self, record_type: RecordType, items: tuple[Any, ...], place: Place | None = None) -> None:
+    def __init__(self, record_type: RecordType, items: tuple[Any, ...], path: StatePath | None = None) -> None:
         put = object.__setattr__
         put(self, "_type", record_type)
         put(self, "_items", items)
-        put(self, "_place", place)
+        put(self, "_place", path)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("__") or name not in self._type.fields:
             raise AttributeError(f"{self._type.name or 'the record'} has no field {name!r}")
-        return self._part(name)
+        return self._read_component(name)
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name not in self._type.fields:
@@ -262,7 +258,7 @@ class RecordValue(Compound):
 
     def with_component(self, key: Any, new: Any) -> RecordValue:
         position = self._type.positions[key]
-        # a record of its own type is not looked into again when it is stored
+        # Check the field now, because `RecordType.check` trusts a record that already has the right type.
         checked = self._type.fields[key].check(new)
         return RecordValue(self._type, (*self._items[:position], checked, *self._items[position + 1 :]))
 

@@ -1,4 +1,4 @@
-"""Values without parts: truth values, integers, members of an `Enum`, and nodes."""
+"""Scalar types: Booleans, integers, enums and nodes."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ from quorate.language.types.base import Type
 
 
 class BoolType(Type):
-    """Truth values."""
-
     is_scalar = True
 
     def key(self) -> tuple[Any, ...]:
@@ -22,7 +20,7 @@ class BoolType(Type):
     def describe(self) -> str:
         return "Bool"
 
-    def in_words(self) -> str:
+    def noun_phrase(self) -> str:
         return "a boolean"
 
     @property
@@ -37,12 +35,12 @@ class BoolType(Type):
 
     def check(self, value: Any) -> bool:
         if not isinstance(value, bool):
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
 
 class IntType(Type):
-    """The integers lo..hi, both included."""
+    """The integers from `lo` to `hi` inclusive."""
 
     is_scalar = True
 
@@ -50,24 +48,24 @@ class IntType(Type):
         self.lo, self.hi = lo, hi
 
     @property
-    def ends(self) -> tuple[int | Expression, int | Expression]:
-        """The least and the greatest value, as the model has them."""
+    def bounds(self) -> tuple[int | Expression, int | Expression]:
+        """The lower and upper bound. They are expressions if they depend on a symbolic parameter."""
         return self.lo, self.hi
 
     def key(self) -> tuple[Any, ...]:
         return (self.lo, self.hi)
 
     @property
-    def is_open(self) -> bool:
-        return any(isinstance(end, Expression) for end in self.ends)
+    def is_parametric(self) -> bool:
+        return any(isinstance(end, Expression) for end in self.bounds)
 
     def describe(self) -> str:
         return f"{self.lo}..{self.hi}"
 
-    def in_words(self) -> str:
+    def noun_phrase(self) -> str:
         if self.lo == self.hi:
             return f"the number {self.lo}"
-        return "an integer" if self == WIDE else f"an integer ({self.describe()})"
+        return "an integer" if self == WIDE_INT else f"an integer ({self.describe()})"
 
     @property
     def cardinality(self) -> int:
@@ -81,16 +79,16 @@ class IntType(Type):
 
     def check(self, value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not self.lo <= value <= self.hi:
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
 
-WIDE = IntType(-(2**61), 2**61)
-"""The range of an integer about which nothing better is known; results outside it are an "overflow" fault."""
+WIDE_INT = IntType(-(2**61), 2**61)
+"""The type of an integer with no tighter known range. A result outside it is an "overflow" fault."""
 
 
 class EndlessType(IntType):
-    """All integers. A proof needs no more; a search would not end. Engines that count in words hold those of `WIDE`."""
+    """The unbounded integers, for proofs only. Engines that use machine words limit them to `WIDE_INT`."""
 
     def __init__(self) -> None:
         super().__init__(-(2**61), 2**61)
@@ -101,17 +99,17 @@ class EndlessType(IntType):
     def describe(self) -> str:
         return "Int()"
 
-    def in_words(self) -> str:
+    def noun_phrase(self) -> str:
         return "an integer"
 
     def check(self, value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int):
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
 
 class EnumType(Type):
-    """The members of an `enum.Enum` class, in the order of their definition."""
+    """The members of an `enum.Enum` class, in definition order."""
 
     is_scalar = True
 
@@ -124,7 +122,7 @@ class EnumType(Type):
         return (self.enum,)
 
     def __repr__(self) -> str:
-        # the digest of a compiled model is taken over this text
+        # This string is part of the digest of a compiled model.
         return f"Enumeration({self.name}: {', '.join(m.name for m in self.members)})"
 
     def describe(self) -> str:
@@ -141,15 +139,15 @@ class EnumType(Type):
         return self.members[rank]
 
     def check(self, value: Any) -> enum.Enum:
-        if type(value) is str and (member := self.said(value)) is not None:
+        if type(value) is str and (member := self.member_for_string(value)) is not None:
             return member
         if not isinstance(value, self.enum):
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
-    def said(self, text: str) -> enum.Enum | None:
-        """The member that equals a text, of a class whose members are texts (`StrEnum`)."""
-        return next((one for one in self.members if isinstance(one, str) and str.__eq__(one, text)), None)
+    def member_for_string(self, text: str) -> enum.Enum | None:
+        """Return the member of a string enum (`StrEnum`) that equals `text`, or None."""
+        return next((member for member in self.members if isinstance(member, str) and str.__eq__(member, text)), None)
 
     def show(self, value: Any) -> str:
         return str(value.name)
@@ -161,12 +159,11 @@ class EnumType(Type):
         for member in self.members:
             if member.name == data:
                 return member
-        raise self._refuse(data)
+        raise self._range_fault(data)
 
 
 class NodeType(Type):
-    """`n` identities, interchangeable if `symmetric`. They are printed as `prefix` and a number from 1. Of a party
-    there is one, without a number."""
+    """A type of `n` nodes, interchangeable if `symmetric`, printed as `prefix` plus a number (a party has none)."""
 
     is_scalar = True
 
@@ -175,21 +172,21 @@ class NodeType(Type):
 
     @property
     def size(self) -> int | Expression:
-        """How many nodes there are, as the model has it."""
+        """The number of nodes. It is an expression if it depends on a symbolic parameter."""
         return self.n
 
     def key(self) -> tuple[Any, ...]:
         return (self.n, self.name, self.symmetric)
 
     @property
-    def is_open(self) -> bool:
+    def is_parametric(self) -> bool:
         return isinstance(self.size, Expression)
 
     def describe(self) -> str:
         return self.name or f"Node({self.n})"
 
     def label(self, index: int) -> str:
-        """The printed name of the node at an index."""
+        """Return the display name of the node with a zero-based index."""
         return self.prefix if self.is_party else f"{self.prefix}{index + 1}"
 
     @property
@@ -204,7 +201,7 @@ class NodeType(Type):
 
     def check(self, value: Any) -> NodeValue:
         if not isinstance(value, NodeValue) or value._type != self:
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
     def to_data(self, value: Any) -> Any:
@@ -214,17 +211,17 @@ class NodeType(Type):
         for value in self.values():
             if repr(value) == data:
                 return value
-        raise self._refuse(data)
+        raise self._range_fault(data)
 
 
 def node_types(types: Iterable[Type]) -> list[NodeType]:
-    """The node types among some, each once: a variable of such a type has it too."""
+    """Return the distinct node types in `types`, in order."""
     return list(dict.fromkeys(kind for kind in types if isinstance(kind, NodeType)))
 
 
 @functools.total_ordering
 class NodeValue:
-    """One identity of a `Node` type. Equal only to itself; ordered only where its type is not symmetric."""
+    """A node identity. Nodes are ordered only if their type is not symmetric."""
 
     __slots__ = ("_type", "index")
 

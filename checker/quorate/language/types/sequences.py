@@ -1,4 +1,4 @@
-"""Sequences with a largest length."""
+"""The bounded sequence type and its values."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from quorate.language.types.base import Compound, ModelFault, Type
-from quorate.language.types.options import elements_in_words
+from quorate.language.types.options import describe_collection
 
 
 class SeqType(Type):
@@ -22,35 +22,34 @@ class SeqType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.element,)
 
-    def in_words(self) -> str:
-        # a list or a tuple, if it is known to be one
-        [made] = self.made_as if len(self.made_as) == 1 else [None]
-        return elements_in_words("sequence" if made is None else made.__name__, self.element)
+    def noun_phrase(self) -> str:
+        # Say "list" or "tuple" if the Python type is known.
+        [origin] = self.made_as if len(self.made_as) == 1 else [None]
+        return describe_collection("sequence" if origin is None else origin.__name__, self.element)
 
     def describe(self) -> str:
         return f"Seq({self.element.describe()}, {self.max_len})"
 
     @property
-    def most_elements(self) -> int:
-        """The most elements that a sequence can have."""
+    def max_elements(self) -> int:
         return self.max_len
 
-    def offset(self, length: int) -> int:
-        """How many sequences are shorter than `length`."""
+    def rank_offset(self, length: int) -> int:
+        """Return the number of sequences shorter than `length`, which is the first rank of that length."""
         return sum(self.element.cardinality**n for n in range(length))
 
     @property
     def cardinality(self) -> int:
-        return self.offset(self.max_len + 1)
+        return self.rank_offset(self.max_len + 1)
 
     def rank(self, value: Any) -> int:
         rank = 0
         for item in value._items:
             rank = rank * self.element.cardinality + self.element.rank(item)
-        return self.offset(len(value)) + rank
+        return self.rank_offset(len(value)) + rank
 
-    def sorting(self, value: Any) -> Any:
-        return len(value), tuple(map(self.element.sorting, value._items))
+    def sort_key(self, value: Any) -> Any:
+        return len(value), tuple(map(self.element.sort_key, value._items))
 
     def unrank(self, rank: int) -> SeqValue:
         length = 0
@@ -65,7 +64,7 @@ class SeqType(Type):
 
     def check(self, value: Any) -> SeqValue:
         if not isinstance(value, list | tuple | SeqValue):
-            raise self._refuse(value)
+            raise self._range_fault(value)
         items = tuple(self.element.check(item) for item in value)
         if len(items) > self.max_len:
             raise ModelFault("capacity", f"{len(items)} elements in a sequence of at most {self.max_len}")
@@ -79,12 +78,12 @@ class SeqType(Type):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, list):
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return self.check([self.element.from_data(item) for item in data])
 
 
 class SeqValue(Compound, Sequence[Any]):
-    """A sequence with a largest length."""
+    """A bounded sequence with the interface of a list."""
 
     __slots__ = ()
     _items: tuple[Any, ...]
@@ -92,10 +91,10 @@ class SeqValue(Compound, Sequence[Any]):
     def __getitem__(self, index: Any) -> Any:
         if isinstance(index, slice):
             return SeqValue(self._type, self._items[index])
-        return self._part(index)
+        return self._read_component(index)
 
     def __setitem__(self, index: int, value: Any) -> None:
-        self._items[index]  # an index outside raises as Python's lists do
+        self._items[index]  # raise IndexError as a list would
         self._update(lambda current: current.with_component(index, value))
 
     def __len__(self) -> int:
@@ -126,43 +125,40 @@ class SeqValue(Compound, Sequence[Any]):
         return SeqValue(self._type, (*other, *self._items))
 
     def append(self, item: Any) -> None:
-        """Put an element at the end; a fault when the sequence is full."""
+        """Append `item`. The step fails if the sequence is full."""
         self._update(lambda current: (*current, item))
 
     def extend(self, items: Iterable[Any]) -> None:
-        """Put several elements at the end."""
         self._update(lambda current: current + list(items))
 
     def pop(self, index: int = -1) -> Any:
-        """Take the element at an index out, and return it."""
-        taken = []
+        """Remove and return the element at `index`."""
+        popped = []
 
-        def without(current: SeqValue) -> SeqValue:
+        def remove_item(current: SeqValue) -> SeqValue:
             items = list(current._items)
             if not -len(items) <= index < len(items):
                 raise IndexError(f"pop({index}) of a sequence of {len(items)}")
-            taken.append(items.pop(index))
+            popped.append(items.pop(index))
             return SeqValue(self._type, tuple(items))
 
-        self._update(without)
-        return taken[0]
+        self._update(remove_item)
+        return popped[0]
 
     def index(self, value: Any, start: int = 0, stop: int | None = None) -> int:
-        """The first place of an element; a fault if there is none."""
+        """Return the index of the first occurrence of `value`. The step fails if there is none."""
         if value not in self._items[start:stop]:
             raise ModelFault("empty", f"{value!r} is not in the sequence")
         return self._items.index(value, start)
 
     def insert(self, index: int, item: Any) -> None:
-        """Put an element before the one at an index."""
         self._update(lambda current: [*current[:index], item, *current[index:]])
 
     def remove(self, item: Any) -> None:
-        """Take out the first element that equals an item; a fault if there is none."""
+        """Remove the first occurrence of `item`. The step fails if there is none."""
         self.pop(self.index(item))
 
     def clear(self) -> None:
-        """Take everything out."""
         self._update(lambda current: SeqValue(self._type, ()))
 
     def __eq__(self, other: object) -> bool:

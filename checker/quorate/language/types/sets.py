@@ -1,4 +1,4 @@
-"""Sets: a bit for each possible element, or slots where those are many."""
+"""The finite set type and its values."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from typing import Any
 
-from quorate.language.types.base import MANY, Compound, ModelFault, Type, power
+from quorate.language.types.base import MAX_COUNT, Compound, ModelFault, Type, capped_power
 from quorate.language.types.maps import MapValue
-from quorate.language.types.options import elements_in_words
+from quorate.language.types.options import describe_collection
 from quorate.language.types.records import RecordValue
 from quorate.language.types.scalars import NodeValue
 from quorate.language.types.sequences import SeqValue
 
 
 class SetType(Type):
-    """A set of values of a finite type: one bit for each possible element, or `capacity` slots where those are many."""
+    """A finite set, stored as one bit per possible element or, if it has a `capacity`, in that many slots."""
 
     def __init__(self, element: Type, *, capacity: int | None = None) -> None:
         self.element, self.capacity = element, capacity
@@ -30,13 +30,12 @@ class SetType(Type):
         return self.capacity is None
 
     @property
-    def most_elements(self) -> int:
-        """The most elements that a set can have."""
+    def max_elements(self) -> int:
         return self.element.cardinality if self.capacity is None else self.capacity
 
     @property
     def slots(self) -> int:
-        """The slots of a set with a capacity."""
+        """The number of element slots in the packed representation. The set must have a capacity."""
         assert self.capacity is not None
         return self.capacity
 
@@ -47,8 +46,8 @@ class SetType(Type):
     def parts(self) -> tuple[Type, ...]:
         return (self.element,)
 
-    def in_words(self) -> str:
-        return elements_in_words("set", self.element)
+    def noun_phrase(self) -> str:
+        return describe_collection("set", self.element)
 
     def describe(self) -> str:
         return f"Set({self.element.describe()})"
@@ -56,22 +55,22 @@ class SetType(Type):
     @property
     def cardinality(self) -> int:
         if self.capacity is None:
-            return power(2, self.element.cardinality)
+            return capped_power(2, self.element.cardinality)
         if self.capacity * self.element.cardinality.bit_length() > 2**16:
-            return MANY
+            return MAX_COUNT
         return sum(math.comb(self.element.cardinality, size) for size in range(self.capacity + 1))
 
     def rank(self, value: Any) -> int:
         return sum(1 << self.element.rank(item) for item in value)
 
-    def sorting(self, value: Any) -> Any:
-        return tuple(sorted(map(self.element.sorting, value._items), reverse=True))
+    def sort_key(self, value: Any) -> Any:
+        return tuple(sorted(map(self.element.sort_key, value._items), reverse=True))
 
     def unrank(self, rank: int) -> SetValue:
         return SetValue(self, frozenset(self.element.unrank(i) for i in range(rank.bit_length()) if rank >> i & 1))
 
     def elements(self, value: Iterable[Any]) -> frozenset[Any]:
-        """The canonical elements of any set."""
+        """Check each item against the element type and return the canonical values."""
         return frozenset(self.element.check(item) for item in value)
 
     def check(self, value: Any) -> SetValue:
@@ -80,7 +79,7 @@ class SetType(Type):
         elif isinstance(value, set | frozenset | SetValue):
             items = self.elements(value)
         else:
-            raise self._refuse(value)
+            raise self._range_fault(value)
         if self.capacity is not None and len(items) > self.capacity:
             raise ModelFault("capacity", f"{len(items)} elements in a set of capacity {self.capacity}")
         return SetValue(self, items)
@@ -93,12 +92,12 @@ class SetType(Type):
 
     def from_data(self, data: Any) -> Any:
         if not isinstance(data, Mapping) or not isinstance(data.get("#set"), list):
-            raise self._refuse(data)
+            raise self._range_fault(data)
         return self.check({self.element.from_data(item) for item in data["#set"]})
 
 
 class SetValue(Compound, Set[Any]):
-    """A set over a finite type; iterates in the type's order."""
+    """A set of values of a finite type. Iteration follows the element type's order."""
 
     __slots__ = ()
     _items: frozenset[Any]
@@ -110,7 +109,7 @@ class SetValue(Compound, Set[Any]):
             return False
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(sorted(self._items, key=self._type.element.sorting))
+        return iter(sorted(self._items, key=self._type.element.sort_key))
 
     def __len__(self) -> int:
         return len(self._items)
@@ -118,19 +117,17 @@ class SetValue(Compound, Set[Any]):
     def _combine(self, other: Any, function: Callable[[frozenset[Any], frozenset[Any]], frozenset[Any]]) -> Any:
         if not isinstance(other, Set):
             return NotImplemented
-        items = function(self._items, frozenset(map(canonical, other)))
+        items = function(self._items, frozenset(map(to_hashable, other)))
         try:
             return SetValue(self._type, self._type.elements(items))
         except ModelFault:
-            # a set of the model's may be joined with elements that its own type has not
-            return SetValue(Mixed(), items)  # type: ignore[arg-type]
+            # A set operation may produce elements outside this set's element type.
+            return SetValue(UntypedSetType(), items)  # type: ignore[arg-type]
 
     def issubset(self, other: Any) -> bool:
-        """True if every element is in the other set."""
         return bool(self <= other)
 
     def issuperset(self, other: Any) -> bool:
-        """True if every element of the other set is in this one."""
         return bool(self >= other)
 
     def __or__(self, other: Any) -> Any:
@@ -148,21 +145,20 @@ class SetValue(Compound, Set[Any]):
     __ror__, __rand__, __rxor__ = __or__, __and__, __xor__
 
     def __rsub__(self, other: Any) -> Any:
-        return self._combine(other, lambda mine, theirs: theirs - mine)
+        return self._combine(other, lambda right, left: left - right)
 
     def add(self, item: Any) -> None:
-        """Put an element in."""
+        """Add `item`. The step fails if the set would exceed its capacity."""
         element = self._type.element.check(item)
         self._update(lambda current: SetValue(self._type, current._items | {element}))
 
     def discard(self, item: Any) -> None:
-        """Take an element out, if it is there."""
+        """Remove `item` if it is present."""
         if item in self:
             element = self._type.element.check(item)
             self._update(lambda current: SetValue(self._type, current._items - {element}))
 
     def clear(self) -> None:
-        """Take everything out."""
         self._update(lambda current: SetValue(self._type, frozenset()))
 
     def __eq__(self, other: object) -> bool:
@@ -171,35 +167,35 @@ class SetValue(Compound, Set[Any]):
     __hash__ = Compound.__hash__
 
 
-class Mixed:
-    """Stands in for the type of a set whose elements are of no one declared type."""
+class UntypedSetType:
+    """A substitute for `SetType` when a set's elements share no declared type."""
 
     @property
-    def element(self) -> Mixed:
+    def element(self) -> UntypedSetType:
         return self
 
     def check(self, value: Any) -> Any:
-        return canonical(value)
+        return to_hashable(value)
 
     def elements(self, values: Iterable[Any]) -> frozenset[Any]:
         return frozenset(values)
 
-    def sorting(self, value: Any) -> Any:
-        return order(value)
+    def sort_key(self, value: Any) -> Any:
+        return untyped_sort_key(value)
 
     def show(self, value: Any) -> str:
         return "{" + ", ".join(map(repr, value)) + "}"
 
 
-def canonical(value: Any) -> Any:
-    """A value that can be an element of a set: what Python itself cannot hash becomes a tuple or a frozenset."""
+def to_hashable(value: Any) -> Any:
+    """Recursively convert lists to tuples and sets to frozensets, so that the value can be a set element."""
     if isinstance(value, list | tuple):
-        return tuple(map(canonical, value))
-    return frozenset(map(canonical, value)) if isinstance(value, set) else value
+        return tuple(map(to_hashable, value))
+    return frozenset(map(to_hashable, value)) if isinstance(value, set) else value
 
 
-def order(value: Any) -> tuple[Any, ...]:
-    """A key that sorts values as the ranks of any type that has them all do: None first, short sequences first."""
+def untyped_sort_key(value: Any) -> tuple[Any, ...]:
+    """Return a key that sorts values in rank order without knowing their type: None first, short sequences first."""
     match value:
         case None:
             return (0,)
@@ -208,9 +204,9 @@ def order(value: Any) -> tuple[Any, ...]:
         case enum.Enum():
             return (1, list(type(value)).index(value))
         case RecordValue() | MapValue():
-            return (1, *map(order, value._items))
+            return (1, *map(untyped_sort_key, value._items))
         case SeqValue() | list() | tuple():
-            return (1, len(value), *map(order, value))
+            return (1, len(value), *map(untyped_sort_key, value))
         case Set():
-            return (1, *sorted(map(order, value), reverse=True))
+            return (1, *sorted(map(untyped_sort_key, value), reverse=True))
     return (1, int(value))

@@ -1,7 +1,7 @@
-"""Versions: values without an end, of which only the order matters, such as terms, time stamps and generated names.
+"""Version types: unbounded values of which only the order matters, such as terms, timestamps and fresh names.
 
-Native Python counts them up for ever. A packed state has their *ranks*, 0, 1, 2 … among those that are in use: since a
-model can only compare them, it does the same with ranks, and the states of a search are finitely many.
+The reference semantics counts versions up without limit. A packed state stores each version's *rank* among those in
+use. A model can only compare versions, so ranks preserve its behavior and make the state space finite.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from quorate.language.types.sets import SetType, SetValue
 
 
 class VersionType(IntType):
-    """Versions. Native ones are any numbers from 0 on; packed ones are ranks, for at most `slots` are in use.
+    """A version: any natural number in Python, or a rank in a packed state. At most `slots` are in use at once.
 
-    If up to `plus` may be added to one, so many ranks behind it are its own, whether or not they are in use: then sums
-    have ranks too, and two versions are as far apart as it matters.
+    Each version reserves the `plus` ranks after it, used or not. Sums then have ranks too, and distances between
+    versions are preserved as far as a model can observe them.
     """
 
     def __init__(self, slots: int, plus: int = 0) -> None:
@@ -34,12 +34,12 @@ class VersionType(IntType):
 
     @property
     def root(self) -> VersionType:
-        """The type of versions that are made."""
+        """The version type that allocates these values, without any offset."""
         return self
 
     @property
-    def free(self) -> int:
-        """The most that may still be added to one."""
+    def headroom(self) -> int:
+        """The largest offset that may still be added to a value."""
         return self.plus
 
     def key(self) -> tuple[Any, ...]:
@@ -48,28 +48,28 @@ class VersionType(IntType):
     def describe(self) -> str:
         return self.name or f"Version({self.slots})"
 
-    def in_words(self) -> str:
-        return Type.in_words(self)
+    def noun_phrase(self) -> str:
+        return Type.noun_phrase(self)
 
     def check(self, value: Any) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            raise self._refuse(value)
+            raise self._range_fault(value)
         return value
 
 
 class LaterType(VersionType):
-    """Versions to which up to `more` was added."""
+    """The type of versions with an offset of at most `more` added."""
 
-    def __init__(self, of: VersionType, more: int) -> None:
+    def __init__(self, of: VersionType, offset: int) -> None:
         super().__init__(of.slots, of.plus)
-        self.of, self.more = of, more
+        self.of, self.more = of, offset
 
     @property
     def root(self) -> VersionType:
         return self.of
 
     @property
-    def free(self) -> int:
+    def headroom(self) -> int:
         return self.plus - self.more
 
     def key(self) -> tuple[Any, ...]:
@@ -80,7 +80,7 @@ class LaterType(VersionType):
 
 
 class GivenType(IntType):
-    """The number of versions of a type: natively of all that were ever made, packed of those up to the last one."""
+    """The type of a version counter: all versions ever allocated in Python, or the ranks up to the last if packed."""
 
     def __init__(self, of: VersionType) -> None:
         super().__init__(0, of.cardinality)
@@ -97,52 +97,51 @@ class GivenType(IntType):
 
 
 def is_unobservable(kind: Type) -> bool:
-    """Return True for the counter of versions without sums. With sums, a model can notice that one was skipped."""
+    """Return True for the counter of a version type without `plus`. With sums, a model can detect skipped versions."""
     return isinstance(kind, GivenType) and not kind.of.plus
 
 
 @functools.cache
-def versions_in(kind: Type) -> frozenset[VersionType]:
-    """The types of versions that a value of a type may hold."""
+def version_types(kind: Type) -> frozenset[VersionType]:
+    """Return the version types that occur anywhere in `kind`."""
     if isinstance(kind, VersionType):
         return frozenset({kind.root})
-    return frozenset(one for part in kind.parts for one in versions_in(part))
+    return frozenset(version for part in kind.parts for version in version_types(part))
 
 
-def held(kind: Type, value: Any, wanted: VersionType, *, room: bool = False) -> Iterator[int]:
-    """The versions of a type that a value holds, perhaps more than once; with `room` also what they may become when
-    something is added."""
-    if value is None or value is UNSET or wanted not in versions_in(kind):
+def iter_versions(kind: Type, value: Any, root: VersionType, *, sums: bool = False) -> Iterator[int]:
+    """Yield the `root` versions in `value`, possibly repeated. `sums` adds their possible sums."""
+    if value is None or value is UNSET or root not in version_types(kind):
         return
     match kind:
         case VersionType():
-            yield from range(value, value + (kind.free if room else 0) + 1)
+            yield from range(value, value + (kind.headroom if sums else 0) + 1)
         case NetworkType():
-            yield from held(kind.contents, value, wanted, room=room)
+            yield from iter_versions(kind.contents, value, root, sums=sums)
         case OptionType():
-            yield from held(kind.of, value, wanted, room=room)
+            yield from iter_versions(kind.of, value, root, sums=sums)
         case UnionType():
-            yield from held(value._type, value, wanted, room=room)
+            yield from iter_versions(value._type, value, root, sums=sums)
         case _:
-            for part, item in zip(_part_types(kind, value), value._items, strict=True):
-                yield from held(part, item, wanted, room=room)
+            for part, item in zip(_item_types(kind, value), value._items, strict=True):
+                yield from iter_versions(part, item, root, sums=sums)
 
 
-def renamed(kind: Type, value: Any, wanted: VersionType, names: Callable[[int], int]) -> Any:
-    """A value with other versions of a type in the place of its own."""
-    if value is None or value is UNSET or wanted not in versions_in(kind):
+def map_versions(kind: Type, value: Any, root: VersionType, rename: Callable[[int], int]) -> Any:
+    """Return `value` with `rename` applied to each version of the type `root`."""
+    if value is None or value is UNSET or root not in version_types(kind):
         return value
     match kind:
         case VersionType():
-            return names(value)
+            return rename(value)
         case NetworkType():
-            return renamed(kind.contents, value, wanted, names)
+            return map_versions(kind.contents, value, root, rename)
         case OptionType():
-            return renamed(kind.of, value, wanted, names)
+            return map_versions(kind.of, value, root, rename)
         case UnionType():
-            return renamed(value._type, value, wanted, names)
-    pairs = zip(_part_types(kind, value), value._items, strict=True)
-    items = (renamed(part, item, wanted, names) for part, item in pairs)
+            return map_versions(value._type, value, root, rename)
+    pairs = zip(_item_types(kind, value), value._items, strict=True)
+    items = (map_versions(part, item, root, rename) for part, item in pairs)
     match kind:
         case RecordType():
             return RecordValue(kind, tuple(items))
@@ -157,59 +156,60 @@ def renamed(kind: Type, value: Any, wanted: VersionType, names: Callable[[int], 
     raise TypeError(kind)
 
 
-def _part_types(kind: Type, value: Any) -> Iterable[Type]:
-    """The type of each item of a value with parts."""
+def _item_types(kind: Type, value: Any) -> Iterable[Type]:
     if isinstance(kind, RecordType):
         return kind.fields.values()
     return [kind.value_type if isinstance(kind, MapType) else kind.element] * len(value._items)  # type: ignore[attr-defined]
 
 
-def grows(types: Mapping[str, Type]) -> bool:
-    """True if states of these variables have versions. Their counters come last."""
+def has_versions(types: Mapping[str, Type]) -> bool:
+    """Return True if the variables include versions. This relies on version counters coming last."""
     kinds: Any = types.values()
     return isinstance(next(reversed(kinds), None), GivenType)
 
 
-def in_use(types: Mapping[str, Type], values: tuple[Any, ...], wanted: VersionType, *, room: bool = False) -> set[int]:
-    """The versions of a type in a state, as `held` has them."""
+def live_versions(
+    types: Mapping[str, Type], values: tuple[Any, ...], root: VersionType, *, sums: bool = False
+) -> set[int]:
+    """Return the set of `root` versions in a state. See `iter_versions` for `sums`."""
     pairs = zip(types.values(), values, strict=True)
-    return {one for kind, value in pairs for one in held(kind, value, wanted, room=room)}
+    return {version for kind, value in pairs for version in iter_versions(kind, value, root, sums=sums)}
 
 
-def numbering(wanted: VersionType, used: set[int], given: int) -> tuple[dict[int, int], int]:
-    """The ranks of those in use, with their room, and the packed counter when so many were `given`."""
-    if wanted.plus and given:
-        # a sum may be the next one that is given: how far it is from the last one matters
-        used = used | set(range(given - 1, given + wanted.plus))
-    ranks = {one: rank for rank, one in enumerate(sorted(used))}
-    return ranks, ranks[given - 1] + 1 if wanted.plus and given else len(ranks)
+def assign_ranks(root: VersionType, used: set[int], allocated: int) -> tuple[dict[int, int], int]:
+    """Return the rank of each version in `used` (sums included) and the packed value of the counter `allocated`."""
+    if root.plus and allocated:
+        # A sum may equal a version that is allocated next, so its distance from the latest version matters.
+        used = used | set(range(allocated - 1, allocated + root.plus))
+    ranks = {version: rank for rank, version in enumerate(sorted(used))}
+    return ranks, ranks[allocated - 1] + 1 if root.plus and allocated else len(ranks)
 
 
-def ranked(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[Any, ...]:
-    """The values of a state with ranks in the place of versions."""
-    found = list(values)
-    for number, counter in enumerate(types.values()):
+def rank_versions(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Return a state's values with each version replaced by its rank."""
+    result = list(values)
+    for i, counter in enumerate(types.values()):
         if isinstance(counter, GivenType):
-            ranks, found[number] = numbering(counter.of, in_use(types, values, counter.of, room=True), values[number])
+            ranks, result[i] = assign_ranks(counter.of, live_versions(types, values, counter.of, sums=True), values[i])
             for position, kind in enumerate(types.values()):
-                found[position] = renamed(kind, found[position], counter.of, ranks.__getitem__)
-    return tuple(found)
+                result[position] = map_versions(kind, result[position], counter.of, ranks.__getitem__)
+    return tuple(result)
 
 
-def counted(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[Any, ...]:
-    """The values of a state with each counter above all versions in use: those of a state that no step led to."""
-    found = list(values)
-    for number, counter in enumerate(types.values()):
+def init_version_counters(types: Mapping[str, Type], values: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Set each counter just above the versions in use, for a state that no step produced."""
+    result = list(values)
+    for index, counter in enumerate(types.values()):
         if isinstance(counter, GivenType):
-            found[number] = max(in_use(types, values, counter.of), default=-1) + 1
-    return tuple(found)
+            result[index] = max(live_versions(types, values, counter.of), default=-1) + 1
+    return tuple(result)
 
 
-def choices(kind: Type, types: Mapping[str, Type], values: tuple[Any, ...]) -> Iterator[Any]:
-    """The values that an argument of a type may have in a state, in order: versions are some of those in use."""
-    known = {wanted: sorted(in_use(types, values, wanted)) for wanted in versions_in(kind)}
+def live_values(kind: Type, types: Mapping[str, Type], values: tuple[Any, ...]) -> Iterator[Any]:
+    """Yield, in order, the values of an argument type whose versions are all in use in the given state."""
+    live = {root: sorted(live_versions(types, values, root)) for root in version_types(kind)}
     for value in kind.values():
-        if all(rank < len(found) for wanted, found in known.items() for rank in held(kind, value, wanted)):
-            for wanted, found in known.items():
-                value = renamed(kind, value, wanted, found.__getitem__)
+        if all(rank < len(versions) for root, versions in live.items() for rank in iter_versions(kind, value, root)):
+            for root, versions in live.items():
+                value = map_versions(kind, value, root, versions.__getitem__)
             yield value

@@ -1,7 +1,7 @@
-"""The automaton of a temporal formula: it reads a run state by state, and accepts those that the formula is false of.
+"""Translation of LTL formulas into transition-based generalized Büchi automata.
 
-A state of the automaton is a set of formulas that are owed from the next state of the run on (Gerth, Peled, Vardi and
-Wolper, Simple on-the-fly automatic verification of linear temporal logic, 1995). States that go on alike are one.
+The tableau construction follows Gerth, Peled, Vardi and Wolper, Simple on-the-fly automatic verification of linear
+temporal logic, 1995. A state is a set of next-state obligations; states with equal expansions are merged.
 """
 
 from __future__ import annotations
@@ -13,68 +13,70 @@ from typing import Any, NamedTuple, TypeAlias, assert_never
 from quorate.data.errors import InternalError
 from quorate.language.properties.ltl import Formula
 
-Term: TypeAlias = tuple[Any, ...]
-"""A formula with negations at its leaves only: `("state", number, value)` for one that speaks of one state, with the
-value it is to have; "true" and "false"; "and", "or", "until" and "release" of two terms."""
+NnfFormula: TypeAlias = tuple[Any, ...]
+"""An LTL formula in negation normal form: `("state", index, value)` for a literal, which requires an atom to have a
+value; "true"; "false"; or "and", "or", "until" or "release" with two operands."""
 TRUE, FALSE = ("true",), ("false",)
 DUAL = {"and": "or", "or": "and", "until": "release"}
-MOST_MARKS = 16
-MOST_WAYS = 1000
-"""So many ways to go on are compared with one another in a second."""
+MAX_ACCEPTANCE_SETS = 16
+MAX_BRANCHES = 1000
+"""The limit on tableau branches per state. Comparing this many pairwise takes about a second."""
 
 
-class TooManyWays(Exception):  # noqa: N818 - an outcome, not an error
-    """A formula has an automaton that is too large to be made."""
+class AutomatonTooLarge(Exception):  # noqa: N818 - an outcome, not an error
+    """The automaton of a formula would exceed `MAX_BRANCHES` or `MAX_ACCEPTANCE_SETS`."""
 
 
-class Move(NamedTuple):
-    """One move of the automaton: the state that it can read, where it goes, and the marks that it earns.
+class BuchiEdge(NamedTuple):
+    """A transition of a Büchi automaton. `guard` lists (atom index, required value) pairs. `acceptance` has one bit per
+    acceptance set that contains it."""
 
-    `when` has numbers of formulas about one state, and the values that they must have there.
-    """
-
-    when: tuple[tuple[int, bool], ...]
-    to: int
-    earned: int
+    guard: tuple[tuple[int, bool], ...]
+    target: int
+    acceptance: int
 
 
 @dataclass(frozen=True)
-class Automaton:
-    """`start` reads the first state of a run, `moves[state]` the next one. A run is accepted if it earns each of the
-    `marks`, a bit each, again and again. `stays[state]` says that a run may be accepted without ever leaving for good
-    the states that this one comes back to, `accepts[state]` that every run is accepted there, however it goes on.
-    `asked` are the formulas about one state."""
+class BuchiAutomaton:
+    """A transition-based generalized Büchi automaton over the state formulas in `atoms`.
 
-    asked: tuple[Formula, ...]
-    start: tuple[Move, ...]
-    moves: tuple[tuple[Move, ...], ...]
-    marks: int
-    stays: tuple[bool, ...]
-    accepts: tuple[bool, ...]
+    `start` reads the first state of an execution and `transitions[state]` each later one. An execution is accepted if
+    it visits each acceptance set (one bit of `acceptance_mask`) infinitely often. `in_accepting_scc[state]` is true if
+    the state's SCC has an accepting cycle, and `accepts_all[state]` if every continuation is accepted.
+    """
+
+    atoms: tuple[Formula, ...]
+    start: tuple[BuchiEdge, ...]
+    transitions: tuple[tuple[BuchiEdge, ...], ...]
+    acceptance_mask: int
+    in_accepting_scc: tuple[bool, ...]
+    accepts_all: tuple[bool, ...]
 
 
-class _TermMaker:
-    """Makes terms of formulas, and numbers those that speak of one state."""
+class _NnfConverter:
+    """A converter to negation normal form that numbers the atoms (maximal state formulas) it encounters."""
 
     def __init__(self) -> None:
-        self.asked: dict[Formula, int] = {}
+        self.atoms: dict[Formula, int] = {}
 
-    def of(self, formula: Formula, value: bool) -> Term:
-        """That a formula has a value, as a term."""
-        if formula.is_of_one_state:
-            return ("state", self.asked.setdefault(formula, len(self.asked)), value)
+    def convert(self, formula: Formula, value: bool) -> NnfFormula:
+        """Return the negation normal form of `formula`, or of its negation if `value` is False."""
+        if formula.is_propositional:
+            return ("state", self.atoms.setdefault(formula, len(self.atoms)), value)
         parts = formula.parts
         match formula.operator:
             case "not":
-                return self.of(parts[0], not value)
+                return self.convert(parts[0], not value)
             case "implies":
-                return _joined("or" if value else "and", (self.of(parts[0], not value), self.of(parts[1], value)))
+                return _fold(
+                    "or" if value else "and", (self.convert(parts[0], not value), self.convert(parts[1], value))
+                )
             case "and" | "or" as operator:
-                return _joined(operator if value else DUAL[operator], [self.of(part, value) for part in parts])
+                return _fold(operator if value else DUAL[operator], [self.convert(part, value) for part in parts])
             case "until":
-                return ("until" if value else "release", self.of(parts[0], value), self.of(parts[1], value))
+                return ("until" if value else "release", self.convert(parts[0], value), self.convert(parts[1], value))
             case "always" | "eventually" as operator:
-                part = self.of(parts[0], value)
+                part = self.convert(parts[0], value)
                 return ("until", TRUE, part) if (operator == "eventually") is value else ("release", FALSE, part)
             case "is":
                 raise InternalError("a condition was not recognized as a state formula")
@@ -82,135 +84,135 @@ class _TermMaker:
                 assert_never(formula.operator)
 
 
-def _joined(operator: str, terms: Sequence[Term]) -> Term:
-    first, *rest = terms
-    for one in rest:
-        first = (operator, first, one)
-    return first
+def _fold(operator: str, terms: Sequence[NnfFormula]) -> NnfFormula:
+    result, *rest = terms
+    for term in rest:
+        result = (operator, result, term)
+    return result
 
 
-def _opposite(of_one_state: Term) -> Term:
-    return ("state", of_one_state[1], not of_one_state[2])
+def _negate_literal(literal: NnfFormula) -> NnfFormula:
+    return ("state", literal[1], not literal[2])
 
 
-class _Way(NamedTuple):
-    """One way to go on: what must be true of the state that is read, what is owed from the next one on, and which
-    `until` were put off."""
+class _TableauBranch(NamedTuple):
+    """One branch of a tableau expansion: the literals that the current state must satisfy, the obligations for the next
+    state, and the `until` formulas that were postponed."""
 
-    when: frozenset[Term]
-    owed: frozenset[Term]
-    put_off: frozenset[Term]
+    literals: frozenset[NnfFormula]
+    next: frozenset[NnfFormula]
+    postponed: frozenset[NnfFormula]
 
 
-def _ways(owed: frozenset[Term]) -> frozenset[_Way]:
-    """All ways to meet some terms, as disjoint as they can be, without those that another covers."""
-    none: frozenset[Term] = frozenset()
-    found, todo = set[_Way](), [(tuple(sorted(owed)), none, _Way(none, none, none))]
+def _expand_tableau(terms: frozenset[NnfFormula]) -> frozenset[_TableauBranch]:
+    """Expand formulas into tableau branches that are as disjoint as possible, dropping subsumed branches."""
+    empty: frozenset[NnfFormula] = frozenset()
+    leaves, todo = set[_TableauBranch](), [(tuple(sorted(terms)), empty, _TableauBranch(empty, empty, empty))]
     while todo:
-        if len(found) + len(todo) > MOST_WAYS:
-            raise TooManyWays
-        now, done, way = todo.pop()
-        if not now:
-            if not any(_opposite(one) in way.when for one in way.when):
-                found.add(way._replace(owed=_without_implied(way.owed)))
+        if len(leaves) + len(todo) > MAX_BRANCHES:
+            raise AutomatonTooLarge
+        pending, done, branch = todo.pop()
+        if not pending:
+            if not any(_negate_literal(literal) in branch.literals for literal in branch.literals):
+                leaves.add(branch._replace(next=_drop_implied(branch.next)))
             continue
-        one, rest = now[0], now[1:]
-        if one in done or one == TRUE:
-            todo.append((rest, done, way))
+        term, rest = pending[0], pending[1:]
+        if term in done or term == TRUE:
+            todo.append((rest, done, branch))
             continue
-        done = done | {one}
-        match one:
+        done = done | {term}
+        match term:
             case ("state", _, _):
-                todo.append((rest, done, way._replace(when=way.when | {one})))
+                todo.append((rest, done, branch._replace(literals=branch.literals | {term})))
             case ("and", left, right):
-                todo.append(((left, right, *rest), done, way))
+                todo.append(((left, right, *rest), done, branch))
             case ("or", left, right):
                 first, second = (left, right) if left[0] == "state" else (right, left)
-                todo.append(((first, *rest), done, way))
-                todo.append(((*_only_if_not(first), second, *rest), done, way))
-            case ("until", waits, comes):
-                later = way._replace(owed=way.owed | {one}, put_off=way.put_off | {one})
-                todo.append(((comes, *rest), done, way))
-                todo.append(((*_only_if_not(comes), waits, *rest), done, later))
-            case ("release", ends, stays):
-                todo.append(((ends, stays, *rest), done, way))
-                todo.append(((*_only_if_not(ends), stays, *rest), done, way._replace(owed=way.owed | {one})))
+                todo.append(((first, *rest), done, branch))
+                todo.append(((*_else_literals(first), second, *rest), done, branch))
+            case ("until", condition, goal):
+                deferred = branch._replace(next=branch.next | {term}, postponed=branch.postponed | {term})
+                todo.append(((goal, *rest), done, branch))
+                todo.append(((*_else_literals(goal), condition, *rest), done, deferred))
+            case ("release", stop, hold):
+                todo.append(((stop, hold, *rest), done, branch))
+                todo.append(((*_else_literals(stop), hold, *rest), done, branch._replace(next=branch.next | {term})))
             case ("false",):
-                # this branch of the tableau is unsatisfiable
+                # This branch is unsatisfiable.
                 pass
             case _:
-                raise InternalError(f"unknown term in a temporal formula: {one!r}")
-    return frozenset(one for one in found if not any(other != one and _covers(other, one) for other in found))
+                raise InternalError(f"unknown term in a temporal formula: {term!r}")
+    return frozenset(leaf for leaf in leaves if not any(other != leaf and _subsumes(other, leaf) for other in leaves))
 
 
-def _only_if_not(first: Term) -> tuple[Term, ...]:
-    """The terms that the other way may take for granted, so that no state is read in two ways."""
-    return (_opposite(first),) if first[0] == "state" else ()
+def _else_literals(first: NnfFormula) -> tuple[NnfFormula, ...]:
+    """Return the literals that the alternative to `first` may assume, which keeps the two branches disjoint."""
+    return (_negate_literal(first),) if first[0] == "state" else ()
 
 
-def _covers(one: _Way, other: _Way) -> bool:
-    return all(mine <= others for mine, others in zip(one, other, strict=True))
+def _subsumes(branch: _TableauBranch, other: _TableauBranch) -> bool:
+    return all(a <= b for a, b in zip(branch, other, strict=True))
 
 
-def _without_implied(owed: frozenset[Term]) -> frozenset[Term]:
-    """The terms that are owed, without those that follow from the others: `always f` makes f owed anyway."""
-    implied = {part for one in owed if one[0] == "release" and one[1] == FALSE for part in _conjuncts(one[2])}
-    return owed - implied
+def _drop_implied(terms: frozenset[NnfFormula]) -> frozenset[NnfFormula]:
+    """Remove the obligations that others imply: `always f` already requires f."""
+    implied = {part for term in terms if term[0] == "release" and term[1] == FALSE for part in _conjuncts(term[2])}
+    return terms - implied
 
 
-def _conjuncts(one: Term) -> list[Term]:
-    return [one, *_conjuncts(one[1]), *_conjuncts(one[2])] if one[0] == "and" else [one]
+def _conjuncts(term: NnfFormula) -> list[NnfFormula]:
+    return [term, *_conjuncts(term[1]), *_conjuncts(term[2])] if term[0] == "and" else [term]
 
 
-def automaton(formula: Formula, *, value: bool = False) -> Automaton:
-    """The automaton of the runs of which a formula has a value. Raises TooManyWays."""
-    terms = _TermMaker()
-    first = _ways(frozenset({terms.of(formula, value)}))
-    numbers: dict[frozenset[_Way], int] = {}
-    states: dict[frozenset[Term], int] = {}
-    todo = [way.owed for way in _in_order(first)]
+def build_automaton(formula: Formula, *, value: bool = False) -> BuchiAutomaton:
+    """Build an automaton for the executions on which `formula` has `value`. Raises AutomatonTooLarge."""
+    nnf = _NnfConverter()
+    start = _expand_tableau(frozenset({nnf.convert(formula, value)}))
+    numbers: dict[frozenset[_TableauBranch], int] = {}
+    states: dict[frozenset[NnfFormula], int] = {}
+    todo = [branch.next for branch in _sorted_branches(start)]
     while todo:
-        owed = todo.pop()
-        if owed not in states:
-            ways = _ways(owed)
-            states[owed] = numbers.setdefault(ways, len(numbers))
-            todo += [way.owed for way in _in_order(ways)]
-    untils = sorted({one for some in (first, *numbers) for way in some for one in way.put_off})
-    if len(untils) > MOST_MARKS:
-        raise TooManyWays
+        obligations = todo.pop()
+        if obligations not in states:
+            branches = _expand_tableau(obligations)
+            states[obligations] = numbers.setdefault(branches, len(numbers))
+            todo += [branch.next for branch in _sorted_branches(branches)]
+    untils = sorted({term for row in (start, *numbers) for branch in row for term in branch.postponed})
+    if len(untils) > MAX_ACCEPTANCE_SETS:
+        raise AutomatonTooLarge
 
-    def told(some: frozenset[_Way]) -> tuple[Move, ...]:
-        found = [
-            Move(
-                tuple(sorted((number, value) for _, number, value in way.when)),
-                states[way.owed],
-                sum(1 << number for number, one in enumerate(untils) if one not in way.put_off),
+    def to_edges(branches: frozenset[_TableauBranch]) -> tuple[BuchiEdge, ...]:
+        row = [
+            BuchiEdge(
+                tuple(sorted((number, value) for _, number, value in branch.literals)),
+                states[branch.next],
+                sum(1 << number for number, term in enumerate(untils) if term not in branch.postponed),
             )
-            for way in some
+            for branch in branches
         ]
-        return tuple(sorted(found))
+        return tuple(sorted(row))
 
-    moves, marks = tuple(told(some) for some in numbers), (1 << len(untils)) - 1
-    accepts = tuple(some == (Move((), state, marks),) for state, some in enumerate(moves))
-    return Automaton(tuple(terms.asked), told(first), moves, marks, _stays(moves, marks), accepts)
-
-
-def _in_order(ways: frozenset[_Way]) -> list[_Way]:
-    """The same order each time: that of a set differs from process to process."""
-    return sorted(ways, key=lambda way: [sorted(part) for part in way])
+    edges, mask = tuple(to_edges(row) for row in numbers), (1 << len(untils)) - 1
+    universal = tuple(row == (BuchiEdge((), state, mask),) for state, row in enumerate(edges))
+    return BuchiAutomaton(tuple(nnf.atoms), to_edges(start), edges, mask, _accepting_sccs(edges, mask), universal)
 
 
-def _stays(moves: tuple[tuple[Move, ...], ...], marks: int) -> tuple[bool, ...]:
-    """For each state, whether a run may be accepted among the states that it can come back from."""
-    reached = [{move.to for move in some} for some in moves]
-    for _ in moves:
-        reached = [found.union(*(reached[one] for one in found)) for found in reached]
-    found = []
-    for state, some in enumerate(reached):
-        around = {one for one in some if state in reached[one]}
-        earned = 0
-        for one in around:
-            for move in moves[one]:
-                earned |= move.earned if move.to in around else 0
-        found.append(bool(around) and earned & marks == marks)
-    return tuple(found)
+def _sorted_branches(branches: frozenset[_TableauBranch]) -> list[_TableauBranch]:
+    """Sort branches deterministically, because set order differs between processes."""
+    return sorted(branches, key=lambda branch: [sorted(part) for part in branch])
+
+
+def _accepting_sccs(transitions: tuple[tuple[BuchiEdge, ...], ...], mask: int) -> tuple[bool, ...]:
+    """Return for each state whether its SCC has a cycle that visits every acceptance set."""
+    reached = [{edge.target for edge in row} for row in transitions]
+    for _ in transitions:
+        reached = [targets.union(*(reached[other] for other in targets)) for targets in reached]
+    accepting = []
+    for state, row in enumerate(reached):
+        scc = {other for other in row if state in reached[other]}
+        visited = 0
+        for other in scc:
+            for edge in transitions[other]:
+                visited |= edge.acceptance if edge.target in scc else 0
+        accepting.append(bool(scc) and visited & mask == mask)
+    return tuple(accepting)

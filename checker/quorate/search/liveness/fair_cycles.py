@@ -1,7 +1,7 @@
-"""Temporal formulas on the graph of all states: is there a fair loop on which one is false?
+"""Reduction of LTL model checking to a search for fair, accepting cycles.
 
-The automaton of the runs on which it is false reads the graph. If it has one state, as for `always(eventually(p))` and
-most formulas, the graph is enough; for others the product of both is made.
+If the Büchi automaton of the negated formula has one state, as for `always(eventually(p))` and most other formulas, the
+state graph is searched directly. Otherwise the product of the graph and the automaton is built.
 """
 
 from __future__ import annotations
@@ -13,122 +13,120 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.codegen.kernel_abi import Live
-from quorate.language.properties.ltl import Condition, Formula
-from quorate.search.liveness.buchi import Automaton, Move, automaton
-from quorate.search.liveness.graph import Earned, Fairness, Graph, Subset
-from quorate.search.liveness.product import Letters, Product
+from quorate.codegen.kernel_abi import StateFlags
+from quorate.language.properties.ltl import Formula, Predicate
+from quorate.search.liveness.buchi import BuchiAutomaton, BuchiEdge, build_automaton
+from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, StateMask, TransitionGraph
+from quorate.search.liveness.product import Alphabet, ProductGraph
 
 
 @dataclass(frozen=True)
-class LoopQuestion:
-    """Is there a fair loop `inside` a part of a graph that has `earned` what is `needed`, to which the `roots` lead
-    (None: its states are reachable anyway)?
+class FairCycleQuery:
+    """A search for a fair cycle within `inside` whose `acceptance` bits cover the mask `required`.
 
-    `is_open` are the states inside that a run may leave the bounds from, and then be one on which the formula is false
-    because something never happens; in those that it merely `leaves` from, something more would have to happen. Where
-    it `is_decided` the formula is false, however the run goes on.
+    The cycle must be reachable from `roots` (None if every state inside is known to be reachable). From the `undecided`
+    states, an execution may cross a bound and violate the formula merely because something never happens. `meets_bound`
+    is true if any state inside has a pruned step. In the `refuted` states the formula is false on every continuation.
     """
 
-    graph: Graph
-    inside: Subset
+    graph: TransitionGraph
+    inside: StateMask
     roots: NDArray[np.intp] | None
-    earned: Earned | None
-    needed: int
-    is_open: Subset
-    leaves: bool
-    is_decided: Subset | None = None
+    acceptance: AcceptanceBits | None
+    required: int
+    undecided: StateMask
+    meets_bound: bool
+    refuted: StateMask | None = None
 
-    def fair(self, fairness: Fairness) -> Subset:
-        """The states on such a loop."""
-        return self.graph.fair(self.inside, fairness, self.earned, self.needed)
+    def find_fair_states(self, fairness: FairnessTable) -> StateMask:
+        """Return the states that are on a fair, accepting cycle."""
+        return self.graph.find_fair_states(self.inside, fairness, self.acceptance, self.required)
 
 
-class LoopFinder:
-    """Turns formulas into questions, given the truth of their conditions in each state."""
+class CycleQueryBuilder:
+    """A translator of LTL formulas into fair-cycle queries on one state graph."""
 
-    def __init__(self, graph: Graph, cache_dir: Path | None) -> None:
+    def __init__(self, graph: TransitionGraph, cache_dir: Path | None) -> None:
         self.graph, self.cache_dir = graph, cache_dir
-        self.cut: Subset = (graph.live & np.uint8(Live.CUT)) != 0
+        self.pruned: StateMask = (graph.live & np.uint8(StateFlags.PRUNED)) != 0
 
-    def question(self, formula: Formula, true: Mapping[Condition, Subset]) -> LoopQuestion:
-        """The question. Raises StopAtLimit as `Product` does."""
+    def build_query(self, formula: Formula, truth: Mapping[Predicate, StateMask]) -> FairCycleQuery:
+        """Build the query for a formula, given where each condition is true. Raises StopAtLimit as `ProductGraph` does."""
         graph, search = self.graph, self.graph.search
-        begins = np.arange(search.level_ends[0] if search.level_ends else graph.states)
+        starts = np.arange(search.level_ends[0] if search.level_ends else graph.state_count)
         while formula.operator == "always":
-            # it is false if what it says of all moments is false from some state on
-            (formula,), begins = formula.parts, np.arange(graph.states)
-        machine = automaton(formula)
-        values = {one: of_states(one, true) for one in machine.asked}
-        if len(machine.moves) <= 1:
-            found = self._directly(machine, values, begins)
-            if found is not None:
-                return found
-        product = Product(graph, machine, Letters(machine.asked, values, graph.states), begins, self.cache_dir)
-        inside, cut = np.ones(product.states, bool), self.cut[product.state]
-        return LoopQuestion(
+            # `always f` is false exactly if f is false starting from some reachable state.
+            (formula,), starts = formula.parts, np.arange(graph.state_count)
+        buchi = build_automaton(formula)
+        masks = {atom: evaluate_state_formula(atom, truth) for atom in buchi.atoms}
+        if len(buchi.transitions) <= 1:
+            query = self._query_without_product(buchi, masks, starts)
+            if query is not None:
+                return query
+        product = ProductGraph(graph, buchi, Alphabet(buchi.atoms, masks, graph.state_count), starts, self.cache_dir)
+        inside, pruned = np.ones(product.state_count, bool), self.pruned[product.node_state]
+        return FairCycleQuery(
             product,
             inside,
             product.roots,
-            product.earned,
-            machine.marks,
-            cut & product.is_open,
-            bool(cut.any()),
-            product.is_decided,
+            product.acceptance,
+            buchi.acceptance_mask,
+            pruned & product.in_accepting_scc,
+            bool(pruned.any()),
+            product.accepts_all,
         )
 
-    def _directly(
-        self, machine: Automaton, values: Mapping[Formula, Subset], begins: NDArray[np.intp]
-    ) -> LoopQuestion | None:
-        """The question to the graph itself; None if a run may begin with a state that it cannot go on with."""
+    def _query_without_product(
+        self, buchi: BuchiAutomaton, values: Mapping[Formula, StateMask], starts: NDArray[np.intp]
+    ) -> FairCycleQuery | None:
+        """Build a query on the graph itself; return None if a start state enables none of the looping transitions."""
         graph = self.graph
-        inside, first = np.zeros(graph.states, bool), np.zeros(graph.states, bool)
-        earned = np.zeros(graph.states, np.uint16) if machine.marks else None
-        for move in machine.moves[0] if machine.moves else ():
-            here = self._where(move, values)
-            inside |= here
-            if earned is not None:
-                earned |= here * np.uint16(move.earned)
-        for move in machine.start:
-            first |= self._where(move, values)
-        roots = begins[first[begins]]
+        inside, first = np.zeros(graph.state_count, bool), np.zeros(graph.state_count, bool)
+        acceptance = np.zeros(graph.state_count, np.uint16) if buchi.acceptance_mask else None
+        for transition in buchi.transitions[0] if buchi.transitions else ():
+            enabled = self._satisfying_states(transition, values)
+            inside |= enabled
+            if acceptance is not None:
+                acceptance |= enabled * np.uint16(transition.acceptance)
+        for transition in buchi.start:
+            first |= self._satisfying_states(transition, values)
+        roots = starts[first[starts]]
         if not inside[roots].all():
             return None
-        # every state can be reached from where runs begin
-        is_everywhere = len(roots) == np.count_nonzero(inside) or (len(roots) == len(begins) and bool(inside.all()))
-        reached = inside if is_everywhere else graph.reach(inside, roots)
-        is_open = reached & self.cut
-        return LoopQuestion(
+        # In these cases every state inside is reachable from a root, so no search is needed.
+        all_reachable = len(roots) == np.count_nonzero(inside) or (len(roots) == len(starts) and bool(inside.all()))
+        reached = inside if all_reachable else graph.reachable_from(inside, roots)
+        undecided = reached & self.pruned
+        return FairCycleQuery(
             graph,
             reached,
-            None if is_everywhere else roots,
-            earned,
-            machine.marks,
-            is_open,
-            bool(is_open.any()),
-            reached if machine.accepts == (True,) else None,
+            None if all_reachable else roots,
+            acceptance,
+            buchi.acceptance_mask,
+            undecided,
+            bool(undecided.any()),
+            reached if buchi.accepts_all == (True,) else None,
         )
 
-    def _where(self, move: Move, values: Mapping[Formula, Subset]) -> Subset:
-        """The states that a move can read."""
-        found, asked = np.ones(self.graph.states, bool), [*values]
-        for number, value in move.when:
-            found &= values[asked[number]] == value
-        return found
+    def _satisfying_states(self, transition: BuchiEdge, values: Mapping[Formula, StateMask]) -> StateMask:
+        states, atoms = np.ones(self.graph.state_count, bool), [*values]
+        for number, value in transition.guard:
+            states &= values[atoms[number]] == value
+        return states
 
 
-def of_states(formula: Formula, true: Mapping[Condition, Subset]) -> Subset:
-    """The states in which a formula about one state is true."""
+def evaluate_state_formula(formula: Formula, truth: Mapping[Predicate, StateMask]) -> StateMask:
+    """Return the states in which a formula without temporal operators is true."""
     if formula.operator == "is":
-        return true[formula.parts[0]]
-    first, *rest = (of_states(part, true) for part in formula.parts)
+        return truth[formula.parts[0]]
+    first, *rest = (evaluate_state_formula(part, truth) for part in formula.parts)
     match formula.operator:
         case "not":
-            found: Subset = ~first
+            states: StateMask = ~first
         case "implies":
-            found = ~first | rest[0]
+            states = ~first | rest[0]
         case "and":
-            found = np.logical_and.reduce([first, *rest])
+            states = np.logical_and.reduce([first, *rest])
         case _:
-            found = np.logical_or.reduce([first, *rest])
-    return found
+            states = np.logical_or.reduce([first, *rest])
+    return states

@@ -1,4 +1,4 @@
-"""Fairness of actions as sets of labels, and which fairness a model would need."""
+"""Weak and strong fairness as groups of edge labels, and inference of the fairness that a property needs."""
 
 from __future__ import annotations
 
@@ -12,168 +12,164 @@ from quorate.compiler import ir
 from quorate.language.actions import Action
 from quorate.language.actions import Fairness as Strength
 from quorate.language.model import Model
-from quorate.search.liveness.edges_codegen import Label
-from quorate.search.liveness.graph import Fairness
+from quorate.search.liveness.edges_codegen import LabelRange
+from quorate.search.liveness.graph import FairnessTable
 
-MOST_VISITS = 200_000_000
-"""The edges that may be looked at to find out which fairness a property needs, all trials together: some seconds."""
+MAX_EDGE_VISITS = 200_000_000
+"""The total budget of edge visits for inferring the fairness that a property needs: a few seconds."""
 
 
 @dataclass(frozen=True)
-class Demand:
-    """What is asked of one action: "weak" or "strong" fairness or none, for each value of the arguments `per` apart."""
+class FairnessConstraint:
+    """Weak, strong or no fairness of one action, applied separately to each value of the arguments in `per`."""
 
     fair: Strength = None
     per: tuple[str, ...] = ()
     action: Action | None = None
-    """What declares more: with whom it is fair, and which of its steps are."""
+    """The declaring action, if it shares its fairness with other actions or restricts it to some of its steps."""
 
     @property
-    def together(self) -> str:
-        """The name of the actions that are fair together, if it is one of them."""
+    def group_name(self) -> str:
+        """The name under which several actions share this constraint, or "" if it is not shared."""
         return "" if self.action is None else self.action.fair_as
 
     def __str__(self) -> str:
         per = ", ".join(f'"{name}"' for name in self.per)
         return f'fair="{self.fair}"' + (f", fair_per=({per},)" if self.per else "")
 
-    def in_list(self, name: str) -> str:
-        """Its text in `fairness = [...]`, for a step without a decorator of its own."""
-        per = ", ".join(f'"{one}"' for one in self.per)
-        each = f", per=({per})" if len(self.per) > 1 else f", per={per}" if self.per else ""
-        return f'{self.fair}("{name}"{each})'
+    def format_list_entry(self, name: str) -> str:
+        """Format the constraint as an entry of `fairness = [...]`, for a step that has no decorator."""
+        per = ", ".join(f'"{argument}"' for argument in self.per)
+        suffix = f", per=({per})" if len(self.per) > 1 else f", per={per}" if self.per else ""
+        return f'{self.fair}("{name}"{suffix})'
 
 
-Demands = Mapping[str, Demand]
+FairnessMap = Mapping[str, FairnessConstraint]
 
 
-def declared(model: Model) -> dict[str, Demand]:
-    """What a model declares, by the name of the action."""
+def declared_fairness(model: Model) -> dict[str, FairnessConstraint]:
     return {
-        action.name: Demand(action.fair, action.fair_per, action if action.fair_as else None)
+        action.name: FairnessConstraint(action.fair, action.fair_per, action if action.fair_as else None)
         for action in model.actions
         if action.kind != "init" and action.fair is not None
     }
 
 
-def told_apart(model: Model) -> dict[str, tuple[str, ...]]:
-    """The arguments of each action that fairness depends on."""
-    return {action.name: action.told_apart for action in model.actions if action.told_apart}
+def fairness_arguments(model: Model) -> dict[str, tuple[str, ...]]:
+    """Return, for each action, the arguments that its fairness depends on."""
+    return {action.name: action.fairness_args for action in model.actions if action.fairness_args}
 
 
-class Groups:
-    """The fairness groups of labels: each a set of labels of one action, of which none must be put off for ever."""
+class FairnessGroups:
+    """The assignment of edge labels to fairness groups: sets of steps that must not be postponed forever."""
 
-    def __init__(self, system: ir.System, labelling: tuple[Label, ...], demands: Demands, model: Model) -> None:
-        self.system, self.labelling = system, labelling
-        # the last one is that of runs that rest: nothing asks for it
-        self.groups = np.zeros(1 + sum(label.size for label in labelling), np.uint16)
+    def __init__(self, system: ir.System, ranges: tuple[LabelRange, ...], declared: FairnessMap, model: Model) -> None:
+        self.system, self.label_ranges = system, ranges
+        # The extra last label marks stuttering, which belongs to no group.
+        self.group_of_label = np.zeros(1 + sum(label.size for label in ranges), np.uint16)
         self.strong = [0]
-        first: dict[str, int] = {}
-        for number, label in enumerate(labelling):
-            demand = demands.get(label.action, Demand())
-            if demand.fair is None:
+        first_group: dict[str, int] = {}
+        for number, label in enumerate(ranges):
+            rule = declared.get(label.action, FairnessConstraint())
+            if rule.fair is None:
                 continue
-            codes, count = self._codes(number, demand.per)
-            # the steps of one action by messages of several networks are of one kind
-            name = demand.together or label.action
-            if name not in first:
-                first[name] = len(self.strong)
-                self.strong += [int(demand.fair == "strong")] * count
-            groups = first[name] + codes
-            if demand.action is not None and demand.action.fair_where is not None:
-                every = range(label.base, label.base + label.size)
-                groups *= np.array([demand.action.is_fair(model, self.step(one)[1]) for one in every], np.int64)
-            self.groups[label.base : label.base + label.size] = groups
+            codes, count = self._group_offsets(number, rule.per)
+            # An action that receives from several networks has several label ranges, which share their groups.
+            name = rule.group_name or label.action
+            if name not in first_group:
+                first_group[name] = len(self.strong)
+                self.strong += [int(rule.fair == "strong")] * count
+            groups = first_group[name] + codes
+            if rule.action is not None and rule.action.fair_filter is not None:
+                labels = range(label.base, label.base + label.size)
+                groups *= np.array([rule.action.is_fair(model, self.decode_label(i)[1]) for i in labels], np.int64)
+            self.group_of_label[label.base : label.base + label.size] = groups
 
-    def _codes(self, number: int, per: tuple[str, ...]) -> tuple[NDArray[np.int64], int]:
-        """The number of a label's values of some arguments, for each label of an action, and how many there are."""
-        label, choices = self.labelling[number], self.system.actions[number].choices
-        rest, found = np.arange(label.size), dict[str, tuple[NDArray[np.int64], int]]()
-        for position, size in reversed(label.parts):
-            found[choices[position].name] = rest % size, size
+    def _group_offsets(self, number: int, per: tuple[str, ...]) -> tuple[NDArray[np.int64], int]:
+        """Number an action's labels by the values of the arguments `per`; return the numbers and their count."""
+        label, choices = self.label_ranges[number], self.system.actions[number].choices
+        rest, digits = np.arange(label.size), dict[str, tuple[NDArray[np.int64], int]]()
+        for position, size in reversed(label.digits):
+            digits[choices[position].name] = rest % size, size
             rest //= size
-        codes, count = np.zeros(label.size, np.int64), 1
-        # in the order of `per`, which actions that are fair together share
+        offsets, count = np.zeros(label.size, np.int64), 1
+        # Use the order of `per`, which is the same for all actions that share a constraint.
         for name in per:
-            ranks, size = found.get(name, (np.zeros(label.size, np.int64), 1))
-            codes += ranks * count
+            ranks, size = digits.get(name, (np.zeros(label.size, np.int64), 1))
+            offsets += ranks * count
             count *= size
-        return codes, count
+        return offsets, count
 
     @property
-    def fairness(self) -> Fairness:
-        """The groups as the graph takes them."""
-        return Fairness(self.groups, np.array(self.strong, np.uint8))
+    def fairness(self) -> FairnessTable:
+        return FairnessTable(self.group_of_label, np.array(self.strong, np.uint8))
 
-    def step(self, label: int) -> tuple[str, dict[str, object]]:
-        """The action of a label, and those of its arguments that labels tell apart."""
-        number = max(number for number, one in enumerate(self.labelling) if one.size and one.base <= label)
-        one, choices = self.labelling[number], self.system.actions[number].choices
-        arguments, code = {}, label - one.base
-        for position, size in reversed(one.parts):
+    def decode_label(self, label: int) -> tuple[str, dict[str, object]]:
+        """Return the action of a label and the argument values that the label encodes."""
+        number = max(number for number, labels in enumerate(self.label_ranges) if labels.size and labels.base <= label)
+        labels, choices = self.label_ranges[number], self.system.actions[number].choices
+        arguments, code = {}, label - labels.base
+        for position, size in reversed(labels.digits):
             code, rank = divmod(code, size)
             arguments[choices[position].name] = choices[position].domain.type.unrank(rank)
-        return one.action, arguments
+        return labels.action, arguments
 
 
-def stronger(demand: Demand, arguments: tuple[str, ...]) -> Iterator[Demand]:
-    """The demands on an action beyond one, the modest first."""
+def stronger_constraints(constraint: FairnessConstraint, arguments: tuple[str, ...]) -> Iterator[FairnessConstraint]:
+    """Yield the constraints on an action that rank above `constraint`, weakest first."""
     subsets = [(), *((name,) for name in arguments)]
     if len(arguments) > 1:
         subsets.append(arguments)
-    ladder = [Demand(fair, per) for fair in ("weak", "strong") for per in subsets]
-    if demand in ladder:
-        ladder = ladder[ladder.index(demand) + 1 :]
+    ladder = [FairnessConstraint(fair, per) for fair in ("weak", "strong") for per in subsets]
+    if constraint in ladder:
+        ladder = ladder[ladder.index(constraint) + 1 :]
     yield from ladder
 
 
-class Trials:
-    """Asks whether a property holds under some fairness, until that has cost too much."""
+class FairnessOracle:
+    """A test of whether a property holds under given fairness constraints, with a limited budget."""
 
-    def __init__(self, holds: Callable[[Demands], bool], cost: int) -> None:
-        """`holds` is asked at the price of looking at `cost` edges."""
-        self.holds, self.cost, self.left = holds, cost, MOST_VISITS
+    def __init__(self, holds: Callable[[FairnessMap], bool], cost: int) -> None:
+        """Each call of `holds` is charged `cost` edge visits."""
+        self.holds, self.cost, self.budget = holds, cost, MAX_EDGE_VISITS
 
-    def __call__(self, demands: Demands) -> bool:
-        """Returns False for what is not asked any more, too."""
-        self.left -= self.cost
-        return self.left >= 0 and self.holds(demands)
+    def __call__(self, constraints: FairnessMap) -> bool:
+        """Return True if the property holds, and False if it does not or the budget is exhausted."""
+        self.budget -= self.cost
+        return self.budget >= 0 and self.holds(constraints)
 
 
-def needed(demands: Demands, holds: Callable[[Demands], bool]) -> Demands:
-    """Those of the demands that a property rests on: without one of them it would not hold, as far as was tried."""
-    kept = dict(demands)
-    for name in dict.fromkeys(demand.together or name for name, demand in demands.items()):
-        # without one of them, those that are fair together would have to do more
-        fewer = {other: demand for other, demand in kept.items() if name not in (other, demand.together)}
+def minimize_fairness(constraints: FairnessMap, holds: Callable[[FairnessMap], bool]) -> FairnessMap:
+    """Greedily drop the constraints without which the property still holds, and return the rest."""
+    required = dict(constraints)
+    for name in dict.fromkeys(rule.group_name or name for name, rule in constraints.items()):
+        # Drop actions that share a constraint together: removing only one would demand more of the others.
+        fewer = {other: rule for other, rule in required.items() if name not in (other, rule.group_name)}
         if holds(fewer):
-            kept = fewer
-    return kept
+            required = fewer
+    return required
 
 
-def missing(
-    labelling: tuple[Label, ...],
+def find_missing_fairness(
+    label_ranges: tuple[LabelRange, ...],
     system: ir.System,
-    demands: Demands,
+    declared: FairnessMap,
     candidates: tuple[str, ...],
-    holds: Trials,
-) -> Demands | None:
-    """The least fairness that a property needs beyond `demands`, of actions among `candidates`; None if there is none.
-
-    First each action that is not needed is left out, then each of the others gets the most modest demand that suffices.
-    """
-    told_apart: dict[str, tuple[str, ...]] = {}
-    for number, label in enumerate(labelling):
-        names = tuple(system.actions[number].choices[position].name for position, size in label.parts if size > 1)
-        told_apart.setdefault(label.action, names)
-    most: Demands = {name: Demand("strong", told_apart[name]) for name in candidates}
-    if not most or not holds({**demands, **most}):
+    holds: FairnessOracle,
+) -> FairnessMap | None:
+    """Return minimal extra fairness on `candidates` that makes a property hold, or None if none is found. Start with
+    the strongest fairness on all candidates, drop unneeded actions, then weaken each remaining constraint."""
+    arguments: dict[str, tuple[str, ...]] = {}
+    for number, label in enumerate(label_ranges):
+        names = tuple(system.actions[number].choices[position].name for position, size in label.digits if size > 1)
+        arguments.setdefault(label.action, names)
+    strongest: FairnessMap = {name: FairnessConstraint("strong", arguments[name]) for name in candidates}
+    if not strongest or not holds({**declared, **strongest}):
         return None
-    least = dict(needed(most, lambda fewer: holds({**demands, **fewer})))
-    for name in least:
-        for modest in stronger(demands.get(name, Demand()), told_apart[name]):
-            if holds({**demands, **least, name: modest}):
-                least[name] = modest
+    minimal = dict(minimize_fairness(strongest, lambda fewer: holds({**declared, **fewer})))
+    for name in minimal:
+        for weaker in stronger_constraints(declared.get(name, FairnessConstraint()), arguments[name]):
+            if holds({**declared, **minimal, name: weaker}):
+                minimal[name] = weaker
                 break
-    return least
+    return minimal

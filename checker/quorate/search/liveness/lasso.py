@@ -1,4 +1,4 @@
-"""Runs that never end: a short path from an initial state into a loop that is fair."""
+"""Construction of lasso counterexamples: a short path from an initial state into a fair cycle."""
 
 from __future__ import annotations
 
@@ -8,144 +8,153 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.data.errors import REPORT, InternalError
-from quorate.search.bfs import ROOT
-from quorate.search.liveness.graph import Earned, Fairness, Graph, GraphSearch, Subset
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.search.bfs import NO_PARENT
+from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, GraphBfs, StateMask, TransitionGraph
 
-MOST_ENTRIES = 16
-"""How many states of the loop's component, all equally near, are tried as the place where the loop begins."""
+MAX_CYCLE_ENTRIES = 16
+"""The maximum number of equally near states that are tried as the entry of the cycle."""
 
 
 @dataclass(frozen=True)
 class Lasso:
-    """`prefix` are the states from an initial one to where the loop begins. `loop` has its steps, each with its label
-    and the state it leads to, the last one back to the beginning. It has no steps if the run stops there."""
+    """An infinite execution: a path of states (`prefix`) from an initial state to the entry of a cycle (`loop`). `loop`
+    lists (label, target) pairs and ends at the entry. It is empty if the execution stutters there forever."""
 
     prefix: tuple[int, ...]
     loop: tuple[tuple[int, int], ...]
 
     @property
-    def states(self) -> tuple[int, ...]:
-        """The states of the loop, each once, as often as it comes by."""
+    def loop_states(self) -> tuple[int, ...]:
+        """The states of the cycle in order, without repeating the entry at the end."""
         return (self.prefix[-1], *(state for _, state in self.loop[:-1]))
 
 
-def path_to(graph: Graph, state: int) -> tuple[int, ...]:
-    """The states on the path by which the search first reached a state."""
-    found, store = [state], graph.search.store
-    while (parent := store.parent(found[-1])) != ROOT:
-        found.append(parent)
-    return tuple(reversed(found))
+def bfs_path(graph: TransitionGraph, state: int) -> tuple[int, ...]:
+    """Return the path by which the search first reached a state."""
+    path, store = [state], graph.search.store
+    while (parent := store.parent(path[-1])) != NO_PARENT:
+        path.append(parent)
+    return tuple(reversed(path))
 
 
-def shortest(graph: Graph, roots: NDArray[np.intp], inside: Subset, goal: Subset) -> tuple[tuple[int, ...], ...]:
-    """Paths from one of the `roots` to a `goal` that stay `inside`: those with the shortest way from an initial state.
-
-    For at most `MOST_ENTRIES` of the goals that are so near the states on a path to it.
-    """
-    depth = np.searchsorted(np.array(graph.search.level_ends), graph.origin(roots), side="right")
-    walk, begun = GraphSearch(graph, inside), 0
+def shortest_paths(
+    graph: TransitionGraph, roots: NDArray[np.intp], inside: StateMask, goal: StateMask
+) -> tuple[tuple[int, ...], ...]:
+    """Return paths within `inside` from `roots` to at most `MAX_CYCLE_ENTRIES` of the nearest `goal` states. Distance
+    is measured from the initial states, so it includes the depth of the root."""
+    depth = np.searchsorted(np.array(graph.search.level_ends), graph.model_states(roots), side="right")
+    bfs, added = GraphBfs(graph, inside), 0
     for level in itertools.count():
-        # a path through a root that lies deeper sets out later
+        # A root joins the search at the level of its own depth.
         ready = int(np.searchsorted(depth, level, side="right"))
-        walk.start(roots[begun:ready])
-        begun = ready
-        near = walk.frontier[goal[walk.frontier]]
-        if len(near):
-            return tuple(tuple(walk.path(int(state))) for state in near[:MOST_ENTRIES])
-        if not len(walk.frontier) and begun == len(roots):
+        bfs.add_roots(roots[added:ready])
+        added = ready
+        hits = bfs.frontier[goal[bfs.frontier]]
+        if len(hits):
+            return tuple(tuple(bfs.path_to(int(state))) for state in hits[:MAX_CYCLE_ENTRIES])
+        if not len(bfs.frontier) and added == len(roots):
             break
-        walk.level()
-    raise InternalError("no path leads to a loop that was found", hint=REPORT)
+        bfs.expand_level()
+    raise InternalError("no path leads to a loop that was found", hint=BUG_REPORT_HINT)
 
 
-def closed(
-    graph: Graph, path: tuple[int, ...], inside: Subset, fairness: Fairness, earned: Earned | None, needed: int
+def close_lasso(
+    graph: TransitionGraph,
+    path: tuple[int, ...],
+    inside: StateMask,
+    fairness: FairnessTable,
+    acceptance: AcceptanceBits | None,
+    required: int,
 ) -> Lasso:
-    """A lasso through the states of a graph that begins with `path`, whose loop is fair, short, stays `inside` (a
-    component that has such a loop) and has `earned` what is `needed`."""
-    return _FairLoop(graph, path[-1], inside, fairness, earned, needed).lasso(path)
+    """Extend `path` with a short, fair, accepting cycle within `inside`, a component that must contain one."""
+    return _FairCycleBuilder(graph, path[-1], inside, fairness, acceptance, required).build_lasso(path)
 
 
-def from_the_start(graph: Graph, lasso: Lasso) -> Lasso:
-    """The run of the model that a lasso through a graph stands for: it begins in an initial state, and where it rests
-    no step is taken."""
-    first, *path = (int(state) for state in graph.origin(np.array(lasso.prefix)))
-    prefix = [*path_to(graph, first)]
-    for state in path:
-        if state != prefix[-1]:
-            prefix.append(state)
-    taken = [(label, int(graph.origin(np.array(state)))) for label, state in lasso.loop if label != graph.rests]
-    return Lasso(tuple(prefix), tuple(taken))
+def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
+    """Project a lasso onto model states, extend its prefix back to an initial state, and drop stuttering steps."""
+    first, *path = (int(node) for node in graph.model_states(np.array(lasso.prefix)))
+    prefix = [*bfs_path(graph, first)]
+    for node in path:
+        if node != prefix[-1]:
+            prefix.append(node)
+    loop = [
+        (label, int(graph.model_states(np.array(node)))) for label, node in lasso.loop if label != graph.stutter_label
+    ]
+    return Lasso(tuple(prefix), tuple(loop))
 
 
-class _FairLoop:
-    """Walks from the entry, always to the nearest thing that the loop still lacks, and back at last."""
+class _FairCycleBuilder:
+    """A greedy cycle construction: go to the nearest unmet fairness or acceptance goal, then back to the entry."""
 
     def __init__(
-        self, graph: Graph, entry: int, inside: Subset, fairness: Fairness, earned: Earned | None, needed: int
+        self,
+        graph: TransitionGraph,
+        entry: int,
+        inside: StateMask,
+        fairness: FairnessTable,
+        acceptance: AcceptanceBits | None,
+        required: int,
     ) -> None:
         self.graph, self.entry, self.inside, self.fairness = graph, entry, inside, fairness
-        self.weak = {group for group in self.enabled(entry) if not fairness.strong[group]}
-        self.strong: set[int] = set()
+        self.pending_weak = {group for group in self.enabled_groups(entry) if not fairness.strong[group]}
+        self.pending_strong: set[int] = set()
         self.taken: set[int] = set()
-        self.earned, self.lacking = earned, needed
-        self.visit(entry)
+        self.acceptance, self.missing_bits = acceptance, required
+        self.record_state(entry)
 
-    def enabled(self, state: int) -> set[int]:
-        """The fairness groups that are enabled in a state, a step that a bound cuts counted too."""
+    def enabled_groups(self, state: int) -> set[int]:
+        """Return the fairness groups enabled in a state. Pruned steps count as enabled."""
         first, end = int(self.graph.offsets[state]), int(self.graph.offsets[state + 1])
         return set(self.fairness.groups[self.graph.labels[first:end]].tolist()) - {0}
 
-    def visit(self, state: int) -> None:
-        enabled = self.enabled(state)
-        self.weak &= enabled
-        self.strong |= {group for group in enabled if self.fairness.strong[group]} - self.taken
-        if self.earned is not None:
-            self.lacking &= ~int(self.earned[state])
+    def record_state(self, state: int) -> None:
+        enabled = self.enabled_groups(state)
+        self.pending_weak &= enabled
+        self.pending_strong |= {group for group in enabled if self.fairness.strong[group]} - self.taken
+        if self.acceptance is not None:
+            self.missing_bits &= ~int(self.acceptance[state])
 
-    def take(self, label: int) -> None:
+    def record_step(self, label: int) -> None:
         group = int(self.fairness.groups[label])
         self.taken.add(group)
-        self.weak.discard(group)
-        self.strong.discard(group)
+        self.pending_weak.discard(group)
+        self.pending_strong.discard(group)
 
     @property
-    def complete(self) -> bool:
-        """True if the loop would be fair if it closed here."""
-        return not self.weak and not self.strong and not self.lacking
+    def is_complete(self) -> bool:
+        return not self.pending_weak and not self.pending_strong and not self.missing_bits
 
-    def lasso(self, prefix: tuple[int, ...]) -> Lasso:
+    def build_lasso(self, prefix: tuple[int, ...]) -> Lasso:
         steps: list[tuple[int, int]] = []
-        here, leaves = self.entry, self.graph.leaves
-        has_to_move = leaves is not None and bool(leaves[here])
-        while here != self.entry or not self.complete or (has_to_move and not steps):
-            for label, here in self.nearest(here):  # noqa: B020 - the walk begins where the last one ended
-                self.take(label)
-                self.visit(here)
-                steps.append((label, here))
+        state, must_leave = self.entry, self.graph.must_leave
+        has_to_move = must_leave is not None and bool(must_leave[state])
+        while state != self.entry or not self.is_complete or (has_to_move and not steps):
+            for label, state in self.path_to_next_goal(state):  # noqa: B020 - each path starts where the last ended
+                self.record_step(label)
+                self.record_state(state)
+                steps.append((label, state))
         return Lasso(prefix, tuple(steps))
 
-    def nearest(self, start: int) -> list[tuple[int, int]]:
-        """The shortest way from a state to something that the loop lacks; to the entry when it lacks nothing."""
+    def path_to_next_goal(self, start: int) -> list[tuple[int, int]]:
+        """Return the shortest path from a state to an unmet goal, or to the entry if all goals are met."""
         graph = self.graph
-        if self.complete:
-            walk = GraphSearch(graph, self.inside, end=self.entry)
+        if self.is_complete:
+            bfs = GraphBfs(graph, self.inside, end=self.entry)
         else:
-            wanted = None if self.earned is None else (self.earned & np.uint16(self.lacking)) != 0
-            walk = GraphSearch(graph, self.inside, wanted, self.fairness, [*self.weak, *self.strong])
-        walk.start(np.array([start]))
-        while walk.level():
+            wanted = None if self.acceptance is None else (self.acceptance & np.uint16(self.missing_bits)) != 0
+            bfs = GraphBfs(graph, self.inside, wanted, self.fairness, [*self.pending_weak, *self.pending_strong])
+        bfs.add_roots(np.array([start]))
+        while bfs.expand_level():
             pass
-        if walk.ended is None:
-            raise InternalError("a component without a fair loop was taken for one", hint=REPORT)
-        edge, state = walk.ended
-        path = walk.path(state)
-        steps = [(self.label(old, new), new) for old, new in itertools.pairwise(path)]
+        if bfs.result is None:
+            raise InternalError("a component without a fair loop was taken for one", hint=BUG_REPORT_HINT)
+        edge, state = bfs.result
+        path = bfs.path_to(state)
+        steps = [(self.label_between(old, new), new) for old, new in itertools.pairwise(path)]
         if edge is not None:
             steps.append((int(graph.labels[edge]), int(graph.targets[edge])))
         return steps
 
-    def label(self, old: int, new: int) -> int:
-        """The first label of a step from one state to another."""
-        return next(label for target, label in self.graph.steps(old) if target == new)
+    def label_between(self, old: int, new: int) -> int:
+        return next(label for target, label in self.graph.out_edges(old) if target == new)

@@ -1,9 +1,9 @@
-"""Temporal properties, decided on the graph of all states that a search has found.
+"""Automata-theoretic checking of temporal properties on the explored state graph.
 
-A run goes on for ever or stops in any state, unless fairness forbids it: it may stutter, as in TLA+. A temporal
-property is violated by a run that is fair as declared, and some such run is a lasso: a path into a loop. The loop lies
-in one component of the graph that an automaton reads, which accepts the runs on which the property is false (Vardi and
-Wolper, An automata-theoretic approach to automatic program verification, 1986).
+As in TLA+, an execution may stutter forever in any state unless fairness forbids it. If a fair execution violates a
+property, then so does a lasso: a path into a cycle. That cycle is within one SCC of the product of the graph and a
+Büchi automaton for the negated property (Vardi and Wolper, An automata-theoretic approach to automatic program
+verification, 1986).
 """
 
 from __future__ import annotations
@@ -14,47 +14,45 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.codegen.batch_predicates import Bulk
-from quorate.data.reasons.inconclusive import BoundsMet, FormulaTooLong, RunsGoOn
-from quorate.data.reasons.trace_notes import FairnessHelps, NoFairnessHelps, Remark, in_words
+from quorate.codegen.batch_predicates import BatchPredicates
+from quorate.data.reasons.inconclusive import BoundsHit, FormulaTooLong, TemporalUndecided
+from quorate.data.reasons.trace_notes import FairnessHelps, NoFairnessHelps, TraceNote, describe_note
 from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.properties.ltl import Condition, premise_of
+from quorate.language.properties.ltl import Predicate, propositional_premise
 from quorate.language.refinement import Refinement
-from quorate.search.bfs import Search
-from quorate.search.liveness.buchi import TooManyWays
-from quorate.search.liveness.fair_cycles import LoopFinder, LoopQuestion, of_states
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.liveness.buchi import AutomatonTooLarge
+from quorate.search.liveness.fair_cycles import CycleQueryBuilder, FairCycleQuery, evaluate_state_formula
 from quorate.search.liveness.fairness import (
-    Demands,
-    Groups,
-    Trials,
-    declared,
-    missing,
-    needed,
-    told_apart,
+    FairnessGroups,
+    FairnessMap,
+    FairnessOracle,
+    declared_fairness,
+    fairness_arguments,
+    find_missing_fairness,
+    minimize_fairness,
 )
-from quorate.search.liveness.fairness_advice import declarations
-from quorate.search.liveness.graph import Graph, Subset
-from quorate.search.liveness.lasso import Lasso, closed, from_the_start, path_to, shortest
+from quorate.search.liveness.fairness_advice import suggest_edits
+from quorate.search.liveness.graph import StateMask, TransitionGraph
+from quorate.search.liveness.lasso import Lasso, bfs_path, close_lasso, shortest_paths, to_model_lasso
 from quorate.search.liveness.lasso_replay import LassoReplay
-from quorate.search.liveness.mapped_states import MappingFails
-from quorate.search.liveness.refinement import RefinementSearch
+from quorate.search.liveness.mapped_states import MappingFailure
+from quorate.search.liveness.refinement import RefinementChecker
 
 
-class Liveness:
-    """Decides the temporal properties of a model, one after the other, on what a search has found.
-
-    `cuts` are the bounds that limited it, `stopped` why it ended before its end, or None. Raises StopAtLimit and
-    KeyboardInterrupt as `Graph` does.
-    """
+class LivenessChecker:
+    """A checker for the temporal properties of a model, on the states that a search has explored. `cuts` are the bounds
+    that pruned the search, and `stopped` is the reason it ended early, or None. Construction raises StopAtLimit and
+    KeyboardInterrupt as `TransitionGraph` does."""
 
     def __init__(
         self,
         model: Model,
-        search: Search,
+        search: BreadthFirstSearch,
         temporal: tuple[Property, ...],
         cuts: tuple[Cut, ...],
         stopped: Inconclusive | None,
@@ -62,161 +60,163 @@ class Liveness:
     ) -> None:
         self.model, self.search, self.cuts, self.stopped = model, search, cuts, stopped
         self.system = search.kernel.system
-        self.demands = declared(model)
-        self.graph = Graph(search, told_apart(model), cache_dir)
-        self.groups = Groups(self.system, self.graph.labelling, self.demands, model)
+        self.constraints = declared_fairness(model)
+        self.graph = TransitionGraph(search, fairness_arguments(model), cache_dir)
+        self.groups = FairnessGroups(self.system, self.graph.label_ranges, self.constraints, model)
         self.temporal = temporal
-        self.loops = LoopFinder(self.graph, cache_dir)
+        self.queries = CycleQueryBuilder(self.graph, cache_dir)
         self.cache_dir = cache_dir
         self.replay = LassoReplay(model, search, self.groups)
-        conditions = tuple(condition for one in self.system.temporal for condition in one.conditions)
-        asked = replace(self.system, actions=(), constraints=(), properties=conditions)
+        conditions = tuple(condition for prop in self.system.temporal for condition in prop.conditions)
+        system = replace(self.system, actions=(), constraints=(), properties=conditions)
         quick = search.kernel.code.quick
-        self.bulk = search.kernel.beside((Bulk, quick), lambda: Bulk(asked, cache_dir, quick=quick))
+        self.evaluator = search.kernel.auxiliary_code(
+            (BatchPredicates, quick), lambda: BatchPredicates(system, cache_dir, quick=quick)
+        )
 
-    def verdict(self, number: int) -> tuple[Verdict, tuple[FairAction, ...]]:
-        """The verdict on one of the temporal properties, and the declared fairness that it rests on if it holds."""
-        prop, store = self.temporal[number], self.search.store
+    def check_property(self, index: int) -> tuple[Verdict, tuple[FairAction, ...]]:
+        """Return the verdict on a temporal property and, if it holds, the declared fairness that it depends on."""
+        prop, store = self.temporal[index], self.search.store
         if isinstance(prop, Refinement):
-            return self._refinement(prop), ()
-        first = sum(len(one.conditions) for one in self.system.temporal[:number])
-        true: dict[Condition, Subset] = {}
+            return self._check_refinement(prop), ()
+        first = sum(len(earlier.conditions) for earlier in self.system.temporal[:index])
+        truth: dict[Predicate, StateMask] = {}
         for offset, predicate in enumerate(prop.conditions):
-            values = np.frombuffer(self.bulk.values(first + offset, store.states_address, store.count), bool)
+            values = np.frombuffer(self.evaluator.evaluate(first + offset, store.states_address, store.count), bool)
             if len(values) < store.count:
-                return Violated(self.replay.fault(path_to(self.graph, len(values)), predicate)), ()
-            true[predicate] = values
+                return Violated(self.replay.error_trace(bfs_path(self.graph, len(values)), predicate)), ()
+            truth[predicate] = values
         if prop.kind == "recoverable":
-            return self._recoverable(prop, true[prop.predicate]), ()
+            return self._check_recoverable(prop, truth[prop.predicate]), ()
         formula = prop.of_runs
-        premise = premise_of(formula)
-        if premise is not None and not (self.stopped or self.cuts or of_states(premise, true).any()):
+        premise = propositional_premise(formula)
+        if premise is not None and not (self.stopped or self.cuts or evaluate_state_formula(premise, truth).any()):
             return Vacuous(PremiseNeverTrue(str(premise))), ()
         try:
-            question = self.loops.question(formula, true)
-        except TooManyWays:
+            query = self.queries.build_query(formula, truth)
+        except AutomatonTooLarge:
             return Inconclusive(FormulaTooLong()), ()
-        if question.is_decided is not None and question.is_decided.any():
-            # a few steps say it all, however the run goes on, and if it leaves the bounds
-            return Violated(self._refuted(prop, question, question.is_decided)), ()
-        fair = question.fair(self.groups.fairness)
+        if query.refuted is not None and query.refuted.any():
+            # A finite prefix refutes the property, even if its continuations cross a bound.
+            return Violated(self._prefix_counterexample(prop, query, query.refuted)), ()
+        fair = query.find_fair_states(self.groups.fairness)
         if fair.any():
-            return Violated(self._violation(prop, question, fair)), ()
-        verdict = self._no_lasso(prop, question)
-        return verdict, () if isinstance(verdict, Inconclusive) else self._rests_on(question)
+            return Violated(self._lasso_counterexample(prop, query, fair)), ()
+        verdict = self._verdict_without_cycle(prop, query)
+        return verdict, () if isinstance(verdict, Inconclusive) else self._required_fairness(query)
 
-    # -- what holds
+    # -- verdicts
 
-    def _rests_on(self, question: LoopQuestion) -> tuple[FairAction, ...]:
-        demands = needed(self.demands, self._without_lasso(question))
-        found = {demand.together or name: demand for name, demand in demands.items()}
-        return tuple(FairAction(name, demand.fair, demand.per) for name, demand in found.items() if demand.fair)
+    def _required_fairness(self, query: FairCycleQuery) -> tuple[FairAction, ...]:
+        required = minimize_fairness(self.constraints, self._fairness_oracle(query))
+        by_name = {entry.group_name or name: entry for name, entry in required.items()}
+        return tuple(FairAction(name, entry.fair, entry.per) for name, entry in by_name.items() if entry.fair)
 
-    def _no_lasso(self, prop: Property, question: LoopQuestion) -> Verdict:
-        """The verdict when no loop was found: a run that leaves the bounds before it is satisfied may never be."""
-        if question.is_open.any():
-            return self._bounded(prop)
-        if prop.of_runs.operator != "always" and not question.leaves:
-            # every run is satisfied before it meets a bound
+    def _verdict_without_cycle(self, prop: Property, query: FairCycleQuery) -> Verdict:
+        """Return the verdict when no fair cycle exists. It is inconclusive if an obligation is pending at a bound."""
+        if query.undecided.any():
+            return self._inconclusive_at_bounds(prop)
+        if prop.of_runs.operator != "always" and not query.meets_bound:
+            # Every execution satisfies the property before it reaches a bound.
             return Holds()
-        return self._held()
+        return self._passing_verdict()
 
-    def _held(self) -> Verdict:
+    def _passing_verdict(self) -> Verdict:
         if self.stopped is not None:
             return self.stopped
         return HoldsWithinBounds(self.cuts) if self.cuts else Holds()
 
-    def _bounded(self, prop: Property) -> Inconclusive:
-        """That bounds leave the answer open, and why."""
-        why = BoundsMet(tuple(cut.condition for cut in self.cuts)) if self.stopped is None else self.stopped.why
-        return Inconclusive(RunsGoOn(why, prop.kind))
+    def _inconclusive_at_bounds(self, prop: Property) -> Inconclusive:
+        reason = BoundsHit(tuple(cut.condition for cut in self.cuts)) if self.stopped is None else self.stopped.why
+        return Inconclusive(TemporalUndecided(reason, prop.kind))
 
-    def _recoverable(self, prop: Property, goal: Subset) -> Verdict:
-        reached, unknown = self.graph.spread(goal, self.loops.cut)
-        lost = ~reached & ~unknown
-        if lost.any():
-            return Violated(self.replay.lost(prop, path_to(self.graph, int(np.argmax(lost))), int(lost.sum())))
+    def _check_recoverable(self, prop: Property, goal: StateMask) -> Verdict:
+        reached, unknown = self.graph.backward_reachable(goal, self.queries.pruned)
+        doomed = ~reached & ~unknown
+        if doomed.any():
+            return Violated(
+                self.replay.unrecoverable_trace(prop, bfs_path(self.graph, int(np.argmax(doomed))), int(doomed.sum()))
+            )
         if not reached.all():
-            return self._bounded(prop)
-        return self._held()
+            return self._inconclusive_at_bounds(prop)
+        return self._passing_verdict()
 
-    def _refinement(self, prop: Refinement) -> Verdict:
-        """The verdict on a refinement."""
+    def _check_refinement(self, prop: Refinement) -> Verdict:
         try:
-            found = RefinementSearch(self.model, self.graph, prop, self.cache_dir)
-        except MappingFails as failing:
-            above = prop.model_above(self.model)
-            return Violated(self.replay.fault(path_to(self.graph, failing.state), prop.raw_image(above)))
-        with closing(found):
-            start = found.strange_start
-            path, is_unknown = found.strange_step() if start is None else ((start,), False)
+            checker = RefinementChecker(self.model, self.graph, prop, self.cache_dir)
+        except MappingFailure as error:
+            abstract = prop.abstract_model(self.model)
+            return Violated(self.replay.error_trace(bfs_path(self.graph, error.state), prop.state_mapper(abstract)))
+        with closing(checker):
+            start = checker.bad_initial_state
+            path, is_unknown = checker.find_unmatched_step() if start is None else ((start,), False)
             if path is not None:
-                return Violated(self.replay.not_refined(prop, Lasso(path, ()), is_whole=False))
+                return Violated(self.replay.refinement_trace(prop, Lasso(path, ()), is_infinite=False))
             if is_unknown:
-                return Inconclusive(BoundsMet(tuple(found.bounds)))
-            for question in found.unfair_loops():
-                fair = question.fair(self.groups.fairness)
+                return Inconclusive(BoundsHit(tuple(checker.limiting_bounds)))
+            for query in checker.starvation_queries():
+                fair = query.find_fair_states(self.groups.fairness)
                 if fair.any():
-                    return Violated(self.replay.not_refined(prop, self._lasso(question, fair), is_whole=True))
-        return self._held()
+                    return Violated(
+                        self.replay.refinement_trace(prop, self._shortest_lasso(query, fair), is_infinite=True)
+                    )
+        return self._passing_verdict()
 
-    # -- what does not
+    # -- counterexamples
 
-    def _violation(self, prop: Property, question: LoopQuestion, fair: Subset) -> Trace:
-        lasso = self._lasso(question, fair)
-        trace = self.replay.lasso(prop, lasso)
-        return replace(trace, reasons=(*trace.reasons, *map(in_words, self._remedy(prop, question, lasso))))
+    def _lasso_counterexample(self, prop: Property, query: FairCycleQuery, fair: StateMask) -> Trace:
+        lasso = self._shortest_lasso(query, fair)
+        trace = self.replay.lasso_trace(prop, lasso)
+        return replace(trace, reasons=(*trace.reasons, *map(describe_note, self._fairness_hints(prop, query, lasso))))
 
-    def _lasso(self, question: LoopQuestion, fair: Subset) -> Lasso:
-        """The shortest of the lassos whose loops begin as near as possible."""
-        graph, low, near = question.graph, question.graph.low, self._near(question, fair)
-        wanted = (self.groups.fairness, question.earned, question.needed)
-        found = [closed(graph, path, fair & (low == low[path[-1]]), *wanted) for path in near]
-        return from_the_start(graph, min(found, key=lambda lasso: len(lasso.loop)))
+    def _shortest_lasso(self, query: FairCycleQuery, fair: StateMask) -> Lasso:
+        """Return the lasso with the shortest cycle among those that enter a fair component earliest."""
+        graph, scc_ids, paths = query.graph, query.graph.scc_ids, self._paths_to_nearest(query, fair)
+        conditions = (self.groups.fairness, query.acceptance, query.required)
+        lassos = [close_lasso(graph, path, fair & (scc_ids == scc_ids[path[-1]]), *conditions) for path in paths]
+        return to_model_lasso(graph, min(lassos, key=lambda lasso: len(lasso.loop)))
 
-    def _refuted(self, prop: Property, question: LoopQuestion, decided: Subset) -> Trace:
-        """The trace of steps after which a property is false, whatever comes."""
-        path = self._near(question, decided)[0]
-        return self.replay.refuted(prop, from_the_start(question.graph, Lasso(path, ())).prefix)
+    def _prefix_counterexample(self, prop: Property, query: FairCycleQuery, refuted: StateMask) -> Trace:
+        path = self._paths_to_nearest(query, refuted)[0]
+        return self.replay.bad_prefix_trace(prop, to_model_lasso(query.graph, Lasso(path, ())).prefix)
 
     @staticmethod
-    def _near(question: LoopQuestion, goal: Subset) -> tuple[tuple[int, ...], ...]:
-        """Paths to some of the nearest states of a goal."""
-        if question.roots is None:
+    def _paths_to_nearest(query: FairCycleQuery, goal: StateMask) -> tuple[tuple[int, ...], ...]:
+        if query.roots is None:
             return ((int(np.argmax(goal)),),)
-        return shortest(question.graph, question.roots, question.inside, goal)
+        return shortest_paths(query.graph, query.roots, query.inside, goal)
 
-    def _remedy(self, prop: Property, question: LoopQuestion, lasso: Lasso) -> list[Remark]:
-        """What the loop puts off for ever, and the fairness with which the property would hold."""
-        never = self.replay.starved(lasso)
-        starved: list[Remark] = [] if never is None else [never]
+    def _fairness_hints(self, prop: Property, query: FairCycleQuery, lasso: Lasso) -> list[TraceNote]:
+        """Return notes on the steps that the cycle starves and the fairness that would make the property hold."""
+        note = self.replay.describe_starvation(lasso)
+        notes: list[TraceNote] = [] if note is None else [note]
         entry = lasso.prefix[-1]
         if self.graph.offsets[entry] == self.graph.offsets[entry + 1]:
-            # no fairness moves a run that has come to its end
-            return starved
-        graph, tried = self.graph, self._without_lasso(question)
-        # that something breaks is never due; that it is mended may be
-        faults = {name for name, what in type(self.model).fault_actions.items() if what not in ("restart", "heal")}
+            # No fairness constraint can move an execution out of a terminal state.
+            return notes
+        graph, oracle = self.graph, self._fairness_oracle(query)
+        # Never suggest fairness for injected faults, only for recovery from them.
+        faults = {name for name, kind in type(self.model).fault_actions.items() if kind not in ("restart", "heal")}
         candidates = tuple(
             action.name for action in self.model.actions if action.kind != "init" and action.name not in faults
         )
-        lacking = missing(graph.labelling, self.system, self.demands, candidates, tried)
-        if lacking is None:
-            # if the trials ran out of budget, nothing is known
-            return [*starved, NoFairnessHelps()] if tried.left >= 0 else starved
-        changes = declarations(lacking, self.demands, self.model, tried)
-        if changes is None:
-            return starved
-        match self._no_lasso(prop, question):
+        missing = find_missing_fairness(graph.label_ranges, self.system, self.constraints, candidates, oracle)
+        if missing is None:
+            # If the oracle ran out of budget, the answer is unknown.
+            return [*notes, NoFairnessHelps()] if oracle.budget >= 0 else notes
+        edits = suggest_edits(missing, self.constraints, self.model, oracle)
+        if edits is None:
+            return notes
+        match self._verdict_without_cycle(prop, query):
             case Holds():
-                return [*starved, FairnessHelps(changes, "holds")]
+                return [*notes, FairnessHelps(edits, "holds")]
             case HoldsWithinBounds():
-                return [*starved, FairnessHelps(changes, "holds within bounds")]
-        return [*starved, FairnessHelps(changes, "inconclusive")]
+                return [*notes, FairnessHelps(edits, "holds within bounds")]
+        return [*notes, FairnessHelps(edits, "inconclusive")]
 
-    def _without_lasso(self, question: LoopQuestion) -> Trials:
-        def holds(demands: Demands) -> bool:
-            groups = Groups(self.system, self.graph.labelling, demands, self.model)
-            return not question.fair(groups.fairness).any()
+    def _fairness_oracle(self, query: FairCycleQuery) -> FairnessOracle:
+        def holds(constraints: FairnessMap) -> bool:
+            groups = FairnessGroups(self.system, self.graph.label_ranges, constraints, self.model)
+            return not query.find_fair_states(groups.fairness).any()
 
-        return Trials(holds, question.graph.edges)
+        return FairnessOracle(holds, query.graph.edge_count)

@@ -1,4 +1,4 @@
-"""The states that a mapping makes of all states of a search, packed as those of the other model."""
+"""Application of a refinement mapping to packed states, producing packed states of the target model."""
 
 from __future__ import annotations
 
@@ -10,99 +10,100 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.codegen.kernel import Kernel, build_kernel
-from quorate.codegen.kernel_abi import Finding, Job
-from quorate.codegen.packing.layout import WORD, StateLayout, own_bits
-from quorate.compiler.refinement_mapping import IMAGE, image_system
+from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.packing.layout import WORD, StateLayout, occupied_bits
+from quorate.compiler.refinement_mapping import MAPPED_PREFIX, compile_mapping
 from quorate.data.errors import Span
 from quorate.language.model import Model
 from quorate.language.types import Type
 
-Words: TypeAlias = NDArray[np.uint64]
-"""Packed states, a row each."""
-CHUNK = 1 << 14
+PackedStates: TypeAlias = NDArray[np.uint64]
+"""Packed states, one row of 64-bit words each."""
+STATES_PER_CHUNK = 1 << 14
 
 
-class MappingFails(Exception):  # noqa: N818 - it becomes a trace
-    """A mapping has no value in a state."""
+class MappingFailure(Exception):  # noqa: N818 - it is reported as a trace
+    """The mapping raised an error in the state with the index `state`."""
 
     def __init__(self, state: int) -> None:
         super().__init__(state)
         self.state = state
 
 
-class ImageMaker:
-    """A mapping as machine code."""
+class StateMapper:
+    """A compiled mapping from the packed states of one model to those of another."""
 
     def __init__(
         self,
         model: Model,
         layout: StateLayout,
         mapping: Callable[..., Any] | None,
-        other: Kernel,
-        other_model: Model,
-        place: Span | None = None,
+        target: Kernel,
+        target_model: Model,
+        span: Span | None = None,
     ) -> None:
-        """From the states of a model, packed in a `layout`, to those of another one. Raises LoadError for a mapping
-        that does not compile."""
-        made = image_system(model, mapping, other_model.variables, place)
-        self.system, self.kernel = made.system, build_kernel(made.system, other.cache_dir, quick=True)
-        kinds, firsts = dict(self.system.variables), self.kernel.layout.firsts
-        self.old = [(kinds[name], layout.firsts[name], firsts[name]) for name in model.variables]
-        wanted = [(name, kind, other.layout.firsts[name]) for name, kind in other.system.variables]
+        """Compile a mapping for source states packed in `layout`. Raises LoadError if it does not compile."""
+        mapped = compile_mapping(model, mapping, target_model.variables, span)
+        self.system, self.kernel = mapped.system, build_kernel(mapped.system, target.cache_dir, quick=True)
+        kinds, bits = dict(self.system.variables), self.kernel.layout.offsets
+        self.inputs = [(kinds[name], layout.offsets[name], bits[name]) for name in model.variables]
+        fields = [(name, kind, target.layout.offsets[name]) for name, kind in target.system.variables]
         self.copied = [
-            (kind, layout.firsts[made.copied[name]], first) for name, kind, first in wanted if name in made.copied
+            (kind, layout.offsets[mapped.copied[name]], first) for name, kind, first in fields if name in mapped.copied
         ]
-        self.new = [(kind, firsts[IMAGE + name], first) for name, kind, first in wanted if name not in made.copied]
-        self.words = other.layout.words
+        self.outputs = [
+            (kind, bits[MAPPED_PREFIX + name], first) for name, kind, first in fields if name not in mapped.copied
+        ]
+        self.words = target.layout.words
 
-    def of(self, states: Words) -> Words:
-        """The images of some states. Raises MappingFails."""
-        found = np.zeros((len(states), self.words), np.uint64)
-        _copy(self.copied, states, found)
-        if not self.new:
-            return found
-        for first in range(0, len(states), CHUNK):
-            some = states[first : first + CHUNK]
-            both = np.zeros((len(some), self.kernel.layout.words), np.uint64)
-            _copy(self.old, some, both)
-            taken, count = self._step(both)
-            _copy(self.new, taken[:count], found[first : first + count])
-            if count < len(some):
-                raise MappingFails(first + count)
-        return found
+    def map_states(self, states: PackedStates) -> PackedStates:
+        """Return the mapped states. Raises MappingFailure if the mapping fails in one of them."""
+        mapped = np.zeros((len(states), self.words), np.uint64)
+        _copy_variables(self.copied, states, mapped)
+        if not self.outputs:
+            return mapped
+        for first in range(0, len(states), STATES_PER_CHUNK):
+            chunk = states[first : first + STATES_PER_CHUNK]
+            combined = np.zeros((len(chunk), self.kernel.layout.words), np.uint64)
+            _copy_variables(self.inputs, chunk, combined)
+            results, count = self._run_kernel(combined)
+            _copy_variables(self.outputs, results[:count], mapped[first : first + count])
+            if count < len(chunk):
+                raise MappingFailure(first + count)
+        return mapped
 
-    def _step(self, states: Words) -> tuple[Words, int]:
-        """The states after the step that writes the images down, and in how many of them it did not fail."""
+    def _run_kernel(self, states: PackedStates) -> tuple[PackedStates, int]:
+        """Run the action that stores the mapped variables. Return its successors and the count before any failure."""
         count, words = len(states), self.kernel.layout.words
-        room = count + self.kernel.fan_out
-        buffer, origins = np.zeros((room + 1, words), np.uint64), np.zeros(room + 1, np.uint64)
+        capacity = count + self.kernel.fan_out
+        buffer, origins = np.zeros((capacity + 1, words), np.uint64), np.zeros(capacity + 1, np.uint64)
         live, system = np.zeros(count, np.uint8), self.system
         job = (ctypes.c_uint64 * Job.CELLS)()
         cuts = np.zeros(max(1, len(system.sites)), np.uint64)
         counts = np.zeros(2 * len(system.actions), np.uint64)
-        coverage = np.zeros(max(1, sum(plan.words for plan in self.kernel.plans)), np.uint64)
+        coverage = np.zeros(max(1, sum(plan.words for plan in self.kernel.coverage_plans)), np.uint64)
         for cell, array in (
             (Job.STORE, states),
             (Job.LIVE, live),
             (Job.BUFFER, buffer),
             (Job.ORIGINS, origins),
-            (Job.CUTS, cuts),
+            (Job.PRUNED, cuts),
             (Job.DROPPED, cuts),
             (Job.COUNTS, counts),
             (Job.COVERAGE, coverage),
         ):
             job[cell] = array.ctypes.data
-        job[Job.ROOM], job[Job.END] = room, count
+        job[Job.CAPACITY], job[Job.END] = capacity, count
         self.kernel.expand[0](ctypes.addressof(job))
-        done = int(job[Job.FIRST]) if job[Job.FINDING] == Finding.FAULT else count
+        done = int(job[Job.FIRST]) if job[Job.STOP_REASON] == ExpansionStop.FAULT else count
         return buffer, done
 
 
-def _copy(parts: list[tuple[Type, int, int]], source: Words, target: Words) -> None:
-    """Copy variables from one layout to another: each with its first bit in either."""
-    for kind, begin, goal in parts:
-        for bit in range(0, own_bits(kind), WORD):
-            bits = min(WORD, own_bits(kind) - bit)
+def _copy_variables(fields: list[tuple[Type, int, int]], source: PackedStates, target: PackedStates) -> None:
+    """Copy variables between layouts. Each field is (type, first bit in `source`, first bit in `target`)."""
+    for kind, source_bit, target_bit in fields:
+        for bit in range(0, occupied_bits(kind), WORD):
+            bits = min(WORD, occupied_bits(kind) - bit)
             mask = np.uint64((1 << bits) - 1)
-            (word, shift), (to, left) = divmod(begin + bit, WORD), divmod(goal + bit, WORD)
-            target[:, to] |= (source[:, word] >> np.uint64(shift) & mask) << np.uint64(left)
+            (word, shift), (target_word, target_shift) = divmod(source_bit + bit, WORD), divmod(target_bit + bit, WORD)
+            target[:, target_word] |= (source[:, word] >> np.uint64(shift) & mask) << np.uint64(target_shift)

@@ -1,4 +1,4 @@
-"""The runs of a model that an automaton accepts, as a graph of the same form."""
+"""The synchronous product of a state graph and a Büchi automaton."""
 
 from __future__ import annotations
 
@@ -12,124 +12,127 @@ from numpy.typing import NDArray
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.language.properties.ltl import Formula
 from quorate.search.limits import StopAtLimit
-from quorate.search.liveness.buchi import Automaton, Move
-from quorate.search.liveness.graph import Earned, Graph, Subset, addresses
-from quorate.search.liveness.product_codegen import ProductCell, ProductCode
+from quorate.search.liveness.buchi import BuchiAutomaton, BuchiEdge
+from quorate.search.liveness.graph import AcceptanceBits, StateMask, TransitionGraph, addresses
+from quorate.search.liveness.product_codegen import ProductCell, ProductKernel
 
-FEW = 8
-"""So many formulas about one state have a letter for each choice of their values; of more, those that occur have."""
-
-
-class Letters:
-    """The letter of each state of a graph: a number for the formulas that are true of it."""
-
-    def __init__(self, asked: Sequence[Formula], true: Mapping[Formula, Subset], states: int) -> None:
-        codes: NDArray[Any] = np.zeros(states, np.uint16 if len(asked) <= FEW else np.uint64)
-        for number, formula in enumerate(asked):
-            codes |= true[formula].astype(codes.dtype) << codes.dtype.type(number)
-        self.codes = list(range(1 << len(asked)))
-        if len(asked) > FEW:
-            found, codes = np.unique(codes, return_inverse=True)
-            self.codes = found.tolist()
-        self.of_state = codes.astype(np.uint16)
-
-    def where(self, move: Move) -> list[bool]:
-        """For each letter, whether a move can read it."""
-        return [all(code >> number & 1 == value for number, value in move.when) for code in self.codes]
+MAX_DENSE_ATOMS = 8
+"""Up to this many atoms, every valuation gets a letter. With more, only the valuations that occur do."""
 
 
-class Product(Graph):
-    """The runs through a graph that an automaton reads, from some states on. Its states are called nodes here: each is
-    a state of the graph and one of the automaton."""
+class Alphabet:
+    """The automaton's input alphabet: each letter numbers a valuation of the atoms, and each state has one."""
+
+    def __init__(self, atoms: Sequence[Formula], truth: Mapping[Formula, StateMask], state_count: int) -> None:
+        codes: NDArray[Any] = np.zeros(state_count, np.uint16 if len(atoms) <= MAX_DENSE_ATOMS else np.uint64)
+        for number, formula in enumerate(atoms):
+            codes |= truth[formula].astype(codes.dtype) << codes.dtype.type(number)
+        self.valuations = list(range(1 << len(atoms)))
+        if len(atoms) > MAX_DENSE_ATOMS:
+            distinct, codes = np.unique(codes, return_inverse=True)
+            self.valuations = distinct.tolist()
+        self.letters = codes.astype(np.uint16)
+
+    def matching_letters(self, transition: BuchiEdge) -> list[bool]:
+        return [all(code >> number & 1 == value for number, value in transition.guard) for code in self.valuations]
+
+
+class ProductGraph(TransitionGraph):
+    """The part of the product of a state graph and a Büchi automaton that is reachable from `starts`. A node pairs a
+    graph state with an entry: an automaton state and the acceptance bits of the transition into it."""
 
     def __init__(
-        self, graph: Graph, machine: Automaton, letters: Letters, begins: NDArray[np.intp], cache_dir: Path | None
-    ) -> None:
-        """Raises StopAtLimit when the memory limit does not allow it."""
-        self.search, self.labelling, self.code, self.graph = graph.search, graph.labelling, graph.code, graph
-        moves = [move for some in (machine.start, *machine.moves) for move in some]
-        entries = {one: number for number, one in enumerate(dict.fromkeys((move.to, move.earned) for move in moves))}
-        kinds, alphabet = len(entries), len(letters.codes)
-        ids = np.zeros(graph.states * kinds, np.uint32)
-        most = graph.states * kinds
-        self.state: NDArray[np.uint32] = np.empty(most, np.uint32)
-        self.entry: NDArray[np.uint16] = np.empty(most, np.uint16)
-        stays, ends = np.zeros(most, np.uint8), np.zeros(most + 1, np.uint64)
-        count = self._begin(machine, letters, entries, begins, ids)
-        self.roots = np.arange(count)
-        ways = [self._read(machine.moves[to], letters, entries) for to, _ in entries]
-        lengths = [len(one) for some in ways for one in some]
-        ways_at = np.concatenate([[0], np.cumsum(lengths)]).astype(np.uint32)
-        followed = np.array([one for some in ways for letter in some for one in letter] or [0], np.uint16)
-        reading = np.zeros(ProductCell.CELLS, np.uint64)
-        known = (graph.offsets, graph.targets, graph.labels, letters.of_state, ways_at, followed, ids)
-        reading[: ProductCell.NEW_TARGETS] = addresses(*known, self.state, self.entry, stays, ends)
-        reading[ProductCell.COUNT :] = count, kinds, alphabet, graph.rests
-        code = ProductCode(cache_dir)
-        self.states = count = code.explore(reading.ctypes.data)
-        self.state, self.entry = self.state[:count].copy(), self.entry[:count].copy()
-        self.stays, self.offsets = stays[:count] != 0, ends[: count + 1].copy()
-        self.edges = int(self.offsets[-1])
-        self._refuse_too_many()
-        self.targets, self.labels = np.empty(self.edges, np.uint32), np.empty(self.edges, np.uint16)
-        reading[ProductCell.STATE : ProductCell.STAYS] = addresses(self.state, self.entry)
-        reading[ProductCell.NEW_TARGETS : ProductCell.COUNT] = addresses(self.targets, self.labels)
-        reading[ProductCell.COUNT] = count
-        code.fill(reading.ctypes.data)
-        self.marks, self.low = np.zeros(count, np.uint8), np.empty(count, np.uint32)
-        self.earned: Earned = np.array([earned for _, earned in entries], np.uint16)[self.entry]
-        self.is_decided: Subset = np.array([machine.accepts[to] for to, _ in entries])[self.entry]
-        self.is_open: Subset = np.array([machine.stays[to] for to, _ in entries])[self.entry]
-
-    def _begin(
         self,
-        machine: Automaton,
-        letters: Letters,
+        graph: TransitionGraph,
+        buchi: BuchiAutomaton,
+        alphabet: Alphabet,
+        starts: NDArray[np.intp],
+        cache_dir: Path | None,
+    ) -> None:
+        """Raises StopAtLimit if the product would exceed the memory limit."""
+        self.search, self.label_ranges, self.code, self.graph = graph.search, graph.label_ranges, graph.code, graph
+        edges = [t for row in (buchi.start, *buchi.transitions) for t in row]
+        entries = {key: number for number, key in enumerate(dict.fromkeys((t.target, t.acceptance) for t in edges))}
+        entry_count, letter_count = len(entries), len(alphabet.valuations)
+        ids = np.zeros(graph.state_count * entry_count, np.uint32)
+        max_nodes = graph.state_count * entry_count
+        self.node_state: NDArray[np.uint32] = np.empty(max_nodes, np.uint32)
+        self.node_entry: NDArray[np.uint16] = np.empty(max_nodes, np.uint16)
+        stutters, offsets = np.zeros(max_nodes, np.uint8), np.zeros(max_nodes + 1, np.uint64)
+        count = self._add_initial_nodes(buchi, alphabet, entries, starts, ids)
+        self.roots = np.arange(count)
+        table = [self._entries_by_letter(buchi.transitions[q], alphabet, entries) for q, _ in entries]
+        lengths = [len(cell) for row in table for cell in row]
+        row_starts = np.concatenate([[0], np.cumsum(lengths)]).astype(np.uint32)
+        columns = np.array([entry for row in table for letter in row for entry in letter] or [0], np.uint16)
+        cells = np.zeros(ProductCell.CELLS, np.uint64)
+        inputs = (graph.offsets, graph.targets, graph.labels, alphabet.letters, row_starts, columns, ids)
+        cells[: ProductCell.NEW_TARGETS] = addresses(*inputs, self.node_state, self.node_entry, stutters, offsets)
+        cells[ProductCell.NODE_COUNT :] = count, entry_count, letter_count, graph.stutter_label
+        code = ProductKernel(cache_dir)
+        self.state_count = count = code.explore(cells.ctypes.data)
+        self.node_state, self.node_entry = self.node_state[:count].copy(), self.node_entry[:count].copy()
+        self.can_stutter, self.offsets = stutters[:count] != 0, offsets[: count + 1].copy()
+        self.edge_count = int(self.offsets[-1])
+        self._check_memory_limit()
+        self.targets, self.labels = np.empty(self.edge_count, np.uint32), np.empty(self.edge_count, np.uint16)
+        cells[ProductCell.STATE : ProductCell.CAN_STUTTER] = addresses(self.node_state, self.node_entry)
+        cells[ProductCell.NEW_TARGETS : ProductCell.NODE_COUNT] = addresses(self.targets, self.labels)
+        cells[ProductCell.NODE_COUNT] = count
+        code.fill(cells.ctypes.data)
+        self.marks, self.scc_ids = np.zeros(count, np.uint8), np.empty(count, np.uint32)
+        self.acceptance: AcceptanceBits = np.array([bits for _, bits in entries], np.uint16)[self.node_entry]
+        self.accepts_all: StateMask = np.array([buchi.accepts_all[q] for q, _ in entries])[self.node_entry]
+        self.in_accepting_scc: StateMask = np.array([buchi.in_accepting_scc[q] for q, _ in entries])[self.node_entry]
+
+    def _add_initial_nodes(
+        self,
+        buchi: BuchiAutomaton,
+        alphabet: Alphabet,
         entries: Mapping[tuple[int, int], int],
-        begins: NDArray[np.intp],
+        starts: NDArray[np.intp],
         ids: NDArray[np.uint32],
     ) -> int:
-        """Number the nodes that runs begin with, in the order of the states; how many there are."""
-        places = [np.empty(0, np.intp)]
-        for number, read in enumerate(self._readers(machine.start, letters, entries)):
-            places.append(begins[read[letters.of_state[begins]]] * len(entries) + number)
-        found = np.sort(np.concatenate(places))
-        ids[found] = np.arange(1, len(found) + 1)
-        self.state[: len(found)], self.entry[: len(found)] = found // len(entries), found % len(entries)
-        return len(found)
+        """Number the initial nodes in state order and return their count."""
+        keys = [np.empty(0, np.intp)]
+        for entry, matches in enumerate(self._letters_by_entry(buchi.start, alphabet, entries)):
+            keys.append(starts[matches[alphabet.letters[starts]]] * len(entries) + entry)
+        nodes = np.sort(np.concatenate(keys))
+        ids[nodes] = np.arange(1, len(nodes) + 1)
+        self.node_state[: len(nodes)], self.node_entry[: len(nodes)] = nodes // len(entries), nodes % len(entries)
+        return len(nodes)
 
     @staticmethod
-    def _readers(
-        moves: tuple[Move, ...], letters: Letters, entries: Mapping[tuple[int, int], int]
+    def _letters_by_entry(
+        transitions: tuple[BuchiEdge, ...], alphabet: Alphabet, entries: Mapping[tuple[int, int], int]
     ) -> list[NDArray[np.bool_]]:
-        """For each entry the letters with which some moves lead there."""
-        found = [np.zeros(len(letters.codes), bool) for _ in entries]
-        for move in moves:
-            found[entries[move.to, move.earned]] |= np.array(letters.where(move), bool)
-        return found
+        """Return for each entry a mask of the letters on which one of the transitions leads to it."""
+        masks = [np.zeros(len(alphabet.valuations), bool) for _ in entries]
+        for edge in transitions:
+            masks[entries[edge.target, edge.acceptance]] |= np.array(alphabet.matching_letters(edge), bool)
+        return masks
 
-    def _read(
-        self, moves: tuple[Move, ...], letters: Letters, entries: Mapping[tuple[int, int], int]
+    def _entries_by_letter(
+        self, transitions: tuple[BuchiEdge, ...], alphabet: Alphabet, entries: Mapping[tuple[int, int], int]
     ) -> list[list[int]]:
-        """For each letter the entries that some moves lead to."""
-        readers = np.array(self._readers(moves, letters, entries))
-        return [np.flatnonzero(readers[:, letter]).tolist() for letter in range(len(letters.codes))]
+        masks = np.array(self._letters_by_entry(transitions, alphabet, entries))
+        return [np.flatnonzero(masks[:, letter]).tolist() for letter in range(len(alphabet.valuations))]
 
-    def _refuse_too_many(self) -> None:
+    def _check_memory_limit(self) -> None:
         search, limit = self.search, self.search.limits.max_memory
         if limit is not None and search.memory_bytes + self.graph.memory_bytes + self.memory_bytes > limit:
             raise StopAtLimit(LimitReached("memory", limit, "graph"))
 
     @property
-    def is_known(self) -> Subset | slice:
-        known: Subset = self.state < self.search.tally.expanded
-        return known
+    def expanded_states(self) -> StateMask | slice:
+        expanded: StateMask = self.node_state < self.search.stats.expanded
+        return expanded
 
     @property
-    def leaves(self) -> Subset | None:
-        leaves: Subset = ~self.stays
-        return leaves
+    def must_leave(self) -> StateMask | None:
+        mask: StateMask = ~self.can_stutter
+        return mask
 
-    def origin(self, states: NDArray[Any]) -> NDArray[Any]:
-        found: NDArray[Any] = self.state[states]
-        return found
+    def model_states(self, states: NDArray[Any]) -> NDArray[Any]:
+        ids: NDArray[Any] = self.node_state[states]
+        return ids

@@ -1,5 +1,5 @@
-"""The machine code that lets an automaton read the runs of a graph: its nodes are pairs of a state and an entry, which
-is where the automaton is after it has read that state, and what it earned there."""
+"""LLVM code generation for the product of a state graph and a Büchi automaton. A node pairs a graph state with an
+entry: the automaton's state after reading that graph state, plus the acceptance bits of the transition."""
 
 from __future__ import annotations
 
@@ -10,133 +10,131 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from quorate.codegen.kernel import ADDRESS, emitter_digest
+from quorate.codegen.kernel import ADDRESS, codegen_digest
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import compile_module
 from quorate.codegen.llvm.module import I8, I16, I32, I64, POINTER, Module, Value, i64
-from quorate.search.liveness.edges_codegen import NOWHERE
+from quorate.search.liveness.edges_codegen import NO_TARGET
 
 
 class ProductCell(enum.IntEnum):
-    """The argument block of the two functions: cells (u64) with addresses and numbers."""
+    """The u64 cells of the argument block of `explore` and `fill`. They hold addresses unless marked as numbers."""
 
-    OFFSETS = 0  # of the graph, as `graph_code` has them
+    OFFSETS = 0  # the state graph, laid out as in `graph_codegen`
     TARGETS = 1
     LABELS = 2
-    LETTERS = 3  # what is true of each state, as a number (u16)
-    WAYS = 4  # for each entry and letter where the entries lie that the automaton goes on to (u32), and one more
-    ENTRIES = 5  # these entries (u16)
-    IDS = 6  # for each state and entry the number of the node, and one more; 0 for none (u32)
-    STATE = 7  # the state of each node (u32)
-    ENTRY = 8  # its entry (u16)
-    STAYS = 9  # whether the automaton may read the state again and be where it is (u8)
-    ENDS = 10  # where the edges of each node begin, and where the last ones end (u64)
+    LETTERS = 3  # the letter of each state (u16)
+    ENTRY_OFFSETS = 4  # per entry and letter, the offset of its successors in ENTRIES, plus an end offset (u32)
+    ENTRIES = 5  # the successor entries (u16)
+    IDS = 6  # per state and entry, the node id plus 1, or 0 for none (u32)
+    STATE = 7  # the graph state of each node (u32)
+    ENTRY = 8  # the entry of each node (u16)
+    CAN_STUTTER = 9  # per node, whether reading its state again leads to the same node (u8)
+    NEW_OFFSETS = 10  # the first edge of each node, plus an end offset (u64)
     NEW_TARGETS = 11
     NEW_LABELS = 12
-    COUNT = 13  # number: the nodes
-    KINDS = 14  # number: the entries that there are
-    ALPHABET = 15  # number: the letters that there are
-    RESTS = 16  # number: the label of a run that rests
+    NODE_COUNT = 13  # number
+    ENTRY_COUNT = 14  # number
+    LETTER_COUNT = 15  # number
+    STUTTER_LABEL = 16  # number
     CELLS = 17
 
 
-class ProductCode:
-    """The machine code, the same for every model and formula.
+class ProductKernel:
+    """The compiled product construction, shared by all models and formulas.
 
-    `explore(reading) -> count` goes through the nodes that are there, and all that they lead to: it numbers them, and
-    says where their edges will be. `fill(reading)` then writes these edges. A step that the automaton cannot read is an
-    edge to `NOWHERE`: fairness must know that it is possible. So is a run that rests, where the automaton goes on.
+    `explore(cells) -> count` numbers all nodes reachable from the initial ones and computes their edge offsets.
+    `fill(cells)` then writes the edges. A step that the automaton cannot read becomes an edge to `NO_TARGET`, because
+    fairness must see that it is enabled. Stuttering becomes an edge where it changes the automaton's entry.
     """
 
     def __init__(self, cache_dir: Path | None) -> None:
-        key = hashlib.sha256(f"product\n{emitter_digest('search')}".encode()).hexdigest()
-        code = compile_module(_module, key, cache_dir)
+        key = hashlib.sha256(f"product\n{codegen_digest('search')}".encode()).hexdigest()
+        code = compile_module(_build_module, key, cache_dir)
         self.explore: Callable[[int], int] = code.function("explore", ctypes.c_int64, [ADDRESS])
         self.fill: Callable[[int], int] = code.function("fill", ctypes.c_int64, [ADDRESS])
 
 
-def _module() -> Module:
+def _build_module() -> Module:
     module = Module()
-    _ReadingEmitter(module, "explore", fills=False).emit()
-    _ReadingEmitter(module, "fill", fills=True).emit()
+    _ProductEmitter(module, "explore", writes_edges=False).emit()
+    _ProductEmitter(module, "fill", writes_edges=True).emit()
     return module
 
 
-class _ReadingEmitter:
-    """Emits one of the functions."""
+class _ProductEmitter:
+    """The emitter of `explore` or, if `writes_edges`, of `fill`."""
 
-    def __init__(self, module: Module, name: str, *, fills: bool) -> None:
-        self.b, (reading,) = begin_function(module, name, I64, reading=POINTER)
-        numbers = (ProductCell.COUNT, ProductCell.KINDS, ProductCell.ALPHABET, ProductCell.RESTS)
+    def __init__(self, module: Module, name: str, *, writes_edges: bool) -> None:
+        self.b, (block,) = begin_function(module, name, I64, reading=POINTER)
+        numbers = (ProductCell.NODE_COUNT, ProductCell.ENTRY_COUNT, ProductCell.LETTER_COUNT, ProductCell.STUTTER_LABEL)
         self.cells = [
-            self.b.load_at(reading, cell, I64 if cell in numbers else POINTER) for cell in range(ProductCell.CELLS)
+            self.b.load_at(block, cell, I64 if cell in numbers else POINTER) for cell in range(ProductCell.CELLS)
         ]
-        self.fills = fills
-        self.count = self.b.variable(I64, self.cells[ProductCell.COUNT])
-        self.edges = self.b.variable(I64, i64(0))
+        self.writes_edges = writes_edges
+        self.node_count = self.b.variable(I64, self.cells[ProductCell.NODE_COUNT])
+        self.edge_count = self.b.variable(I64, i64(0))
 
     def emit(self) -> None:
-        b, count, offsets = self.b, self.count, self.cells[ProductCell.OFFSETS]
+        b, count, offsets = self.b, self.node_count, self.cells[ProductCell.OFFSETS]
         node = b.variable(I64, i64(0))
         with b.while_(lambda: b.icmp_unsigned("<", node.get(), count.get())):
-            here = node.get()
-            state = self.wide(ProductCell.STATE, here, I32)
-            ways = b.mul(self.wide(ProductCell.ENTRY, here, I16), self.cells[ProductCell.ALPHABET])
+            current = node.get()
+            state = self.load(ProductCell.STATE, current, I32)
+            row = b.mul(self.load(ProductCell.ENTRY, current, I16), self.cells[ProductCell.LETTER_COUNT])
             with b.for_range(b.load_at(offsets, state), b.load_at(offsets, b.add(state, i64(1)))) as edge:
-                self.follow(ways, edge)
-            with self.read(ways, state) as way:
-                found = self.node(state, way)
-                with b.if_else(b.icmp_unsigned("==", found, here)) as (stays, moves):
+                self.follow_edge(row, edge)
+            with self.for_each_move(row, state) as move:
+                successor = self.lookup_node(state, move)
+                with b.if_else(b.icmp_unsigned("==", successor, current)) as (stays, moves):
                     with stays:
-                        b.store_at(self.cells[ProductCell.STAYS], here, b.trunc(i64(1), I8))
+                        b.store_at(self.cells[ProductCell.CAN_STUTTER], current, b.trunc(i64(1), I8))
                     with moves:
-                        self.edge(found, self.cells[ProductCell.RESTS])
+                        self.append_edge(successor, self.cells[ProductCell.STUTTER_LABEL])
             node.add(i64(1))
-            if not self.fills:
-                b.store_at(self.cells[ProductCell.ENDS], node.get(), self.edges.get())
+            if not self.writes_edges:
+                b.store_at(self.cells[ProductCell.NEW_OFFSETS], node.get(), self.edge_count.get())
         b.ret(count.get())
         b.finish()
 
-    def follow(self, ways: Value, edge: Value) -> None:
-        """Emits the way from a pair along an edge of the graph."""
+    def follow_edge(self, row: Value, edge: Value) -> None:
         b = self.b
-        label, target = self.wide(ProductCell.LABELS, edge, I16), self.wide(ProductCell.TARGETS, edge, I32)
-        before = self.edges.get()
-        with b.if_(b.icmp_unsigned("!=", target, i64(NOWHERE))), self.read(ways, target) as way:
-            self.edge(self.node(target, way), label)
-        with b.if_(b.icmp_unsigned("==", self.edges.get(), before)):
-            self.edge(i64(NOWHERE), label)
+        label, target = self.load(ProductCell.LABELS, edge, I16), self.load(ProductCell.TARGETS, edge, I32)
+        before = self.edge_count.get()
+        with b.if_(b.icmp_unsigned("!=", target, i64(NO_TARGET))), self.for_each_move(row, target) as move:
+            self.append_edge(self.lookup_node(target, move), label)
+        with b.if_(b.icmp_unsigned("==", self.edge_count.get(), before)):
+            self.append_edge(i64(NO_TARGET), label)
 
     @contextmanager
-    def read(self, ways: Value, state: Value) -> Iterator[Value]:
-        """A loop over the ways to read a state."""
-        letter = self.b.add(ways, self.wide(ProductCell.LETTERS, state, I16))
-        first, end = (self.wide(ProductCell.WAYS, self.b.add(letter, i64(more)), I32) for more in (0, 1))
-        with self.b.for_range(first, end) as way:
-            yield way
+    def for_each_move(self, row: Value, state: Value) -> Iterator[Value]:
+        """Emit a loop over the automaton's moves on a state's letter, yielding indices into ENTRIES."""
+        letter = self.b.add(row, self.load(ProductCell.LETTERS, state, I16))
+        first, end = (self.load(ProductCell.ENTRY_OFFSETS, self.b.add(letter, i64(delta)), I32) for delta in (0, 1))
+        with self.b.for_range(first, end) as move:
+            yield move
 
-    def node(self, state: Value, way: Value) -> Value:
-        """The number of the node that a way to read a state leads to. While nodes are explored it may be a new one."""
+    def lookup_node(self, state: Value, move: Value) -> Value:
+        """Emit the id of the node for a state and an automaton move. `explore` creates the node if it is new."""
         b, ids = self.b, self.cells[ProductCell.IDS]
-        entry = self.wide(ProductCell.ENTRIES, way, I16)
-        place = b.add(b.mul(state, self.cells[ProductCell.KINDS]), entry)
-        number = b.variable(I64, b.load_wide(ids, place, I32))
-        if not self.fills:
+        entry = self.load(ProductCell.ENTRIES, move, I16)
+        index = b.add(b.mul(state, self.cells[ProductCell.ENTRY_COUNT]), entry)
+        number = b.variable(I64, b.load_zext(ids, index, I32))
+        if not self.writes_edges:
             with b.if_(b.icmp_unsigned("==", number.get(), i64(0))):
-                b.store_at(self.cells[ProductCell.STATE], self.count.get(), b.trunc(state, I32))
-                b.store_at(self.cells[ProductCell.ENTRY], self.count.get(), b.trunc(entry, I16))
-                self.count.add(i64(1))
-                number.set(self.count.get())
-                b.store_at(ids, place, b.trunc(number.get(), I32))
+                b.store_at(self.cells[ProductCell.STATE], self.node_count.get(), b.trunc(state, I32))
+                b.store_at(self.cells[ProductCell.ENTRY], self.node_count.get(), b.trunc(entry, I16))
+                self.node_count.add(i64(1))
+                number.set(self.node_count.get())
+                b.store_at(ids, index, b.trunc(number.get(), I32))
         return b.sub(number.get(), i64(1))
 
-    def edge(self, target: Value, label: Value) -> None:
-        """One more edge of the node that is looked at."""
-        if self.fills:
-            self.b.store_at(self.cells[ProductCell.NEW_TARGETS], self.edges.get(), self.b.trunc(target, I32))
-            self.b.store_at(self.cells[ProductCell.NEW_LABELS], self.edges.get(), self.b.trunc(label, I16))
-        self.edges.add(i64(1))
+    def append_edge(self, target: Value, label: Value) -> None:
+        if self.writes_edges:
+            self.b.store_at(self.cells[ProductCell.NEW_TARGETS], self.edge_count.get(), self.b.trunc(target, I32))
+            self.b.store_at(self.cells[ProductCell.NEW_LABELS], self.edge_count.get(), self.b.trunc(label, I16))
+        self.edge_count.add(i64(1))
 
-    def wide(self, cell: ProductCell, index: Value, kind: str) -> Value:
-        """An element of a narrow array, as an i64."""
+    def load(self, cell: ProductCell, index: Value, kind: str) -> Value:
+        """Emit a load from the array in `cell`, zero-extended to i64."""
         return self.b.zext(self.b.load_at(self.cells[cell], index, kind), I64)

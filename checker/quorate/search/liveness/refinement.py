@@ -1,7 +1,7 @@
-"""Is each step of a model one of another model, or none there? And are its runs as fair?
+"""Refinement checking: each concrete step must map to an abstract step or stutter, and fairness must carry over.
 
-The states are mapped by machine code. The other model takes its steps from each image, once, and every step that was
-found in the graph of this one is looked for among them (Abadi and Lamport, The existence of refinement mappings, 1991).
+A compiled refinement mapping is applied to all states. The abstract model expands each mapped state once, and every
+concrete edge is looked up among those steps (Abadi and Lamport, The existence of refinement mappings, 1991).
 """
 
 from __future__ import annotations
@@ -12,117 +12,126 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.codegen.kernel import Kernel, kernel_of
-from quorate.codegen.kernel_abi import Live
-from quorate.compiler.build import Build
+from quorate.codegen.kernel import Kernel, kernel_for_build
+from quorate.codegen.kernel_abi import StateFlags
+from quorate.compiler.build import ModelBuild
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
-from quorate.language.source.locations import declaration
-from quorate.search.bfs import ROOT, Search
-from quorate.search.initial_states import initial
+from quorate.language.source.locations import find_declaration
+from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
+from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
-from quorate.search.liveness.fair_cycles import LoopQuestion
-from quorate.search.liveness.fairness import Groups, declared, told_apart
-from quorate.search.liveness.graph import Graph, Subset, addresses, packed_states
-from quorate.search.liveness.lasso import path_to
-from quorate.search.liveness.mapped_states import ImageMaker, Words
-from quorate.search.liveness.refinement_codegen import RefinementCode
+from quorate.search.liveness.fair_cycles import FairCycleQuery
+from quorate.search.liveness.fairness import FairnessGroups, declared_fairness, fairness_arguments
+from quorate.search.liveness.graph import StateMask, TransitionGraph, addresses, packed_states
+from quorate.search.liveness.lasso import bfs_path
+from quorate.search.liveness.mapped_states import PackedStates, StateMapper
+from quorate.search.liveness.refinement_codegen import RefinementKernel
 
-ONE_STEP = 2
-"""The depth of a search that goes one step from where it begins."""
+ONE_STEP_DEPTH = 2
+"""The depth limit at which a search expands only its initial states."""
 
 
-class _SearchFrom(Search):
-    """A search that begins with many packed states."""
+class _SeededSearch(BreadthFirstSearch):
+    """A search whose initial states are given as an array of packed states."""
 
-    def __init__(self, kernel: Kernel, begins: Words, constraints: int, limits: Limits) -> None:
+    def __init__(self, kernel: Kernel, seeds: PackedStates, constraints: int, limits: Limits) -> None:
         super().__init__(kernel, [], [0] * constraints, limits)
-        self.begins = begins
+        self.seeds = seeds
 
-    def keep_initial(self) -> None:
-        batch = self.expander.batch
-        buffer, origins = (np.frombuffer(memoryview(one), np.uint64) for one in (batch.buffer, batch.origins))
-        for begin in range(0, len(self.begins), batch.room):
-            some = self.begins[begin : begin + batch.room]
-            buffer[: some.size], origins[: len(some)] = some.ravel(), ROOT | len(self.kernel.expand) << 32
-            batch.sift(self.store, len(some), self.canonical)
-            self._absorb(batch)
-        self.tally.depth = 1
+    def insert_initial_states(self) -> None:
+        batch = self.expander.scratch_batch
+        buffer, origins = (np.frombuffer(memoryview(array), np.uint64) for array in (batch.buffer, batch.origins))
+        for begin in range(0, len(self.seeds), batch.capacity):
+            chunk = self.seeds[begin : begin + batch.capacity]
+            buffer[: chunk.size], origins[: len(chunk)] = chunk.ravel(), NO_PARENT | len(self.kernel.expand) << 32
+            batch.filter_duplicates(self.store, len(chunk), self.canonicalizer)
+            self._insert_batch(batch)
+        self.stats.depth = 1
 
 
-class RefinementSearch:
-    """The model above, taken one step from each image of a state that was found."""
+class RefinementChecker:
+    """A comparison of a concrete state graph with the abstract model's steps from each mapped state."""
 
-    def __init__(self, model: Model, graph: Graph, prop: Refinement, cache_dir: Path | None) -> None:
-        """Raises LoadError for a mapping that does not compile, MappingFails and StopAtLimit."""
-        self.graph, self.above, self.code = graph, prop.model_above(model), RefinementCode(cache_dir)
-        kernel, limits = kernel_of(Build(self.above, cache_dir), ()), graph.search.limits
-        stands = declaration(type(model), prop.name)
-        place = None if stands is None else stands.span()
-        maker = ImageMaker(model, graph.search.kernel.layout, prop.mapping, kernel, self.above, place)
-        images = maker.of(packed_states(graph.search))
-        allowed = set(initial(self.above, kernel, limits, graph.search.interrupted).states)
+    def __init__(self, model: Model, graph: TransitionGraph, prop: Refinement, cache_dir: Path | None) -> None:
+        """Raises LoadError if the mapping does not compile, MappingFailure if it fails, and StopAtLimit."""
+        self.graph, self.abstract, self.code = graph, prop.abstract_model(model), RefinementKernel(cache_dir)
+        kernel, limits = kernel_for_build(ModelBuild(self.abstract, cache_dir), ()), graph.search.limits
+        location = find_declaration(type(model), prop.name)
+        span = None if location is None else location.span()
+        mapper = StateMapper(model, graph.search.kernel.layout, prop.mapping, kernel, self.abstract, span)
+        mapped = mapper.map_states(packed_states(graph.search))
+        allowed = set(enumerate_initial_states(self.abstract, kernel, limits, graph.search.interrupted).states)
         ends = graph.search.level_ends
-        begins = images[: ends[0] if ends else None]
-        self.strange_start = next((n for n, row in enumerate(begins.tolist()) if tuple(row) not in allowed), None)
-        """The first initial state that is none of the model above."""
-        limits = Limits(None, ONE_STEP, limits.max_time, limits.max_memory)
-        self.search = _SearchFrom(kernel, images, len(self.above.constraints()), limits)
+        starts = mapped[: ends[0] if ends else None]
+        self.bad_initial_state = next((n for n, row in enumerate(starts.tolist()) if tuple(row) not in allowed), None)
+        """The first initial state that does not map to an initial state of the abstract model, or None."""
+        limits = Limits(None, ONE_STEP_DEPTH, limits.max_time, limits.max_memory)
+        self.search = _SeededSearch(kernel, mapped, len(self.abstract.constraints()), limits)
         self.search.interrupted = graph.search.interrupted
         try:
             self.search.run()
         except StopAtLimit as reached:
             if getattr(reached.why, "limit", "") != "depth":
                 raise
-        self.steps = Graph(self.search, told_apart(self.above), cache_dir)
-        self.images = self.steps.ids_of(images)
-        self.both = addresses(graph.offsets, graph.targets), graph.states, self.images.ctypes.data
+        self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
+        self.images = self.abstract_graph.lookup_ids(mapped)
+        self.arguments = addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
 
     def close(self) -> None:
-        """Forget the states of the model above."""
         self.search.close()
 
-    def strange_step(self) -> tuple[tuple[int, ...] | None, bool]:
-        """The states to, and after, a step that the model above does not have, if one was found; and whether there are
-        some of which its bounds do not let us know."""
-        graph, steps = self.graph, self.steps
-        cut = ((steps.live & np.uint8(Live.CUT)) != 0).astype(np.uint8)
+    def find_unmatched_step(self) -> tuple[tuple[int, ...] | None, bool]:
+        """Return a path ending in a step that the abstract model lacks, or None. The second result is True if there is
+        no such path but the abstract model's bounds leave some steps undecided."""
+        graph, abstract = self.graph, self.abstract_graph
+        pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
-        (mine, states, images), above = self.both, addresses(steps.offsets, steps.targets, cut, unknown)
-        edge = self.code.strange(*mine, states, images, *above)
-        if edge == graph.edges:
+        (csr, states, images), rest = self.arguments, addresses(abstract.offsets, abstract.targets, pruned, unknown)
+        edge = self.code.find_unmatched(*csr, states, images, *rest)
+        if edge == graph.edge_count:
             return None, bool(unknown[0])
-        # states are numbered as they are met, so the first is among the nearest
+        # States are numbered in breadth-first order, so the first such edge is at minimal depth.
         source = int(np.searchsorted(graph.offsets, edge, side="right")) - 1
-        return (*path_to(graph, source), int(graph.targets[edge])), False
+        return (*bfs_path(graph, source), int(graph.targets[edge])), False
 
     @property
-    def bounds(self) -> list[str]:
-        """The conditions of the model above that kept it from taking steps."""
-        sites, tally = self.search.kernel.system.sites, self.search.tally
-        found = [sites[number].span.text() for number, cut in enumerate(tally.cuts) if cut]
-        dropped = zip(self.above.constraints(), tally.dropped, strict=False)
-        return [*found, *(one.name for one, count in dropped if count)]
+    def limiting_bounds(self) -> list[str]:
+        """The bounds and constraints that pruned steps of the abstract model."""
+        sites, tally = self.search.kernel.system.sites, self.search.stats
+        conditions = [sites[number].span.text() for number, cut in enumerate(tally.cuts) if cut]
+        dropped = zip(self.abstract.constraints(), tally.dropped, strict=False)
+        return [*conditions, *(constraint.name for constraint, count in dropped if count)]
 
-    def unfair_loops(self) -> Iterator[LoopQuestion]:
-        """For each fairness of the model above, a question: does a run put its steps off for ever?"""
-        graph, steps = self.graph, self.steps
-        groups = Groups(self.search.kernel.system, steps.labelling, declared(self.above), self.above)
-        sources = np.repeat(np.arange(steps.states, dtype=np.uint32), np.diff(steps.offsets).astype(np.int64))
-        of_group, nothing = groups.groups[steps.labels[: steps.edges]], np.zeros(graph.states, bool)
-        left = copy.copy(graph)
-        left.targets = np.empty(graph.edges, np.uint32)
-        (mine, states, images), above = self.both, addresses(steps.offsets, steps.targets, steps.labels, groups.groups)
+    def starvation_queries(self) -> Iterator[FairCycleQuery]:
+        """Yield, for each fairness group of the abstract model, a query for a concrete cycle that starves it."""
+        graph, abstract = self.graph, self.abstract_graph
+        groups = FairnessGroups(
+            self.search.kernel.system, abstract.label_ranges, declared_fairness(self.abstract), self.abstract
+        )
+        sources = np.repeat(
+            np.arange(abstract.state_count, dtype=np.uint32), np.diff(abstract.offsets).astype(np.int64)
+        )
+        group_ids, empty = (
+            groups.group_of_label[abstract.labels[: abstract.edge_count]],
+            np.zeros(graph.state_count, bool),
+        )
+        subgraph = copy.copy(graph)
+        subgraph.targets = np.empty(graph.edge_count, np.uint32)
+        (csr, states, images), rest = (
+            self.arguments,
+            addresses(abstract.offsets, abstract.targets, abstract.labels, groups.group_of_label),
+        )
         for group, is_strong in enumerate(groups.strong):
-            enabled = np.zeros(steps.states, bool)
-            enabled[sources[of_group == group]] = True
-            here: Subset = enabled[self.images]
-            if group == 0 or not here.any():
+            enabled = np.zeros(abstract.state_count, bool)
+            enabled[sources[group_ids == group]] = True
+            active: StateMask = enabled[self.images]
+            if group == 0 or not active.any():
                 continue
-            left.targets[:] = graph.targets[: graph.edges]
-            self.code.serve(*mine, states, images, *above, group, left.targets.ctypes.data)
+            subgraph.targets[:] = graph.targets[: graph.edge_count]
+            self.code.remove_group(*csr, states, images, *rest, group, subgraph.targets.ctypes.data)
             if is_strong:
-                whole = np.ones(graph.states, bool)
-                yield LoopQuestion(left, whole, None, here.astype(np.uint16), 1, nothing, leaves=False)
+                all_states = np.ones(graph.state_count, bool)
+                yield FairCycleQuery(subgraph, all_states, None, active.astype(np.uint16), 1, empty, meets_bound=False)
             else:
-                yield LoopQuestion(left, here, None, None, 0, nothing, leaves=False)
+                yield FairCycleQuery(subgraph, active, None, None, 0, empty, meets_bound=False)

@@ -1,1 +1,2 @@
-"""Nodes that may be exchanged: whether they can, and one state for all that differ in that alone."""
+"""Symmetry reduction: verify that nodes are interchangeable, then store one representative of each orbit of states.
+Read `reduction.py` first; `canonical_codegen.py` has the canonicalization algorithm."""

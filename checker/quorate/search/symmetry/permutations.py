@@ -1,4 +1,4 @@
-"""Types whose values change when nodes get other names, and how."""
+"""Node permutations: the types that they affect, and how a transposition maps the ranks of a type's values."""
 
 from __future__ import annotations
 
@@ -9,62 +9,63 @@ from collections.abc import Iterable
 from quorate.language.types import MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
 
-def nodes_in(kind: Type) -> tuple[NodeType, ...]:
-    """The types of interchangeable nodes that a value of a type may name."""
-    own = (kind,) if isinstance(kind, NodeType) and kind.symmetric else ()
-    return tuple(dict.fromkeys((*own, *(node for part in kind.parts for node in nodes_in(part)))))
+def symmetric_node_types(kind: Type) -> tuple[NodeType, ...]:
+    direct = (kind,) if isinstance(kind, NodeType) and kind.symmetric else ()
+    return tuple(dict.fromkeys((*direct, *(node for part in kind.parts for node in symmetric_node_types(part)))))
 
 
-def renamings(nodes: Iterable[NodeType]) -> int:
-    """In how many ways the nodes of some types can be named."""
+def count_permutations(nodes: Iterable[NodeType]) -> int:
+    """Return the order of the symmetry group: the product of n! over the node types."""
     return math.prod(math.factorial(node.n) for node in nodes)
 
 
-def starts(nodes: tuple[NodeType, ...]) -> list[int]:
-    """The nodes of all types are numbered one after the other: the number of the first of each type."""
+def node_offsets(nodes: tuple[NodeType, ...]) -> list[int]:
+    """Return the global index of each type's first node, with the nodes of all types numbered consecutively."""
     return [sum(node.n for node in nodes[:position]) for position in range(len(nodes))]
 
 
 @functools.cache
-def exchanged_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
-    """For each value of a type, by rank, the rank that it has after the exchange."""
-    if node not in nodes_in(kind):
+def transposed_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
+    """Return, indexed by rank, the rank of each value of `kind` after swapping the nodes `first` and `first + 1`."""
+    if node not in symmetric_node_types(kind):
         return tuple(range(kind.cardinality))
     match kind:
         case NodeType():
             return (*range(first), first + 1, first, *range(first + 2, kind.n))
         case OptionType():
-            return (0, *(1 + rank for rank in exchanged_ranks(kind.of, node, first)))
+            return (0, *(1 + rank for rank in transposed_ranks(kind.of, node, first)))
         case UnionType():
             return tuple(
                 kind.offsets[option.name] + rank
                 for option in kind.options
-                for rank in exchanged_ranks(option, node, first)
+                for rank in transposed_ranks(option, node, first)
             )
         case RecordType():
-            return _digits([exchanged_ranks(field, node, first) for field in kind.fields.values()])
+            return _mixed_radix([transposed_ranks(field, node, first) for field in kind.fields.values()])
         case MapType():
-            keys, values = (exchanged_ranks(part, node, first) for part in (kind.key_type, kind.value_type))
-            return _digits([values] * len(keys), keys)
+            keys, values = (transposed_ranks(part, node, first) for part in (kind.key_type, kind.value_type))
+            return _mixed_radix([values] * len(keys), keys)
         case SeqType():
-            element = exchanged_ranks(kind.element, node, first)
+            element = transposed_ranks(kind.element, node, first)
             return tuple(
-                kind.offset(length) + rank for length in range(kind.max_len + 1) for rank in _digits([element] * length)
+                kind.rank_offset(length) + rank
+                for length in range(kind.max_len + 1)
+                for rank in _mixed_radix([element] * length)
             )
         case SetType(capacity=None):
             sets = [0]
-            for bit in exchanged_ranks(kind.element, node, first):
-                sets += [one | 1 << bit for one in sets]
+            for bit in transposed_ranks(kind.element, node, first):
+                sets += [mask | 1 << bit for mask in sets]
             return tuple(sets)
     raise TypeError(kind)
 
 
-def _digits(digits: list[tuple[int, ...]], places: tuple[int, ...] | None = None) -> tuple[int, ...]:
-    """The ranks of all combinations of digits, the first one highest; each may go to another of the `places`."""
+def _mixed_radix(digits: list[tuple[int, ...]], positions: tuple[int, ...] | None = None) -> tuple[int, ...]:
+    """Combine per-digit rank maps, most significant first, into one rank map. `positions` also permutes the digits."""
     weights = [1]
     for digit in reversed(digits[1:]):
         weights.insert(0, weights[0] * len(digit))
     ranks = [0]
-    for place, digit in zip(places or range(len(digits)), digits, strict=True):
-        ranks = [rank + weights[place] * value for rank in ranks for value in digit]
+    for position, digit in zip(positions or range(len(digits)), digits, strict=True):
+        ranks = [rank + weights[position] * value for rank in ranks for value in digit]
     return tuple(ranks)

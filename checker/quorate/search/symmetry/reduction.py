@@ -1,6 +1,6 @@
-"""The choice to look at one state for all that differ only in which node is which: its *renamings*.
+"""The policy for when to use symmetry reduction, and the recovery of concrete paths from orbit representatives.
 
-That pays once a search is large. It begins with all states, and starts anew with one for all that are renamings of it.
+Reduction pays off only in large searches, so a search starts without it and restarts once it has grown large.
 """
 
 from __future__ import annotations
@@ -9,137 +9,138 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
 
-from quorate.codegen.kernel_abi import TooManyOrders
+from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.compiler import ir
-from quorate.data.errors import REPORT, InternalError
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.reasons.symmetry import (
+    AsymmetricInitialStates,
+    AsymmetricModel,
     NoSymmetricNodes,
+    NoSymmetryReason,
     SearchIsSmall,
-    StartsDiffer,
-    TellsApart,
-    ToldApart,
+    SymmetryBreak,
     TooFewNodes,
     TooManyNodes,
-    TooManyOrdersInOneState,
-    WhyEveryState,
+    TooManyTiedNodes,
 )
-from quorate.host.deadline import OutOfPatience, Patience
+from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.types import NodeType
-from quorate.search.symmetry.permutations import renamings
+from quorate.search.symmetry.permutations import count_permutations
 
 if TYPE_CHECKING:
-    from quorate.search.symmetry.canonical import CanonicalForm
-    from quorate.search.symmetry.static_check import Part
+    from quorate.search.symmetry.canonical import Canonicalizer
+    from quorate.search.symmetry.static_check import ModelPart
 
-LARGE = 100_000
-"""The states from which on it pays."""
-HUGE = 1_000_000
-"""The states from which on z3 is asked whether nodes are interchangeable. What it has said before is not used earlier:
-what a check shows would depend on the checks before it."""
-ASKING_LEAST = 2.0
-"""So many seconds of processor time z3 always has, which is enough for most models: else the run that is shown would
-depend on how busy the machine is."""
-ASKING_SHARE = 0.1
-"""How much of the time of a search may go into asking z3."""
-MOST_REASONS = 3
-LEAST_RENAMINGS = 6
-"""The renamings a state must be able to have: three nodes have six orders."""
-Apart: TypeAlias = "dict[NodeType, dict[Part, TellsApart]]"
-Look: TypeAlias = "Callable[[ir.System, Path | None, Apart, Patience], Apart]"
-"""Takes another look at the parts of a model that seem to tell nodes apart, and returns those that may do so. Raises
-what `Patience.check` does."""
+MIN_STATES_TO_REDUCE = 100_000
+"""The number of states from which symmetry reduction pays off."""
+MIN_STATES_FOR_SMT = 1_000_000
+"""The number of states from which z3 is used to prove symmetry. Cached answers are not used any earlier, because the
+output of a check would then depend on previous checks."""
+MIN_SMT_SECONDS = 2.0
+"""z3's minimum CPU time. It suffices for most models, so that the reported trace does not depend on machine load."""
+SMT_TIME_FRACTION = 0.1
+"""The fraction of the elapsed search time that z3 may spend on proving symmetry."""
+MAX_REASONS = 3
+MIN_PERMUTATIONS = 6
+"""The smallest symmetry group worth exploiting: the six permutations of three nodes."""
+Asymmetries: TypeAlias = "dict[NodeType, dict[ModelPart, SymmetryBreak]]"
+Recheck: TypeAlias = "Callable[[ir.System, Path | None, Asymmetries, Deadline], Asymmetries]"
+"""A precise check that returns the suspected asymmetries it cannot rule out. It raises if its deadline expires."""
 
 
 class SymmetryFinder:
-    """Finds out whether the nodes of a model are interchangeable.
-
-    `why_not` says why they are not made use of, None if they are.
-    """
+    """A detector of interchangeable node types, which also decides when a search should try symmetry reduction.
+    `why_not` is the reason why reduction is not in use, or None if it is."""
 
     def __init__(
-        self, system: ir.System, cache_dir: Path | None, why_not: WhyEveryState | None = None, look: Look | None = None
+        self,
+        system: ir.System,
+        cache_dir: Path | None,
+        why_not: NoSymmetryReason | None = None,
+        recheck: Recheck | None = None,
     ) -> None:
-        """A reason `why_not` that is given here settles it."""
-        self.system, self.cache_dir, self.look = system, cache_dir, look
-        self.is_open, self.due = why_not is None, LARGE
-        self.why_not: WhyEveryState | None = why_not or SearchIsSmall(LARGE)
+        """Passing `why_not` disables symmetry reduction for that reason."""
+        self.system, self.cache_dir, self.recheck = system, cache_dir, recheck
+        self.is_pending, self.threshold = why_not is None, MIN_STATES_TO_REDUCE
+        self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(MIN_STATES_TO_REDUCE)
 
-    def is_due(self, states: int) -> bool:
-        """True if a search that has found so many states is to ask for the `canonical_form`."""
-        return self.is_open and states >= self.due
+    def is_due(self, state_count: int) -> bool:
+        """Return True if a search of this size should call `build_canonicalizer` now."""
+        return self.is_pending and state_count >= self.threshold
 
-    def canonical_form(
-        self, initial: Sequence[tuple[int, ...]], states: int, patience: Patience
-    ) -> CanonicalForm | None:
-        """The renamings of the nodes, if the model and its packed initial states allow any. `states` says how large the
-        search is, `patience` how long z3 may be asked. It is asked once, or again when that `is_due`."""
-        # what emits code is loaded only where it is needed
-        from quorate.search.symmetry.canonical import MOST_RENAMINGS, CanonicalForm
+    def build_canonicalizer(
+        self, initial: Sequence[tuple[int, ...]], state_count: int, deadline: Deadline
+    ) -> Canonicalizer | None:
+        """Return a canonicalizer if the model and its set of packed initial states are symmetric, otherwise None.
+        `deadline` limits z3. Call this again only if `is_due(state_count)`."""
+        # Imported lazily because only large searches need it.
+        from quorate.search.symmetry.canonical import MAX_PERMUTATIONS, Canonicalizer
 
-        self.is_open = False
-        nodes = self._symmetric(states, patience)
-        if not LEAST_RENAMINGS <= renamings(nodes) <= MOST_RENAMINGS:
-            self.why_not = self.why_not or self._number(renamings(nodes))
+        self.is_pending = False
+        nodes = self._find_symmetric_types(state_count, deadline)
+        if not MIN_PERMUTATIONS <= count_permutations(nodes) <= MAX_PERMUTATIONS:
+            self.why_not = self.why_not or self._explain_group_order(count_permutations(nodes))
             return None
-        self.is_open = False
-        canonical = CanonicalForm(self.system.variables, nodes, self.cache_dir)
+        self.is_pending = False
+        canonicalizer = Canonicalizer(self.system.variables, nodes, self.cache_dir)
         try:
-            first = {canonical.of(state) for state in initial}
-            if sum(canonical.sizes(sorted(first))) == len(initial):
+            representatives = {canonicalizer.representative(state) for state in initial}
+            if sum(canonicalizer.orbit_sizes(sorted(representatives))) == len(initial):
                 self.why_not = None
-                return canonical
-        except TooManyOrders:
+                return canonicalizer
+        except TooManyPermutations:
             self.give_up()
             return None
-        self.why_not = StartsDiffer(tuple(node.describe() for node in nodes))
+        self.why_not = AsymmetricInitialStates(tuple(node.describe() for node in nodes))
         return None
 
-    def _symmetric(self, states: int, patience: Patience) -> tuple[NodeType, ...]:
-        """The types of nodes that the model does not tell apart; `why_not` says what tells others apart."""
-        from quorate.search.symmetry.static_check import told_apart
+    def _find_symmetric_types(self, state_count: int, deadline: Deadline) -> tuple[NodeType, ...]:
+        """Return the node types that the model treats symmetrically, and record in `why_not` what breaks the others."""
+        from quorate.search.symmetry.static_check import find_asymmetries
 
-        apart = {node: parts for node, parts in told_apart(self.system).items() if node.n > 1}
-        if self.look is not None and any(apart.values()) and renamings(apart) >= LEAST_RENAMINGS:
+        suspects = {node: parts for node, parts in find_asymmetries(self.system).items() if node.n > 1}
+        if self.recheck is not None and any(suspects.values()) and count_permutations(suspects) >= MIN_PERMUTATIONS:
             try:
-                if states >= HUGE:
-                    apart = self.look(self.system, self.cache_dir, apart, patience)
+                if state_count >= MIN_STATES_FOR_SMT:
+                    suspects = self.recheck(self.system, self.cache_dir, suspects, deadline)
                 else:
-                    self.is_open, self.due = True, HUGE
-            except OutOfPatience:
-                # a search twice as long may ask for twice as long
-                self.is_open, self.due = True, 2 * states
-        reasons = dict.fromkeys(why for parts in apart.values() for why in parts.values())
-        self.why_not = ToldApart(tuple(reasons)[:MOST_REASONS]) if reasons else None
-        return tuple(node for node, parts in apart.items() if not parts)
+                    self.is_pending, self.threshold = True, MIN_STATES_FOR_SMT
+            except DeadlineExceeded:
+                # Retry when the search has doubled in size, which also doubles z3's time budget.
+                self.is_pending, self.threshold = True, 2 * state_count
+        reasons = dict.fromkeys(reason for parts in suspects.values() for reason in parts.values())
+        self.why_not = AsymmetricModel(tuple(reasons)[:MAX_REASONS]) if reasons else None
+        return tuple(node for node, parts in suspects.items() if not parts)
 
     def give_up(self) -> None:
-        """Note that a state was found whose nodes have too many orders to be tried."""
-        self.why_not = TooManyOrdersInOneState()
+        self.why_not = TooManyTiedNodes()
 
     @staticmethod
-    def _number(count: int) -> WhyEveryState:
-        if count == 1:
+    def _explain_group_order(order: int) -> NoSymmetryReason:
+        if order == 1:
             return NoSymmetricNodes()
-        return TooFewNodes() if count < LEAST_RENAMINGS else TooManyNodes()
+        return TooFewNodes() if order < MIN_PERMUTATIONS else TooManyNodes()
 
 
-def real_run(
-    found: Iterable[tuple[int, ...]],
+def concretize_path(
+    representatives: Iterable[tuple[int, ...]],
     initial: Iterable[tuple[int, ...]],
-    canonical: CanonicalForm,
-    steps: Callable[[tuple[int, ...]], Iterable[tuple[int, tuple[int, ...]]]],
+    canonicalizer: Canonicalizer,
+    successors: Callable[[tuple[int, ...]], Iterable[tuple[int, tuple[int, ...]]]],
 ) -> list[tuple[int, ...]]:
-    """A run through renamings of the canonical states that were found. Each of those follows from a renaming of the one
-    before. `steps` are those from a state, each with the number of its action.
+    """Return a real execution that passes through the orbits of a path of representatives.
 
-    Raises InternalError if that is not so.
+    Consecutive representatives are connected only up to a permutation. `successors` yields (action index, state) pairs.
+    Raises InternalError if no step leads into the next orbit.
     """
-    run: list[tuple[int, ...]] = []
-    following = initial
-    for form in found:
-        here = next((words for words in following if canonical.of(words) == form), None)
-        if here is None:
-            raise InternalError("no step leads from a state to where a step from a renaming of it leads", hint=REPORT)
-        run.append(here)
-        following = (new for _, new in steps(here))
-    return run
+    path: list[tuple[int, ...]] = []
+    candidates = initial
+    for target in representatives:
+        state = next((words for words in candidates if canonicalizer.representative(words) == target), None)
+        if state is None:
+            raise InternalError(
+                "no step leads from a state to where a step from a renaming of it leads", hint=BUG_REPORT_HINT
+            )
+        path.append(state)
+        candidates = (new for _, new in successors(state))
+    return path

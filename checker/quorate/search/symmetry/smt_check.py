@@ -1,4 +1,4 @@
-"""Does a part of a model tell two nodes apart? Not if what it does commutes with exchanging them, as z3 may show."""
+"""SMT-based symmetry check: z3 proves that an action or property commutes with every adjacent node transposition."""
 
 from __future__ import annotations
 
@@ -8,123 +8,129 @@ from typing import Any
 import z3
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
-from quorate.host.deadline import Patience
+from quorate.compiler.ir_walk import walk_ir
+from quorate.host.deadline import Deadline
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
-from quorate.search.symmetry.permutations import exchanged_ranks, nodes_in
-from quorate.smt.collections import added
-from quorate.smt.solving import answer_of
-from quorate.smt.statements import condition, execute
-from quorate.smt.terms import Truth, and_, if_, implies, not_, or_, pick, same, truth
-from quorate.smt.type_encodings import Unknowns, fitted, terms_of
-from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, Tagged, Value, merge
+from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
+from quorate.smt.collections import add_element
+from quorate.smt.solving import check_sat
+from quorate.smt.statements import encode_action, evaluate_property
+from quorate.smt.terms import BoolTerm, and_, bool_ite, implies, int_eq, int_ite, not_, or_, to_z3_bool
+from quorate.smt.type_encodings import SymbolFactory, encoder_for, fit_to_type
+from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, TaggedUnion, Value, merge
 
 
-def is_blind(
-    system: ir.System, part: ir.ActionIR | ir.PropertyIR, node: NodeType, seconds: float, patience: Patience
+def prove_symmetric(
+    system: ir.System, part: ir.ActionIR | ir.PropertyIR, node: NodeType, seconds: float, deadline: Deadline
 ) -> bool:
-    """True if z3 shows, within so many seconds for each pair, that a part of a system cannot tell any two neighbouring
-    nodes of a type apart; then it cannot tell any apart. Raises what `Patience.check` does."""
-    cuts = {one.site for loop in nodes(part) if isinstance(loop, ir.For) for one in nodes(loop) if _is_bound(one)}
-    if len(cuts) > 1:
-        # which of them cuts a step may hang on the order of the nodes, and they are counted one by one
+    """Return True if z3 proves, within `seconds` per query, that an action or property commutes with each adjacent
+    transposition of a node type, and so with all permutations. Raises if the deadline expires."""
+    sites = {n.site for loop in walk_ir(part) if isinstance(loop, ir.For) for n in walk_ir(loop) if _is_within(n)}
+    if len(sites) > 1:
+        # Node order could decide which bound prunes a step, and each bound is counted separately.
         return False
     try:
-        with patience.over():
-            return all(_commutes(system, part, node, first, seconds, patience) for first in range(node.n - 1))
+        with deadline.activate():
+            return all(_prove_commutes(system, part, node, first, seconds, deadline) for first in range(node.n - 1))
     except CannotEncode:
         return False
 
 
-def _is_bound(one: Any) -> bool:
-    return isinstance(one, ir.Guard) and one.kind == "within"
+def _is_within(node: Any) -> bool:
+    return isinstance(node, ir.Guard) and node.kind == "within"
 
 
-def _commutes(
+def _prove_commutes(
     system: ir.System,
     part: ir.ActionIR | ir.PropertyIR,
     node: NodeType,
     first: int,
     seconds: float,
-    patience: Patience,
+    deadline: Deadline,
 ) -> bool:
-    unknowns = Unknowns("s")
+    unknowns = SymbolFactory("s")
 
-    def state() -> list[Value]:
-        return [unknowns.value(kind, name) for name, kind in system.variables]
+    def fresh_state() -> list[Value]:
+        return [unknowns.fresh_value(kind, name) for name, kind in system.variables]
 
-    def renamed(values: Sequence[Value]) -> list[Value]:
+    def permute(values: Sequence[Value]) -> list[Value]:
         pairs = zip(system.variables, values, strict=True)
-        return [exchanged(kind, value, node, first) for (_, kind), value in pairs]
+        return [transpose_value(kind, value, node, first) for (_, kind), value in pairs]
 
     if isinstance(part, ir.ActionIR):
-        before, number = state(), system.actions.index(part)
-        one, other = execute(system, number, before, "a"), execute(system, number, renamed(before), "b")
+        before, index = fresh_state(), system.actions.index(part)
+        original, swapped = (
+            encode_action(system, index, before, "a"),
+            encode_action(system, index, permute(before), "b"),
+        )
         kinds = [choice.domain.type for choice in part.choices]
-        choices = zip(kinds, one.choices, other.choices, strict=True)
-        given = and_(*(terms_of(kind).equal(exchanged(kind, a, node, first), b) for kind, a, b in choices))
-        ends = zip((kind for _, kind in system.variables), renamed(one.after), other.after, strict=True)
-        alike = [
-            _both(one.enabled, other.enabled),
-            _both(one.cut, other.cut),
-            _both(_fails(one.faults), _fails(other.faults)),
-            implies(one.enabled, and_(*(terms_of(kind).equal(a, b) for kind, a, b in ends))),
+        choices = zip(kinds, original.choices, swapped.choices, strict=True)
+        premise = and_(*(encoder_for(kind).equal(transpose_value(kind, a, node, first), b) for kind, a, b in choices))
+        results = zip((kind for _, kind in system.variables), permute(original.after), swapped.after, strict=True)
+        claims = [
+            _iff(original.enabled, swapped.enabled),
+            _iff(original.pruned, swapped.pruned),
+            _iff(_any_fault(original.faults), _any_fault(swapped.faults)),
+            implies(original.enabled, and_(*(encoder_for(kind).equal(a, b) for kind, a, b in results))),
         ]
     else:
-        given = True
-        states = [state(), state()] if part.kind == "step_invariant" else [state()] * 2
-        values = [condition(system, part, [list(one) for one in some]) for some in (states, list(map(renamed, states)))]
-        faults = [_fails(found) for _, found in values]
-        alike = [_both(*faults), or_(faults[0], _both(values[0][0], values[1][0]))]
+        premise = True
+        states = [fresh_state(), fresh_state()] if part.kind == "step_invariant" else [fresh_state()] * 2
+        values = [
+            evaluate_property(system, part, [list(s) for s in pair]) for pair in (states, list(map(permute, states)))
+        ]
+        faults = [_any_fault(errors) for _, errors in values]
+        claims = [_iff(*faults), or_(faults[0], _iff(values[0][0], values[1][0]))]
     solver = z3.SolverFor("QF_FD")
-    solver.add(*map(truth, unknowns.constraints), truth(given), truth(not_(and_(*alike))))
-    found: bool = answer_of(solver, patience, most=seconds) == z3.unsat
-    return found
+    solver.add(*map(to_z3_bool, unknowns.constraints), to_z3_bool(premise), to_z3_bool(not_(and_(*claims))))
+    proved: bool = check_sat(solver, deadline, max_time=seconds) == z3.unsat
+    return proved
 
 
-def _both(one: Truth, other: Truth) -> Truth:
-    return if_(one, other, not_(other))
+def _iff(left: BoolTerm, right: BoolTerm) -> BoolTerm:
+    return bool_ite(left, right, not_(right))
 
 
-def _fails(faults: Sequence[tuple[int, Truth]]) -> Truth:
+def _any_fault(faults: Sequence[tuple[int, BoolTerm]]) -> BoolTerm:
     return or_(*(fails for _, fails in faults))
 
 
-def exchanged(kind: Type, value: Value, node: NodeType, first: int) -> Value:
-    """A value in which a node and the next one of a type have changed names."""
-    if value is None or node not in nodes_in(kind):
+def transpose_value(kind: Type, value: Value, node: NodeType, first: int) -> Value:
+    """Return a symbolic value with the nodes `first` and `first + 1` of type `node` swapped."""
+    if value is None or node not in symmetric_node_types(kind):
         return value
 
-    def inner(part: Type, item: Value) -> Value:
-        return exchanged(part, item, node, first)
+    def recurse(part: Type, item: Value) -> Value:
+        return transpose_value(part, item, node, first)
 
     match kind:
         case NodeType():
-            back = pick(same(value, first + 1), first, value)
-            return fitted(kind, pick(same(value, first), first + 1, back))
+            otherwise = int_ite(int_eq(value, first + 1), first, value)
+            return fit_to_type(kind, int_ite(int_eq(value, first), first + 1, otherwise))
         case OptionType():
-            return Maybe(value.present, inner(kind.of, value.value))
+            return Maybe(value.present, recurse(kind.of, value.value))
         case RecordType():
-            return tuple(inner(part, item) for part, item in zip(kind.fields.values(), value, strict=True))
+            return tuple(recurse(part, item) for part, item in zip(kind.fields.values(), value, strict=True))
         case UnionType():
-            return Tagged(value.tag, tuple(inner(*pair) for pair in zip(kind.options, value.options, strict=True)))
+            return TaggedUnion(
+                value.tag, tuple(recurse(*pair) for pair in zip(kind.options, value.options, strict=True))
+            )
         case MapType():
-            return _moved(exchanged_ranks(kind.key_type, node, first), [inner(kind.value_type, one) for one in value])
+            return _reorder(transposed_ranks(kind.key_type, node, first), [recurse(kind.value_type, v) for v in value])
         case SetType(capacity=None):
-            return _moved(exchanged_ranks(kind.element, node, first), value)
+            return _reorder(transposed_ranks(kind.element, node, first), value)
         case SeqType():
-            return BoundedSequence(value.length, tuple(inner(kind.element, item) for item in value.items))
+            return BoundedSequence(value.length, tuple(recurse(kind.element, item) for item in value.items))
         case SetType() | BagType():
-            whole = terms_of(kind).zero()
+            result = encoder_for(kind).zero()
             for slot in value:
                 if slot.present is not False:
-                    more, _ = added(kind, whole, inner(kind.element, slot.value))
-                    whole = merge(slot.present, more, whole)
-            return whole
+                    extended, _ = add_element(kind, result, recurse(kind.element, slot.value))
+                    result = merge(slot.present, extended, result)
+            return result
         case _:
             raise CannotEncode(f"unsupported renaming of nodes in {kind.describe()}")
 
 
-def _moved(ranks: Sequence[int], items: Sequence[Any]) -> tuple[Any, ...]:
-    """The items, each at the rank that it has now."""
+def _reorder(ranks: Sequence[int], items: Sequence[Any]) -> tuple[Any, ...]:
     return tuple(items[rank] for rank in ranks)

@@ -1,4 +1,4 @@
-"""A second look, by z3, at the parts of a model that seem to tell nodes apart. Its answers are kept."""
+"""Rechecking of suspected asymmetries with z3, with the answers cached on disk."""
 
 from __future__ import annotations
 
@@ -7,49 +7,52 @@ import json
 from pathlib import Path
 
 from quorate.compiler import ir
-from quorate.data.reasons.symmetry import TellsApart
-from quorate.host.cache import keep
-from quorate.host.deadline import Patience
+from quorate.data.reasons.symmetry import SymmetryBreak
+from quorate.host.cache import write_cache_entry
+from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
-from quorate.search.symmetry.static_check import Part
-from quorate.smt.cache_key import answered_by_z3
+from quorate.search.symmetry.static_check import ModelPart
+from quorate.smt.cache_key import solver_cache_key
 
-SECONDS = 2.0
-"""How long z3 may take for one question."""
-Apart = dict[NodeType, dict[Part, TellsApart]]
-
-
-def second_look(system: ir.System, cache_dir: Path | None, apart: Apart, patience: Patience) -> Apart:
-    """The parts of a model that may tell the nodes of each type apart, without those that z3 shows not to. Of each type
-    one part is enough. Raises what `Patience.check` does; whoever asks again then gets the answers so far at once."""
-    found: Apart = {}
-    for node, parts in apart.items():
-        told = next((part for part in parts if not _is_blind(system, cache_dir, part, node, patience)), None)
-        found[node] = {} if told is None else {told: parts[told]}
-    return found
+QUERY_SECONDS = 2.0
+"""z3's time limit for one query."""
+Asymmetries = dict[NodeType, dict[ModelPart, SymmetryBreak]]
 
 
-def _is_blind(system: ir.System, cache_dir: Path | None, part: Part, node: NodeType, patience: Patience) -> bool:
-    """What `is_blind` says; it is kept."""
-    asked = f"{answered_by_z3('search/symmetry')}{system!r}{part.name}{node!r}"
-    entry = None if cache_dir is None else cache_dir / f"{hashlib.sha256(asked.encode()).hexdigest()}.blind.json"
-    known = _read(entry)
-    if known is None:
-        # z3 takes long to load
-        from quorate.search.symmetry.smt_check import is_blind
+def recheck_asymmetries(
+    system: ir.System, cache_dir: Path | None, suspects: Asymmetries, deadline: Deadline
+) -> Asymmetries:
+    """Return, for each node type, the first suspected action or property that z3 cannot prove symmetric, if any. Raises
+    if the deadline expires; a retry gets the earlier answers from the cache."""
+    remaining: Asymmetries = {}
+    for node, parts in suspects.items():
+        culprit = next((part for part in parts if not _is_symmetric(system, cache_dir, part, node, deadline)), None)
+        remaining[node] = {} if culprit is None else {culprit: parts[culprit]}
+    return remaining
 
-        known = is_blind(system, part, node, SECONDS, patience)
+
+def _is_symmetric(
+    system: ir.System, cache_dir: Path | None, part: ModelPart, node: NodeType, deadline: Deadline
+) -> bool:
+    """Return True if z3 proves an action or property symmetric in a node type. Answers are cached on disk."""
+    key = f"{solver_cache_key('search/symmetry')}{system!r}{part.name}{node!r}"
+    entry = None if cache_dir is None else cache_dir / f"{hashlib.sha256(key.encode()).hexdigest()}.blind.json"
+    proved = _read_cached_answer(entry)
+    if proved is None:
+        # Imported lazily because z3 is slow to load.
+        from quorate.search.symmetry.smt_check import prove_symmetric
+
+        proved = prove_symmetric(system, part, node, QUERY_SECONDS, deadline)
         if entry is not None:
-            keep(entry, json.dumps(known).encode())
-    return known
+            write_cache_entry(entry, json.dumps(proved).encode())
+    return proved
 
 
-def _read(entry: Path | None) -> bool | None:
-    """An answer that was kept; None if there is none."""
+def _read_cached_answer(entry: Path | None) -> bool | None:
     if entry is None:
         return None
     try:
-        found = json.loads(entry.read_text("utf-8"))
+        answer = json.loads(entry.read_text("utf-8"))
     except (OSError, ValueError):
         return None
-    return found if isinstance(found, bool) else None
+    return answer if isinstance(answer, bool) else None

@@ -1,8 +1,8 @@
-"""Finds interchangeable nodes: exchanging two of them everywhere in a state makes no difference to the model.
+"""Static symmetry check: finds the node types whose permutations cannot affect a model's behavior.
 
-Nodes can only be compared for equality, so a model can tell them apart in two ways: by naming one, or by the order in
-which a loop comes to them. Each turn of a loop over nodes must therefore be independent of the turns before. What is
-accepted here is sound; what is refused may still be interchangeable.
+Nodes support only equality, so a model can break symmetry in two ways: by naming a specific node, or by depending on
+the order in which a loop visits nodes. The iterations of such a loop must therefore be independent. The check is sound
+but incomplete: a rejected model may still be symmetric.
 """
 
 from __future__ import annotations
@@ -14,104 +14,100 @@ from typing import Any, TypeAlias
 
 from quorate.codegen.speculation_safety import may_fail
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes, parts
-from quorate.compiler.lowering.conversion import converted
-from quorate.data.reasons.symmetry import HowTold, TellsApart
+from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.lowering.conversion import conversion_operand
+from quorate.data.reasons.symmetry import AsymmetryKind, SymmetryBreak
 from quorate.language.types import IntType, NodeType, RecordType, SeqType, SetType
-from quorate.search.symmetry.partial_expressions import Evaluation
-from quorate.search.symmetry.permutations import nodes_in
+from quorate.search.symmetry.partial_expressions import PartialityAnalysis
+from quorate.search.symmetry.permutations import symmetric_node_types
 
-COMMUTING = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
-"""Operators with which a loop may collect something: the order of what is collected does not matter."""
-TAKING = ("sub", "difference")
-"""The same for operators whose first operand is what was collected so far."""
-Part: TypeAlias = ir.ActionIR | ir.PropertyIR
+COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
+"""The operators with which a loop can accumulate a result in any order."""
+SUBTRACTIVE_OPERATORS = ("sub", "difference")
+"""The operators that are order-independent only if the accumulator is the first operand."""
+ModelPart: TypeAlias = ir.ActionIR | ir.PropertyIR
 
 
-def told_apart(system: ir.System) -> dict[NodeType, dict[Part, TellsApart]]:
-    """The node types in the states of a system, each with the parts of the model that seem to tell its nodes apart, and
-    how.
-
-    Temporal properties are not looked at.
-    """
-    found: dict[NodeType, dict[Part, TellsApart]] = {
-        node: {} for _, kind in system.variables for node in nodes_in(kind)
+def find_asymmetries(system: ir.System) -> dict[NodeType, dict[ModelPart, SymmetryBreak]]:
+    """Map each node type to the actions and non-temporal properties that may break its symmetry, with the reasons."""
+    asymmetries: dict[NodeType, dict[ModelPart, SymmetryBreak]] = {
+        node: {} for _, kind in system.variables for node in symmetric_node_types(kind)
     }
-    parts: tuple[Part, ...] = (*system.actions, *system.constraints, *system.properties)
+    parts: tuple[ModelPart, ...] = (*system.actions, *system.constraints, *system.properties)
     for part in parts:
-        for node, how in _differences(part, system):
-            if node in found:
-                found[node].setdefault(part, TellsApart(part.name, node.describe(), how))
-    return found
+        for node, reason in _asymmetries_in(part, system):
+            if node in asymmetries:
+                asymmetries[node].setdefault(part, SymmetryBreak(part.name, node.describe(), reason))
+    return asymmetries
 
 
-def _differences(part: Part, system: ir.System) -> Iterator[tuple[NodeType, HowTold]]:
-    """Each way in which an action or property tells nodes apart, with their type."""
-    evaluation = Evaluation()
-    evaluation.may_fail(part)
-    unsure = {id(fold) for fold in evaluation.unsure}
-    for one in nodes(part):
-        match one:
+def _asymmetries_in(part: ModelPart, system: ir.System) -> Iterator[tuple[NodeType, AsymmetryKind]]:
+    """Yield a (node type, reason) pair for each construct in an action or property that may break symmetry."""
+    analysis = PartialityAnalysis()
+    analysis.may_fail(part)
+    order_sensitive = {id(fold) for fold in analysis.order_sensitive}
+    for child in walk_ir(part):
+        match child:
             case ir.Const(kind, value) if value is not None:
-                for node in nodes_in(kind):
+                for node in symmetric_node_types(kind):
                     yield node, "names one"
             case ir.Fold():
-                how: HowTold | None = "lists in order" if one.kind == "seq" else None
-                if id(one) in unsure:
-                    how = "any may fail" if one.kind == "any" else "all may fail"
-                if how is not None:
-                    yield from ((node, how) for node in _ordered(loop.domain for loop in one.loops))
+                reason: AsymmetryKind | None = "lists in order" if child.kind == "seq" else None
+                if id(child) in order_sensitive:
+                    reason = "any may fail" if child.kind == "any" else "all may fail"
+                if reason is not None:
+                    yield from ((node, reason) for node in _order_types(loop.domain for loop in child.loops))
             case ir.For():
-                how = _Turns(one, part, system).difference() if _ordered([one.domain]) else None
-                if how is not None:
-                    yield from ((node, how) for node in _ordered([one.domain]))
+                reason = _LoopAnalysis(child, part, system).dependence() if _order_types([child.domain]) else None
+                if reason is not None:
+                    yield from ((node, reason) for node in _order_types([child.domain]))
 
 
-def _ordered(domains: Iterable[ir.Domain]) -> list[NodeType]:
-    """The types of nodes whose exchange changes the order in which loops go through their domains."""
-    found: list[NodeType] = []
+def _order_types(domains: Iterable[ir.Domain]) -> list[NodeType]:
+    """Return the node types whose permutation changes the iteration order of any of these loop domains."""
+    types: list[NodeType] = []
     for domain in domains:
         if isinstance(domain, ir.AllOf):
-            found += nodes_in(domain.type)
+            types += symmetric_node_types(domain.type)
         elif isinstance(domain, ir.Elements) and not isinstance(domain.container.type, SeqType):
-            found += nodes_in(domain.container.type)
-    return found
+            types += symmetric_node_types(domain.container.type)
+    return types
 
 
-class _Turns:
-    """The turns of a loop over nodes."""
+class _LoopAnalysis:
+    """An analysis of whether the iterations of a loop over nodes can run in any order."""
 
-    def __init__(self, loop: ir.For, part: Part, system: ir.System) -> None:
+    def __init__(self, loop: ir.For, part: ModelPart, system: ir.System) -> None:
         self.loop, self.part, self.system = loop, part, system
-        self.body = list(nodes(loop.body))
-        given = Counter(one.slot for one in self.body if isinstance(one, ir.Assign))
-        self.values = {one.slot: one.value for one in self.body if isinstance(one, ir.Assign) and given[one.slot] == 1}
-        self.changing = {*given, loop.slot, *(one.slot for one in self.body if isinstance(one, ir.For | ir.Loop))}
+        self.body = list(walk_ir(loop.body))
+        assigned = Counter(n.slot for n in self.body if isinstance(n, ir.Assign))
+        self.definitions = {n.slot: n.value for n in self.body if isinstance(n, ir.Assign) and assigned[n.slot] == 1}
+        self.varying_slots = {*assigned, loop.slot, *(n.slot for n in self.body if isinstance(n, ir.For | ir.Loop))}
 
-    def difference(self) -> HowTold | None:
-        """The reason why the order of the turns matters, if it does."""
-        labels = {self.loop.label, *(one.label for one in self.body if isinstance(one, ir.For | ir.Block))}
-        if any(isinstance(one, ir.Leave) and one.label not in labels for one in self.body):
+    def dependence(self) -> AsymmetryKind | None:
+        """Return the reason why the iteration order may matter, or None if it cannot."""
+        labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
+        if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
             return "ends early"
-        if len(self._outcomes()) > 1:
+        if len(self._abort_outcomes()) > 1:
             return "ends differ"
-        if not all(map(self._is_free, self._carried())):
+        if not all(map(self._is_accumulator, self._escaping_locals())):
             return "keeps"
-        written = {one.target.variable for one in self.body if isinstance(one, ir.Store | ir.Update)}
-        if not all(self._has_places(variable) or self._collects(variable) for variable in written):
+        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
+        if not all(self._has_disjoint_accesses(variable) or self._writes_commute(variable) for variable in written):
             return "same place"
         return None
 
-    def _outcomes(self) -> set[Any]:
-        """The ways in which a turn may end the step."""
-        guards = {one.site if one.kind == "within" else one.kind for one in self.body if isinstance(one, ir.Guard)}
+    def _abort_outcomes(self) -> set[Any]:
+        """Return the distinct ways in which an iteration can abort the step: a guard, a bound or a runtime error."""
+        guards = {node.site if node.kind == "within" else node.kind for node in self.body if isinstance(node, ir.Guard)}
         fails = may_fail(self.loop.body) or any(
-            isinstance(one, ir.Target) and self._enters_sequence(one) for one in self.body
+            isinstance(node, ir.Target) and self._indexes_sequence(node) for node in self.body
         )
         return (guards - {"assert"}) | ({"fault"} if fails or "assert" in guards else set())
 
-    def _enters_sequence(self, target: ir.Target) -> bool:
-        """True if the way to a place leads to a position of a sequence, which it may not have."""
+    def _indexes_sequence(self, target: ir.Target) -> bool:
+        """Return True if an assignment target indexes a sequence, which can fail with an index out of range."""
         kind: Any = self.system.variables[target.variable][1]
         for step in target.path:
             if isinstance(kind, SeqType):
@@ -121,80 +117,79 @@ class _Turns:
 
     # -- locals
 
-    def _carried(self) -> list[int]:
-        """The locals that the turns change and something outside of the loop knows."""
-        inside, everywhere = _mentions(self.body), _mentions(nodes(self.part))
-        return [slot for slot in self.changing if slot != self.loop.slot and everywhere[slot] > inside[slot]]
+    def _escaping_locals(self) -> list[int]:
+        """Return the slots of the locals that the loop changes and that also occur outside it."""
+        inside, everywhere = _count_local_uses(self.body), _count_local_uses(walk_ir(self.part))
+        return [slot for slot in self.varying_slots if slot != self.loop.slot and everywhere[slot] > inside[slot]]
 
-    def _is_free(self, slot: int) -> bool:
-        """True if the turns only collect something in a local."""
-        changes = [one.value for one in self.body if isinstance(one, ir.Assign) and one.slot == slot]
+    def _is_accumulator(self, slot: int) -> bool:
+        """Return True if the loop uses a local only to accumulate with a single order-independent operator."""
+        assigned = [node.value for node in self.body if isinstance(node, ir.Assign) and node.slot == slot]
         operators = {
-            _collecting(value, lambda one: isinstance(one, ir.Local) and one.slot == slot) for value in changes
+            _fold_operator(value, lambda node: isinstance(node, ir.Local) and node.slot == slot) for value in assigned
         }
-        return len(operators) == 1 and None not in operators and _mentions(self.body)[slot] == 2 * len(changes)
+        return len(operators) == 1 and None not in operators and _count_local_uses(self.body)[slot] == 2 * len(assigned)
 
-    # -- variables of the state
+    # -- state variables
 
-    def _has_places(self, variable: int) -> bool:
-        """True if each turn reads and writes a place of its own in a variable."""
+    def _has_disjoint_accesses(self, variable: int) -> bool:
+        """Return True if each iteration reads and writes only its own element of a state variable."""
         if not isinstance(self.loop.domain, ir.AllOf) and not isinstance(self.loop.domain.container.type, SetType):  # type: ignore[union-attr]
             return False
         written = [
-            tuple(map(_key, one.path)) for one in self.body if isinstance(one, ir.Target) and one.variable == variable
+            tuple(map(_path_key, n.path)) for n in self.body if isinstance(n, ir.Target) and n.variable == variable
         ]
-        ways = [*written, *_reads(self.loop.body, variable)]
-        return bool(set.intersection(*({at for at, key in enumerate(way) if self._is_own(key)} for way in ways)))
+        paths = [*written, *_read_paths(self.loop.body, variable)]
+        return bool(set.intersection(*({i for i, key in enumerate(path) if self._is_unique(key)} for path in paths)))
 
-    def _is_own(self, key: Any) -> bool:
-        """True if a key is another one in each turn."""
-        match self._known(key):
+    def _is_unique(self, key: Any) -> bool:
+        """Return True if a key is guaranteed to differ between any two iterations."""
+        match self._resolve(key):
             case ir.Local(_, slot):
                 return slot == self.loop.slot
             case ir.Make(_, fields):
-                return any(map(self._is_own, fields))
+                return any(map(self._is_unique, fields))
         return False
 
-    def _known(self, value: Any) -> Any:
-        """The value that a local stands for, or the field of a record that is made in the loop."""
+    def _resolve(self, value: Any) -> Any:
+        """Resolve single-assignment locals, and fields of records built in the loop, to their defining expressions."""
         match value:
-            case ir.Local(_, slot) if slot in self.values:
-                return self._known(self.values[slot])
+            case ir.Local(_, slot) if slot in self.definitions:
+                return self._resolve(self.definitions[slot])
             case ir.Field(_, record, name):
-                made = self._known(record)
-                if isinstance(made, ir.Make) and isinstance(made.type, RecordType):
-                    return self._known(made.fields[list(made.type.fields).index(name)])
+                resolved = self._resolve(record)
+                if isinstance(resolved, ir.Make) and isinstance(resolved.type, RecordType):
+                    return self._resolve(resolved.fields[list(resolved.type.fields).index(name)])
         return value
 
-    def _collects(self, variable: int) -> bool:
-        """True if the turns only add to a variable, or only take away from it, or all store one value."""
-        reads = sum(1 for _ in _reads(self.loop.body, variable))
-        updates = [one for one in self.body if isinstance(one, ir.Update) and one.target.variable == variable]
-        stores = [one for one in self.body if isinstance(one, ir.Store) and one.target.variable == variable]
+    def _writes_commute(self, variable: int) -> bool:
+        """Return True if all iterations only add to a variable, only remove from it, or store the same value."""
+        reads = sum(1 for _ in _read_paths(self.loop.body, variable))
+        updates = [node for node in self.body if isinstance(node, ir.Update) and node.target.variable == variable]
+        stores = [node for node in self.body if isinstance(node, ir.Store) and node.target.variable == variable]
         if updates:
-            return not stores and not reads and {one.operator for one in updates} in ({"add"}, {"discard"})
+            return not stores and not reads and {node.operator for node in updates} in ({"add"}, {"discard"})
         if not reads:
-            return len({one.value for one in stores}) == 1 and not self._changes(stores[0].value)
-        operators = {_collecting(one.value, functools.partial(_is_at, one.target)) for one in stores}
+            return len({node.value for node in stores}) == 1 and not self._is_loop_variant(stores[0].value)
+        operators = {_fold_operator(node.value, functools.partial(_reads_target, node.target)) for node in stores}
         return len(operators) == 1 and None not in operators and reads == len(stores)
 
-    def _changes(self, value: ir.Expr) -> bool:
-        """True if an expression may have another value in each turn."""
-        written = {one.target.variable for one in self.body if isinstance(one, ir.Store | ir.Update)}
+    def _is_loop_variant(self, value: ir.Expr) -> bool:
+        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
         return any(
-            (isinstance(one, ir.Local) and one.slot in self.changing)
-            or (isinstance(one, ir.Variable) and one.index in written)
-            for one in nodes(value)
+            (isinstance(node, ir.Local) and node.slot in self.varying_slots)
+            or (isinstance(node, ir.Variable) and node.index in written)
+            for node in walk_ir(value)
         )
 
 
-def _mentions(body: Iterable[Any]) -> Counter[int]:
-    """The times that each local is read or set."""
-    return Counter(one.slot for one in body if isinstance(one, ir.Local | ir.Assign | ir.For | ir.Loop | ir.Choice))
+def _count_local_uses(body: Iterable[Any]) -> Counter[int]:
+    """Count the reads and writes of each local slot."""
+    return Counter(node.slot for node in body if isinstance(node, ir.Local | ir.Assign | ir.For | ir.Loop | ir.Choice))
 
 
-def _way(value: Any) -> tuple[int | None, tuple[Any, ...]]:
-    """The variable that an expression reads a place of, and the fields and keys on the way there."""
+def _access_path(value: Any) -> tuple[int | None, tuple[Any, ...]]:
+    """Split an expression like `v[k].f` into its root variable's index (or None) and its keys and field names."""
     steps: list[Any] = []
     while isinstance(value, ir.Index | ir.Field):
         steps.append(value.index if isinstance(value, ir.Index) else value.name)
@@ -202,49 +197,46 @@ def _way(value: Any) -> tuple[int | None, tuple[Any, ...]]:
     return value.index if isinstance(value, ir.Variable) else None, tuple(reversed(steps))
 
 
-def _reads(body: Any, variable: int) -> Iterator[tuple[Any, ...]]:
-    """The way that each read of a variable goes into it."""
-    todo = [body]
-    while todo:
-        one = todo.pop()
-        root, way = _way(one)
+def _read_paths(body: Any, variable: int) -> Iterator[tuple[Any, ...]]:
+    stack = [body]
+    while stack:
+        node = stack.pop()
+        root, path = _access_path(node)
         if root == variable:
-            yield way
-            todo += [step for step in way if not isinstance(step, str)]
+            yield path
+            stack += [step for step in path if not isinstance(step, str)]
         else:
-            todo += parts(one)
+            stack += child_nodes(node)
 
 
-def _is_at(target: ir.Target, value: ir.Expr) -> bool:
-    """True if an expression reads the place that a target is."""
-    return _way(value) == (target.variable, tuple(map(_key, target.path)))
+def _reads_target(target: ir.Target, value: ir.Expr) -> bool:
+    return _access_path(value) == (target.variable, tuple(map(_path_key, target.path)))
 
 
-def _key(step: str | tuple[ir.Expr, int]) -> str | ir.Expr:
-    """A step of the way to a place without its site."""
+def _path_key(step: str | tuple[ir.Expr, int]) -> str | ir.Expr:
     return step if isinstance(step, str) else step[0]
 
 
-def _collecting(value: ir.Expr, is_current: Callable[[ir.Expr], bool]) -> str | None:
-    """The operator by which an expression adds something to a current value, if it does no more than that."""
-    may_leave_its_range = isinstance(value, ir.Convert)
-    value = _bare(value)
+def _fold_operator(value: ir.Expr, is_accumulator: Callable[[ir.Expr], bool]) -> str | None:
+    """Return the operator if `value` has the order-independent form `accumulator op x`, otherwise None."""
+    may_overflow = isinstance(value, ir.Convert)
+    value = _strip_conversions(value)
     if not isinstance(value, ir.Operate | ir.Lazy) or len(value.arguments) != 2:
         return None
-    first, second = map(_bare, value.arguments)
-    if value.operator in COMMUTING and is_current(second):
+    first, second = map(_strip_conversions, value.arguments)
+    if value.operator in COMMUTATIVE_OPERATORS and is_accumulator(second):
         first, second = second, first
-    if not is_current(first) or value.operator not in (*COMMUTING, *TAKING):
+    if not is_accumulator(first) or value.operator not in (*COMMUTATIVE_OPERATORS, *SUBTRACTIVE_OPERATORS):
         return None
     if isinstance(value, ir.Lazy) and may_fail(second):
         return None
-    if isinstance(second.type, IntType) and may_leave_its_range and value.operator in ("add", "sub"):
-        # a sum that goes up and down may leave its range in one order and not in another
-        rises = second.type.lo >= 0
-        return f"{value.operator} {rises}" if rises or second.type.hi <= 0 else None
+    if isinstance(second.type, IntType) and may_overflow and value.operator in ("add", "sub"):
+        # A sum with mixed signs can overflow in one order but not in another.
+        nonnegative = second.type.lo >= 0
+        return f"{value.operator} {nonnegative}" if nonnegative or second.type.hi <= 0 else None
     return value.operator
 
 
-def _bare(value: ir.Expr) -> ir.Expr:
-    inner = converted(value)
-    return value if inner is None else _bare(inner)
+def _strip_conversions(value: ir.Expr) -> ir.Expr:
+    inner = conversion_operand(value)
+    return value if inner is None else _strip_conversions(inner)

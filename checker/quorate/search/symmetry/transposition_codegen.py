@@ -1,4 +1,4 @@
-"""Emission of the exchange of two neighbouring nodes, wherever a value names them."""
+"""LLVM code generation for a transposition: swapping two adjacent nodes wherever they occur in a packed value."""
 
 from __future__ import annotations
 
@@ -6,176 +6,174 @@ import hashlib
 from typing import Any
 
 from quorate.codegen.collections import CollectionEmitter
-from quorate.codegen.llvm.builder import Builder
-from quorate.codegen.llvm.lookup_tables import filling, is_filled
+from quorate.codegen.llvm.builder import LLVMBuilder
+from quorate.codegen.llvm.lookup_tables import has_initializer, table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
-from quorate.codegen.packing.access import PackedPlace
-from quorate.codegen.packing.layout import WORD, cells, narrow, slot, width, words
+from quorate.codegen.packing.access import PackedRef
+from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_kind, width, word_count
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
-from quorate.search.symmetry.permutations import exchanged_ranks, nodes_in
+from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
 
-MOST_MOVES = 24
-"""How many distances the elements of a set may move by for it to be changed as a whole."""
+MAX_DELTA_SWAPS = 24
+"""A bitset that needs more delta swaps than this is permuted element by element."""
 
 
-class Exchange(CollectionEmitter):
-    """Emits the exchange of node `first` of a type with the next one."""
+class TranspositionEmitter(CollectionEmitter):
+    """An emitter of code that swaps the nodes `first` and `first + 1` of one node type."""
 
-    def __init__(self, builder: Builder, node: NodeType, first: int) -> None:
+    def __init__(self, builder: LLVMBuilder, node: NodeType, first: int) -> None:
         super().__init__(builder)
         self.node, self.first = node, first
 
-    def exchange(self, place: PackedPlace) -> None:
-        """Change the value at a place."""
-        kind, b = place.type, self.b
-        if self.node not in nodes_in(kind):
+    def transpose(self, lvalue: PackedRef) -> None:
+        """Emit the in-place transposition of the value at `lvalue`."""
+        kind, b = lvalue.type, self.b
+        if self.node not in symmetric_node_types(kind):
             return
         match kind:
             case NodeType():
-                value, one, other = self.load(place), i64(self.first), i64(self.first + 1)
-                moved = b.select(b.icmp_unsigned("==", value, other), one, value)
-                self.store(place, b.select(b.icmp_unsigned("==", value, one), other, moved))
+                value, low, high = self.load(lvalue), i64(self.first), i64(self.first + 1)
+                moved = b.select(b.icmp_unsigned("==", value, high), low, value)
+                self.store(lvalue, b.select(b.icmp_unsigned("==", value, low), high, moved))
             case RecordType():
                 for name in kind.fields:
-                    self.exchange(self.field(place, name))
+                    self.transpose(self.field(lvalue, name))
             case OptionType() | UnionType():
-                self._inside(place)
+                self._transpose_payload(lvalue)
             case MapType():
-                self._entries(place)
+                self._transpose_map(lvalue)
             case SeqType():
-                with b.for_range(i64(0), self.seq_length(place)) as index:
-                    self.exchange(self.cell(place, index))
+                with b.for_range(i64(0), self.seq_length(lvalue)) as index:
+                    self.transpose(self.cell(lvalue, index))
             case SetType() if kind.has_bits:
-                self._bits_of_set(place)
+                self._transpose_bitset(lvalue)
             case SetType() | BagType():
-                self._slots_of(place)
+                self._transpose_slots(lvalue)
             case _:
                 raise TypeError(kind)
 
-    def _inside(self, place: PackedPlace) -> None:
-        """The value in an option, or the message in a union."""
-        kind: Any = place.type
-        b, value = self.b, self.load(place)
+    def _transpose_payload(self, lvalue: PackedRef) -> None:
+        kind: Any = lvalue.type
+        b, value = self.b, self.load(lvalue)
         if isinstance(kind, OptionType):
             with b.if_(self.is_some(kind, value)):
-                if narrow(kind):
-                    self.store(place, self.some(kind, self._exchanged(kind.of, self.inside(kind, value))))
+                if is_narrow(kind):
+                    self.store(lvalue, self.wrap_some(kind, self._transpose_value(kind.of, self.unwrap(kind, value))))
                 else:
-                    self.exchange(self.content(kind, kind.of, value))
+                    self.transpose(self.payload_ref(kind, kind.of, value))
             return
-        for number, option in enumerate(kind.options):
-            if self.node in nodes_in(option):
-                with b.if_(self.tagged(kind, number, value)):
-                    if narrow(kind):
-                        inner = self._exchanged(option, self.payload(kind, number, value))
-                        self.store(place, self.inject(kind, option, inner))
+        for tag, option in enumerate(kind.options):
+            if self.node in symmetric_node_types(option):
+                with b.if_(self.has_tag(kind, tag, value)):
+                    if is_narrow(kind):
+                        inner = self._transpose_value(option, self.payload(kind, tag, value))
+                        self.store(lvalue, self.wrap_message(kind, option, inner))
                     else:
-                        self.exchange(self.content(kind, option, value))
+                        self.transpose(self.payload_ref(kind, option, value))
 
-    def _exchanged(self, kind: Type, value: Value) -> Value:
-        """A value in register form with the nodes exchanged; a wide one is changed where it is."""
-        place = self.spilled(kind, value)
-        self.exchange(place)
-        return self.load(place)
+    def _transpose_value(self, kind: Type, value: Value) -> Value:
+        """Emit the transposition of a register value and return the result. A multi-word value is changed in place."""
+        lvalue = self.spill(kind, value)
+        self.transpose(lvalue)
+        return self.load(lvalue)
 
-    def _entries(self, place: PackedPlace) -> None:
-        """The entries of a map change places, and what they hold changes too."""
-        kind: Any = place.type
-        for one, other in enumerate(exchanged_ranks(kind.key_type, self.node, self.first)):
-            if one < other:
-                self._swap(*(self.cell(place, i64(key)) for key in (one, other)))
-        if self.node in nodes_in(kind.value_type):
+    def _transpose_map(self, lvalue: PackedRef) -> None:
+        """Emit code that moves a map's entries to their transposed keys, then transposes their values."""
+        kind: Any = lvalue.type
+        for rank, image in enumerate(transposed_ranks(kind.key_type, self.node, self.first)):
+            if rank < image:
+                self._swap_cells(*(self.cell(lvalue, i64(key)) for key in (rank, image)))
+        if self.node in symmetric_node_types(kind.value_type):
             with self.b.for_range(0, kind.key_type.cardinality) as key:
-                self.exchange(self.cell(place, key))
+                self.transpose(self.cell(lvalue, key))
 
-    def _swap(self, one: PackedPlace, other: PackedPlace) -> None:
+    def _swap_cells(self, left: PackedRef, right: PackedRef) -> None:
         b = self.b
-        if narrow(one.type):
-            bits = width(one.type)
-            values = [self.load_bits(place.address, place.shift, bits) for place in (one, other)]
-            self.store_bits(one.address, one.shift, bits, values[1])
-            self.store_bits(other.address, other.shift, bits, values[0])
+        if is_narrow(left.type):
+            bits = width(left.type)
+            values = [self.load_bits(cell.address, cell.shift, bits) for cell in (left, right)]
+            self.store_bits(left.address, left.shift, bits, values[1])
+            self.store_bits(right.address, right.shift, bits, values[0])
             return
-        for word in range(words(one.type)):
-            held = b.load_at(one.address, word)
-            b.store_at(one.address, word, b.load_at(other.address, word))
-            b.store_at(other.address, word, held)
+        for word in range(word_count(left.type)):
+            saved = b.load_at(left.address, word)
+            b.store_at(left.address, word, b.load_at(right.address, word))
+            b.store_at(right.address, word, saved)
 
-    def _slots_of(self, place: PackedPlace) -> None:
-        """A bag, or a set with a capacity, is put together anew, for its elements come in another order."""
-        kind: Any = place.type
-        holder, b, made = slot(kind), self.b, self.zeroed(kind)
-        if not narrow(holder):
-            with self.each_element(place) as element:
-                self.insert(made, self._exchanged(kind.element, element))
-            self.store(place, self.load(made))
+    def _transpose_slots(self, lvalue: PackedRef) -> None:
+        """Emit code that rebuilds a bag or bounded set, since transposing its elements changes their sort order."""
+        kind: Any = lvalue.type
+        optional, b, result = slot_kind(kind), self.b, self.allocate_zeroed(kind)
+        if not is_narrow(optional):
+            with self.each_element(lvalue) as element:
+                self.insert(result, self._transpose_value(kind.element, element))
+            self.store(lvalue, self.load(result))
             return
         codes, count = b.stack_array(I64, kind.slots), b.variable(I64, i64(0))
-        with self.each_slot(place) as (_, held):
-            code = self.some(holder, self._exchanged(kind.element, self.inside(holder, held)))
-            self._put_in_order(codes, count.get(), code)
+        with self.each_slot(lvalue) as (_, content):
+            code = self.wrap_some(optional, self._transpose_value(kind.element, self.unwrap(optional, content)))
+            self._insert_sorted(codes, count.get(), code)
             count.add(i64(1))
         with b.for_range(0, count.get()) as index:
-            self.store(self.cell(made, index), b.load_at(codes, index))
-        self.store(place, self.load(made))
+            self.store(self.cell(result, index), b.load_at(codes, index))
+        self.store(lvalue, self.load(result))
 
-    def _put_in_order(self, codes: Value, count: Value, code: Value) -> None:
-        """Put a code among `count` others that are in order."""
+    def _insert_sorted(self, codes: Value, count: Value, code: Value) -> None:
         b = self.b
         position = b.variable(I64, count)
-        with b.region("place") as found, b.while_(lambda: b.icmp_unsigned("!=", position.get(), i64(0))):
-            before = b.sub(position.get(), i64(1))
-            other = b.load_at(codes, before)
-            b.if_leave(b.icmp_unsigned("<=", other, code), found)
+        with b.region("place") as done, b.while_(lambda: b.icmp_unsigned("!=", position.get(), i64(0))):
+            previous = b.sub(position.get(), i64(1))
+            other = b.load_at(codes, previous)
+            b.branch_if(b.icmp_unsigned("<=", other, code), done)
             b.store_at(codes, position.get(), other)
-            position.set(before)
+            position.set(previous)
         b.store_at(codes, position.get(), code)
 
-    def _bits_of_set(self, place: PackedPlace) -> None:
-        """The elements of a set of bits change places: those that move by the same distance do so at once."""
-        kind: Any = place.type
-        b, bits = self.b, cells(kind)
+    def _transpose_bitset(self, lvalue: PackedRef) -> None:
+        """Emit the permutation of a bitset by delta swaps: bits that move the same distance are swapped together."""
+        kind: Any = lvalue.type
+        b, bits = self.b, cell_layout(kind)
         moves: dict[tuple[int, int, int], int] = {}
-        for one, other in enumerate(exchanged_ranks(kind.element, self.node, self.first)):
-            if one < other:
-                (word, shift), (to, there) = (divmod(bits.bit(rank), WORD) for rank in (one, other))
-                moves[word, to, there - shift] = moves.get((word, to, there - shift), 0) | 1 << shift
-        if len(moves) > MOST_MOVES:
-            self._elements_of_set(place)
+        for source, image in enumerate(transposed_ranks(kind.element, self.node, self.first)):
+            if source < image:
+                (word, shift), (to, to_shift) = (divmod(bits.offset(rank), WORD) for rank in (source, image))
+                moves[word, to, to_shift - shift] = moves.get((word, to, to_shift - shift), 0) | 1 << shift
+        if len(moves) > MAX_DELTA_SWAPS:
+            self._transpose_sparse_bitset(lvalue)
             return
-        if narrow(kind):
-            value = self.load(place)
+        if is_narrow(kind):
+            value = self.load(lvalue)
             for (_, _, distance), mask in moves.items():
                 changed = b.and_(b.xor(value, b.lshr(value, i64(distance))), i64(mask))
                 value = b.xor(value, b.or_(changed, b.shl(changed, i64(distance))))
-            self.store(place, value)
+            self.store(lvalue, value)
             return
         for (word, to, distance), mask in moves.items():
-            low, high = b.load_at(place.address, word), b.load_at(place.address, to)
+            low, high = b.load_at(lvalue.address, word), b.load_at(lvalue.address, to)
             moved = b.lshr(high, i64(distance)) if distance >= 0 else b.shl(high, i64(-distance))
             changed = b.and_(b.xor(low, moved), i64(mask))
-            b.store_at(place.address, word, b.xor(low, changed))
+            b.store_at(lvalue.address, word, b.xor(low, changed))
             back = b.shl(changed, i64(distance)) if distance >= 0 else b.lshr(changed, i64(-distance))
-            b.store_at(place.address, to, b.xor(b.load_at(place.address, to), back))
+            b.store_at(lvalue.address, to, b.xor(b.load_at(lvalue.address, to), back))
 
-    def _elements_of_set(self, place: PackedPlace) -> None:
-        """The same element by element: there are few in a set whose elements have many parts."""
-        kind: Any = place.type
-        b, table, made = self.b, self._ranks(kind.element), self.zeroed(kind)
-        for each in self.ranks_in(kind, self.load(place)):
-            with each as rank:
-                address, number = self.bit(made, b.load_at(table, rank))
-                b.store(b.or_(b.load(address), b.shl(i64(1), number)), address)
-        self.store(place, self.load(made))
+    def _transpose_sparse_bitset(self, lvalue: PackedRef) -> None:
+        """Emit the permutation of a bitset one member at a time. Sets of compound elements usually have few members."""
+        kind: Any = lvalue.type
+        b, table, result = self.b, self._ranks(kind.element), self.allocate_zeroed(kind)
+        for iteration in self.rank_loops(kind, self.load(lvalue)):
+            with iteration as rank:
+                address, bit = self.locate_bit(result, b.load_at(table, rank))
+                b.store(b.or_(b.load(address), b.shl(i64(1), bit)), address)
+        self.store(lvalue, self.load(result))
 
     def _ranks(self, kind: Type) -> Value:
-        """A table with the rank that each value of a type has after the exchange, filled when the code is loaded."""
+        """Return a table, filled at load time, that maps the rank of each value of a type to its transposed rank."""
         module = self.b.module
         name = f"ranks_{self.first}_{hashlib.sha256(f'{self.node!r}{kind!r}'.encode()).hexdigest()[:16]}"
-        table = module.array(name, kind.cardinality)
-        if not is_filled(module, name):
-            with filling(module, name, effort="optnone") as b, b.for_range(0, kind.cardinality) as rank:
-                inner = Exchange(b, self.node, self.first)
-                changed = inner._exchanged(kind, inner.unrank(kind, rank))
-                b.store_at(table, rank, inner.rank(kind, changed))
+        table = module.global_array(name, kind.cardinality)
+        if not has_initializer(module, name):
+            with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:
+                emitter = TranspositionEmitter(b, self.node, self.first)
+                image = emitter._transpose_value(kind, emitter.unrank(kind, rank))
+                b.store_at(table, rank, emitter.rank(kind, image))
         return table

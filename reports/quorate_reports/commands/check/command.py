@@ -1,4 +1,4 @@
-"""The command `check`: from its options to reports on the screen and files on the disk."""
+"""The `check` command: runs one check or a parameter sweep, and writes the report in the requested format."""
 
 from __future__ import annotations
 
@@ -10,189 +10,195 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
-from quorate.data.reasons.advice import LacksProperty, NextStep
+from quorate.data.reasons.advice import SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
-from quorate.data.verdict import Inconclusive, Verdict, exit_code, worst
+from quorate.data.verdict import Inconclusive, Verdict, exit_code, worst_verdict
 from quorate_reports.cli.error_handling import write_error
-from quorate_reports.cli.faults import find_faulty
+from quorate_reports.cli.faults import load_with_faults
 from quorate_reports.cli.options import (
-    command_line,
+    shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import Points, parse_points
-from quorate_reports.cli.save_trace import refuse_unwritable
-from quorate_reports.commands.check.next_commands import next_step
+from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
+from quorate_reports.cli.save_trace import require_writable
+from quorate_reports.commands.check.next_commands import suggest_next_steps
 from quorate_reports.commands.check.options import CheckOptions
-from quorate_reports.commands.check.run_check import Checked, Checker
+from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
 from quorate_reports.commands.check.state_layout import layout_to_data, write_layout
 from quorate_reports.formats.check_json import check_to_data, error_to_data, sweep_to_data
-from quorate_reports.formats.errored_check import Unchecked
-from quorate_reports.formats.trace_file import file_name
-from quorate_reports.text.console import NEW, QUIET, TextPage
-from quorate_reports.text.result import write_check, write_headline, write_next, write_notes
-from quorate_reports.text.values import show, show_parameters
+from quorate_reports.formats.errored_check import ErroredCheck
+from quorate_reports.formats.trace_file import sanitize_file_name
+from quorate_reports.text.console import BOLD, DIM, TextPage
+from quorate_reports.text.result import write_check_report, write_headline, write_next_step, write_notes
+from quorate_reports.text.values import format_parameters, format_value
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
 
 
 class CheckCommand:
-    """Runs checks as asked for. Reports go to `page`, progress and complaints to `errors`.
+    """One invocation of `quorate check`. Reports go to `page`; progress and errors go to `errors`.
 
-    `interrupted` says whether Ctrl-C was pressed; None leaves that to the check.
+    `interrupted` returns True after Ctrl-C. If it is None, the search handles Ctrl-C itself.
     """
 
     def __init__(
         self, options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None = None
     ) -> None:
         self.options, self.page, self.errors, self.interrupted = options, page, errors, interrupted
-        self.began = time.perf_counter()
-        self.outcomes: list[Checked | Unchecked] = []
-        self.checker = Checker(options, errors, interrupted)
+        self.start_time = time.perf_counter()
+        self.outcomes: list[CheckRun | ErroredCheck] = []
+        self.runner = CheckRunner(options, errors, interrupted)
 
     def run(self) -> int:
-        """Check at every point asked for; the exit code, of a sweep the worst."""
-        model = find_faulty(self.options.model, self.options.faults)
-        self.checker.load = time.perf_counter() - self.began
-        points = parse_points(model, self.options.parameters)
+        """Check every parameter assignment, and return the exit code of the worst result."""
+        model = load_with_faults(self.options.model, self.options.faults)
+        self.runner.load_seconds = time.perf_counter() - self.start_time
+        grid = parse_parameters(model, self.options.parameters)
         if self.options.report is not None:
-            _refuse_report(self.options.report, points)
-        if self.options.store is not None and points.swept:
+            _validate_report_path(self.options.report, grid)
+        if self.options.store is not None and grid.swept:
             raise UsageError(
                 "--store keeps one search, and a sweep makes several", hint="give each parameter one value"
             )
         is_quiet = self.options.quiet and not self.options.is_json
-        is_hidden = (is_quiet or self.options.format == "junit") and self.options.report is None
-        if self.options.z3_time is None and (points.swept or is_hidden):
-            # at each of many small checks z3 would be what takes the time; a quiet report does not show what it says
-            self.checker.limits["z3_time"] = None
-        instances = [model(**point) for point in points.points]
-        code = self._reported(lambda: self._sweep(points, instances) if points.swept else self._single(instances[0]))
-        return code or (Exit.INTERNAL if self.checker.failed_to_save else Exit.HOLDS)
+        hides_z3 = (is_quiet or self.options.format == "junit") and self.options.report is None
+        if self.options.z3_time is None and (grid.swept or hides_z3):
+            # Skip z3: it would dominate the time of many small checks, and a quiet report omits its results.
+            self.runner.limits["z3_time"] = None
+        instances = [model(**point) for point in grid.points]
+        code = self._run_in_format(
+            lambda: self._run_sweep(grid, instances) if grid.swept else self._run_single(instances[0])
+        )
+        return code or (Exit.INTERNAL if self.runner.failed_to_save else Exit.HOLDS)
 
-    def _reported(self, check: Callable[[], int]) -> int:
-        """Check, and write what a format has besides the text or in place of it."""
+    def _run_in_format(self, check: Callable[[], int]) -> int:
+        """Run `check`, and replace or supplement its text report as `--format` requires."""
         match self.options.format:
             case "text" | "json":
                 return check()
             case "junit":
-                return self._in_junit(check)
+                return self._run_as_junit(check)
             case "github":
-                return self._with_annotations(check)
+                return self._run_with_annotations(check)
             case _:
                 assert_never(self.options.format)
 
-    def _in_junit(self, check: Callable[[], int]) -> int:
+    def _run_as_junit(self, check: Callable[[], int]) -> int:
         from quorate_reports.formats.junit import checks_to_junit
 
         page, self.page = self.page, TextPage.in_memory(self.page.width)
         code = check()
-        found = [one if isinstance(one, Unchecked) else (one.result, one.reproduce) for one in self.outcomes]
-        page.verbatim(checks_to_junit(found))
+        cases = [run if isinstance(run, ErroredCheck) else (run.result, run.reproduce) for run in self.outcomes]
+        page.verbatim(checks_to_junit(cases))
         return code
 
-    def _with_annotations(self, check: Callable[[], int]) -> int:
-        from quorate_reports.formats.github import check_annotations, error_annotations, no_commands, places_of
+    def _run_with_annotations(self, check: Callable[[], int]) -> int:
+        from quorate_reports.formats.github import (
+            check_annotations,
+            definition_spans,
+            error_annotations,
+            suspend_workflow_commands,
+        )
 
-        with no_commands(self.page):
+        with suspend_workflow_commands(self.page):
             code = check()
-        for one in self.outcomes:
-            if isinstance(one, Unchecked):
-                lines = error_annotations(one.error)
+        for outcome in self.outcomes:
+            if isinstance(outcome, ErroredCheck):
+                lines = error_annotations(outcome.error)
             else:
-                lines = check_annotations(one.result, places_of(one.instance), one.reproduce)
+                lines = check_annotations(outcome.result, definition_spans(outcome.instance), outcome.reproduce)
             for line in lines:
                 self.page.verbatim(line)
         return code
 
-    def _single(self, instance: Model) -> int:
-        made = self.checker.with_report(self.checker.check(instance, self.checker.folder()))
-        self.outcomes.append(made)
+    def _run_single(self, instance: Model) -> int:
+        run = self.runner.save_html_report(self.runner.check(instance, self.runner.out_folder()))
+        self.outcomes.append(run)
         if self.options.is_json:
-            self._write_json(_data(made))
-            return made.result.exit_code
-        self._write_asked(made)
+            self._write_json(_check_run_to_data(run))
+            return run.result.exit_code
+        self._write_layout_and_coverage(run)
         if self.options.quiet:
-            write_headline(self.page, made.result)
-            write_notes(self.page, made.notes)
-            return made.result.exit_code
-        notes = [*made.notes, *_first_property(made.instance)]
+            write_headline(self.page, run.result)
+            write_notes(self.page, run.notes)
+            return run.result.exit_code
+        notes = [*run.notes, *_no_property_notes(run.instance)]
         if self.options.verbose:
             from quorate_reports.text.details import write_details
 
-            write_check(self.page, made.result, files=made.files, notes=notes, verbose=True)
+            write_check_report(self.page, run.result, files=run.files, notes=notes, verbose=True)
             self.page.blank()
-            write_details(self.page, made.result, reproduce=made.reproduce)
+            write_details(self.page, run.result, reproduce=run.reproduce)
         else:
-            steps = next_step(made.instance, made.result, replace(self.options, store=made.store), made.files)
-            write_check(self.page, made.result, files=made.files, notes=notes, next_steps=steps)
-        return made.result.exit_code
+            steps = suggest_next_steps(run.instance, run.result, replace(self.options, store=run.store), run.files)
+            write_check_report(self.page, run.result, files=run.files, notes=notes, next_steps=steps)
+        return run.result.exit_code
 
-    def _write_asked(self, made: Checked, heading: str = "") -> None:
-        """What was asked for besides the report: the layout, the source with its coverage."""
-        if heading and (made.layout is not None or self.options.coverage):
-            self.page.line((heading, NEW))
-        if made.layout is not None:
-            write_layout(self.page, made.layout)
+    def _write_layout_and_coverage(self, check: CheckRun, heading: str = "") -> None:
+        if heading and (check.layout is not None or self.options.coverage):
+            self.page.line((heading, BOLD))
+        if check.layout is not None:
+            write_layout(self.page, check.layout)
             self.page.blank()
         if self.options.coverage:
-            from quorate_reports.text.coverage import write_source
+            from quorate_reports.text.coverage import write_annotated_source
 
-            write_source(self.page, made.result)
+            write_annotated_source(self.page, check.result)
             self.page.blank()
 
-    def _sweep(self, points: Points, instances: list[Model]) -> int:
+    def _run_sweep(self, grid: ParameterGrid, instances: list[Model]) -> int:
         rows: list[tuple[list[str], CheckResult | str]] = []
         data: list[dict[str, Any]] = []
-        made: list[Checked] = []
-        failures: list[int] = []
+        runs: list[CheckRun] = []
+        codes: list[int] = []
         interrupted = False
         for instance in instances:
-            values = [show(instance.parameter_values[name]) for name in points.swept]
+            values = [format_value(instance.parameter_values[name]) for name in grid.swept]
             if interrupted:
                 rows.append((values, "not run"))
                 continue
-            at = ",".join(f"{name}={value}" for name, value in zip(points.swept, values, strict=True))
+            label = ",".join(f"{name}={value}" for name, value in zip(grid.swept, values, strict=True))
             try:
-                one = self.checker.check(instance, self.checker.folder() / file_name(at), in_table=True)
+                run = self.runner.check(instance, self.runner.out_folder() / sanitize_file_name(label), in_sweep=True)
             except QuorateError as error:
-                failures.append(error.exit_code)
+                codes.append(error.exit_code)
                 rows.append((values, error.message))
                 data.append({"parameters": instance.parameter_values, **error_to_data(error)})
-                self.outcomes.append(Unchecked(type(instance).__name__, instance.parameter_values, error))
+                self.outcomes.append(ErroredCheck(type(instance).__name__, instance.parameter_values, error))
                 write_error(self.errors, error)
                 continue
-            made.append(one)
-            self.outcomes.append(one)
-            rows.append((values, one.result))
-            data.append(_data(one))
-            interrupted = _was_interrupted(one.result)
-        code = max(failures) if failures else int(exit_code(worst(tuple(one.result.verdict for one in made))))
-        reproduce = command_line("check", self.options)
+            runs.append(run)
+            self.outcomes.append(run)
+            rows.append((values, run.result))
+            data.append(_check_run_to_data(run))
+            interrupted = _was_interrupted(run.result)
+        code = max(codes) if codes else int(exit_code(worst_verdict(tuple(run.result.verdict for run in runs))))
+        reproduce = shell_command("check", self.options)
         if self.options.is_json:
             self._write_json(
-                sweep_to_data(type(instances[0]).__name__, points.swept, data, exit_code=code, reproduce=reproduce)
+                sweep_to_data(type(instances[0]).__name__, grid.swept, data, exit_code=code, reproduce=reproduce)
             )
         else:
-            self._write_sweep(points, rows, made, reproduce)
+            self._write_sweep(grid, rows, runs, reproduce)
         return code
 
     def _write_sweep(
-        self, points: Points, rows: list[tuple[list[str], CheckResult | str]], made: list[Checked], reproduce: str
+        self, grid: ParameterGrid, rows: list[tuple[list[str], CheckResult | str]], runs: list[CheckRun], reproduce: str
     ) -> None:
-        for one in made:
-            self._write_asked(one, show_parameters(one.result.parameters))
+        for run in runs:
+            self._write_layout_and_coverage(run, format_parameters(run.result.parameters))
         from quorate_reports.commands.check.sweep import write_sweep
 
-        write_sweep(self.page, points.swept, rows, verbose=self.options.verbose)
-        # what never happened is another thing at each point
-        write_notes(self.page, list(dict.fromkeys(one.broken for one in made if one.broken)))
-        failed = next((one for one in made if one.files), None)
+        write_sweep(self.page, grid.swept, rows, verbose=self.options.verbose)
+        # Notes on untaken actions differ from point to point, so only those on broken variants are shown.
+        write_notes(self.page, list(dict.fromkeys(run.variant_note for run in runs if run.variant_note)))
+        failed = next((run for run in runs if run.files), None)
         if failed is not None:
             self.page.blank()
-            self.page.line((f"Saved in {self.checker.folder()}, a folder for each row", QUIET))
-            at = {name: failed.instance.parameter_values[name] for name in points.points[0]}
+            self.page.line((f"Saved in {self.runner.out_folder()}, a folder for each row", DIM))
+            point = {name: failed.instance.parameter_values[name] for name in grid.points[0]}
             self.page.blank()
-            write_next(self.page, NextStep("see one", command_line("check", self.options, at)))
+            write_next_step(self.page, SuggestedCommand("see one", shell_command("check", self.options, point)))
         elif self.options.verbose:
             self.page.blank()
             self.page.verbatim(f"reproduce: {reproduce}")
@@ -201,23 +207,23 @@ class CheckCommand:
         self.page.verbatim(json.dumps(data, indent=2))
 
 
-def _first_property(model: Model) -> list[LacksProperty]:
-    """An example for somebody who writes a first model, and has yet to say what must hold."""
-    return [] if model.model_properties() else [LacksProperty(next(iter(model.variables)))]
+def _no_property_notes(model: Model) -> list[SuggestInvariant]:
+    """Return a note with an example property if the model declares none."""
+    return [] if model.model_properties() else [SuggestInvariant(next(iter(model.variables)))]
 
 
-def _data(made: Checked) -> dict[str, Any]:
-    data = check_to_data(made.result, reproduce=made.reproduce, files=made.files, notes=made.notes)
-    return data if made.layout is None else data | {"layout": layout_to_data(made.layout)}
+def _check_run_to_data(check: CheckRun) -> dict[str, Any]:
+    data = check_to_data(check.result, reproduce=check.reproduce, files=check.files, notes=check.notes)
+    return data if check.layout is None else data | {"layout": layout_to_data(check.layout)}
 
 
-def _refuse_report(path: Path, points: Points) -> None:
-    """Raises UsageError before anything is searched, for a report that cannot be written."""
-    if points.swept:
+def _validate_report_path(path: Path, grid: ParameterGrid) -> None:
+    """Raise UsageError before the search starts if the HTML report cannot be written."""
+    if grid.swept:
         raise UsageError("--report shows one check, and a sweep makes several", hint="give each parameter one value")
     if path.is_dir():
         raise UsageError(f"--report {path}: this is a folder", hint=f"name a file, such as {path / 'report.html'}")
-    refuse_unwritable(path.parent, "--report in")
+    require_writable(path.parent, "--report in")
 
 
 def _was_interrupted(result: CheckResult) -> bool:
@@ -226,15 +232,14 @@ def _was_interrupted(result: CheckResult) -> bool:
 
 
 def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Check what was asked for; the exit code."""
     if options.only_read:
-        from quorate_reports.commands.check.lint import show_mistakes
+        from quorate_reports.commands.check.lint import run_lint
 
-        return show_mistakes(options.model, options.format, page)
+        return run_lint(options.model, options.format, page)
     if options.watch:
         from quorate_reports.commands.check.watch import watch
 
         return watch(
-            options, page, errors, interrupted, lambda each: CheckCommand(each, page, errors, interrupted).run()
+            options, page, errors, interrupted, lambda current: CheckCommand(current, page, errors, interrupted).run()
         )
     return CheckCommand(options, page, errors, interrupted).run()

@@ -1,4 +1,4 @@
-"""The report of a check as one HTML file, to be opened from disk, kept and sent."""
+"""The report of a check as a single, self-contained HTML file."""
 
 from __future__ import annotations
 
@@ -8,36 +8,36 @@ from pathlib import PurePath
 
 from markupsafe import Markup
 
-from quorate.data.errors import listed
-from quorate.data.reasons.advice import Note, in_words
+from quorate.data.errors import join_names
+from quorate.data.reasons.advice import AdviceNote, describe_note
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.language.model import Model
-from quorate_reports.commands.check.plots import level_plot, share_bar
-from quorate_reports.html.jinja_env import embedded_json, render
-from quorate_reports.html.traces import trace_views
-from quorate_reports.text.coverage import suspicious
-from quorate_reports.text.details import full_verdict, remark
-from quorate_reports.text.properties import grouped, summary_of
-from quorate_reports.text.result import headline, violations
-from quorate_reports.text.scope import statistics
-from quorate_reports.text.values import printable, show
+from quorate_reports.commands.check.plots import depth_histogram, proportion_bar
+from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.traces import build_trace_views
+from quorate_reports.text.coverage import suspicious_conditions
+from quorate_reports.text.details import detailed_verdict, verdict_remark
+from quorate_reports.text.properties import doc_summary, group_properties
+from quorate_reports.text.result import counterexamples, format_headline
+from quorate_reports.text.scope import format_statistics
+from quorate_reports.text.values import format_value, printable
 from quorate_reports.text.wording import (
-    TONES,
-    cut_place,
-    duration,
-    memory,
+    CSS_CLASSES,
+    bound_location,
+    format_bytes,
+    format_duration,
+    format_rate,
+    format_z3_result,
     proof_style,
-    rate,
-    style_of,
-    z3_word,
+    verdict_style,
 )
 
 
 @dataclass(frozen=True)
 class PropertyRow:
-    """A property in the table: its verdict and what z3 says, each with its tone; `trace` is the name of its trace."""
+    """A row of the property table. `tone` and `z3_tone` are CSS classes; `trace` names the linked trace view."""
 
     name: str
     kind: str
@@ -52,7 +52,7 @@ class PropertyRow:
 
 @dataclass(frozen=True)
 class ActionRow:
-    """An action in the table of coverage, with a bar for its steps."""
+    """A row of the action coverage table; `share` is an SVG bar for the number of generated steps."""
 
     name: str
     enabled: int
@@ -62,7 +62,7 @@ class ActionRow:
 
 @dataclass(frozen=True)
 class ConditionRow:
-    """A condition with something strange about it."""
+    """A row of the table of conditions with suspicious coverage, such as a guard that was never true."""
 
     suspicion: str
     tone: str
@@ -70,87 +70,90 @@ class ConditionRow:
     text: str
 
 
-def report_html(result: CheckResult, *, reproduce: str, notes: Sequence[Note] = (), model: Model | None = None) -> str:
-    """The report of a check as a page that needs nothing beside itself, and can be read without its script.
+def check_to_html(
+    result: CheckResult, *, reproduce: str, notes: Sequence[AdviceNote] = (), model: Model | None = None
+) -> str:
+    """Render a check's result as a self-contained HTML page that is also readable without JavaScript.
 
-    `reproduce` is the command that does the check again, `notes` what a reader should know besides the verdict. With
-    the `model` the page says for each step of a failure what could happen next.
+    `reproduce` is the command that repeats the check, and `notes` are caveats shown with the verdict. Given `model`,
+    each step of a trace also lists the steps that could follow it.
     """
-    traces = _traces(result)
-    views = trace_views(traces, model)
-    named = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}
+    traces = _collect_traces(result)
+    views = build_trace_views(traces, model)
+    names = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}
     groups = [
-        (group, [_property(item, result, named) for item in group.properties]) for group in grouped(result.properties)
+        (group, [_property_row(item, result, names) for item in group.properties])
+        for group in group_properties(result.properties)
     ]
-    rows = [row for _, some in groups for row in some]
-    return render(
+    rows = [row for _, group_rows in groups for row in group_rows]
+    return render_page(
         "report.html",
         script="report.js",
-        title=f"{printable(result.model)}: {headline(result)}",
+        title=f"{printable(result.model)}: {format_headline(result)}",
         model=printable(result.model),
-        parameters=[(printable(name), show(value)) for name, value in result.parameters.items()],
-        headline=headline(result),
-        sign={"good": "✓", "bad": "✗"}.get(TONES[style_of(result.verdict)], "?"),
-        tone=TONES[style_of(result.verdict)],
+        parameters=[(printable(name), format_value(value)) for name, value in result.parameters.items()],
+        headline=format_headline(result),
+        sign={"good": "✓", "bad": "✗"}.get(CSS_CLASSES[verdict_style(result.verdict)], "?"),
+        tone=CSS_CLASSES[verdict_style(result.verdict)],
         is_violated=isinstance(result.verdict, Violated),
-        searched=statistics(result),
-        notes=[printable(in_words(note)) for note in notes],
+        searched=format_statistics(result),
+        notes=[printable(describe_note(note)) for note in notes],
         warnings=[printable(warning) for warning in result.warnings],
-        facts=_facts(result),
+        facts=_statistics_rows(result),
         groups=groups,
-        # of a single property that is violated all is said
+        # The table adds nothing if the only property is already shown with its trace.
         has_table=len(rows) > 1 or any(not row.trace or row.z3 or row.remarks for row in rows),
         has_z3=any(item.proof for item in result.properties),
-        actions=_actions(result),
-        cuts=[(cut.count, cut_place(cut), printable(cut.condition)) for cut in result.cuts],
-        conditions=_conditions(result),
+        actions=_action_rows(result),
+        cuts=[(cut.count, bound_location(cut), printable(cut.condition)) for cut in result.cuts],
+        conditions=_condition_rows(result),
         is_partial=result.states.left_on_queue > 0,
         unchanged=[printable(name) for name in result.unchanged],
         growth=result.growth,
-        levels=level_plot(result.levels),
+        levels=depth_histogram(result.levels),
         traces=views,
         data=embedded_json({view.name: view.data for view in views}),
         reproduce=printable(reproduce),
     )
 
 
-def _traces(result: CheckResult) -> list[Trace]:
-    """The failures, that of the verdict first, then what was asked for and reached."""
+def _collect_traces(result: CheckResult) -> list[Trace]:
+    """Return the counterexamples, starting with the verdict's, followed by the reachability witnesses."""
     witnesses = [item.witness for item in result.properties if item.witness is not None]
-    return [*violations(result), *witnesses]
+    return [*counterexamples(result), *witnesses]
 
 
-def _property(item: PropertyResult, result: CheckResult, named: dict[int, str]) -> PropertyRow:
-    shown = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
-    verdict, style = full_verdict(item)
+def _property_row(item: PropertyResult, result: CheckResult, view_names: dict[int, str]) -> PropertyRow:
+    trace = item.verdict.trace if isinstance(item.verdict, Violated) else item.witness
+    verdict, style = detailed_verdict(item)
     return PropertyRow(
         name=printable(item.name),
         kind=item.kind.replace("_", " "),
-        doc=summary_of(item),
+        doc=doc_summary(item),
         verdict=verdict,
-        tone=TONES[style],
-        z3="" if item.proof is None else z3_word(item.proof),
-        z3_tone="" if item.proof is None else TONES[proof_style(item.proof)],
-        remarks=_remarks(item, result),
-        trace=None if shown is None else named.get(id(shown)),
+        tone=CSS_CLASSES[style],
+        z3="" if item.proof is None else format_z3_result(item.proof),
+        z3_tone="" if item.proof is None else CSS_CLASSES[proof_style(item.proof)],
+        remarks=_property_remarks(item, result),
+        trace=None if trace is None else view_names.get(id(trace)),
     )
 
 
-def _remarks(item: PropertyResult, result: CheckResult) -> tuple[str, ...]:
-    """What stands below a property: why it has its verdict where that is not plain, and why z3 has no answer."""
+def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, ...]:
+    """Return the remarks under a property: the reason for a non-obvious verdict, and why z3 gave no answer."""
     verdict, proof = item.verdict, item.proof
-    unknown = printable(verdict.reason) if isinstance(verdict, Inconclusive) and verdict != result.verdict else ""
-    # after a violation z3 was not waited for
-    is_asked = proof is not None and proof.status == "unknown" and not isinstance(result.verdict, Violated)
-    unsolved = f"z3 has no answer: {printable(proof.reason)}" if proof is not None and is_asked and proof.reason else ""
-    return tuple(text for text in (remark(item), unknown, unsolved) if text)
+    inconclusive = printable(verdict.reason) if isinstance(verdict, Inconclusive) and verdict != result.verdict else ""
+    # After a violation the check does not wait for z3, so "unknown" needs no explanation.
+    gave_up = proof is not None and proof.status == "unknown" and not isinstance(result.verdict, Violated)
+    unsolved = f"z3 has no answer: {printable(proof.reason)}" if proof is not None and gave_up and proof.reason else ""
+    return tuple(text for text in (verdict_remark(item), inconclusive, unsolved) if text)
 
 
-def _facts(result: CheckResult) -> list[tuple[str, str, str]]:
-    """The statistics, in TLC's words: what, how much, and a remark."""
+def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
+    """Return the search statistics as (label, value, remark) rows, using TLC's terms."""
     states, seconds = result.states, result.seconds
-    speed = f"{rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
-    facts = [
+    speed = f"{format_rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
+    rows = [
         ("distinct states", f"{states.distinct:,}", f"{states.generated:,} generated"),
         ("depth", f"{states.depth:,}", "states on the longest shortest path"),
         ("left on queue", f"{states.left_on_queue:,}", "states not expanded"),
@@ -158,31 +161,31 @@ def _facts(result: CheckResult) -> list[tuple[str, str, str]]:
         ("terminal", f"{states.terminal:,}", "states without any step"),
         (
             "time",
-            duration(seconds.total),
-            f"load {duration(seconds.load)}, compile {duration(seconds.compile)}, explore {duration(seconds.explore)}",
+            format_duration(seconds.total),
+            f"load {format_duration(seconds.load)}, compile {format_duration(seconds.compile)}, explore {format_duration(seconds.explore)}",
         ),
-        ("memory", memory(result.memory_bytes), speed),
+        ("memory", format_bytes(result.memory_bytes), speed),
     ]
     if result.symmetry is not None and result.symmetry.nodes:
-        nodes = printable(listed(result.symmetry.nodes))
-        facts.append(("states stored", f"{result.symmetry.kept:,}", f"symmetry reduction over {nodes}"))
+        nodes = printable(join_names(result.symmetry.nodes))
+        rows.append(("states stored", f"{result.symmetry.kept:,}", f"symmetry reduction over {nodes}"))
     audit = result.audit
     if audit is not None:
-        which = "all" if audit.all else "a sample"
-        said = f"{which}; Python agrees on {audit.successors:,} steps, z3 on {audit.z3_states:,}"
-        facts.append(("audited states", f"{audit.states:,}", said))
-    return facts
+        scope = "all" if audit.all else "a sample"
+        agreement = f"{scope}; Python agrees on {audit.successors:,} steps, z3 on {audit.z3_states:,}"
+        rows.append(("audited states", f"{audit.states:,}", agreement))
+    return rows
 
 
-def _actions(result: CheckResult) -> list[ActionRow]:
-    most = max((action.generated for action in result.actions), default=0)
+def _action_rows(result: CheckResult) -> list[ActionRow]:
+    maximum = max((action.generated for action in result.actions), default=0)
     return [
-        ActionRow(printable(action.name), action.enabled, action.generated, share_bar(action.generated, most))
+        ActionRow(printable(action.name), action.enabled, action.generated, proportion_bar(action.generated, maximum))
         for action in result.actions
     ]
 
 
-def _conditions(result: CheckResult) -> list[ConditionRow]:
+def _condition_rows(result: CheckResult) -> list[ConditionRow]:
     return [
         ConditionRow(
             suspicion=point.suspicion or "",
@@ -190,5 +193,5 @@ def _conditions(result: CheckResult) -> list[ConditionRow]:
             place=f"{PurePath(point.span.path).name}:{point.span.line}",
             text=printable(f"{point.kind}: {point.condition}"),
         )
-        for point in suspicious(result)
+        for point in suspicious_conditions(result)
     ]

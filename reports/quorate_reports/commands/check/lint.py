@@ -1,4 +1,4 @@
-"""`quorate check --only-read`: the mistakes in a model, which is not explored."""
+"""`quorate check --only-read`: reports a model's diagnostics without exploring its state space."""
 
 from __future__ import annotations
 
@@ -9,33 +9,33 @@ from quorate.data.errors import Exit, UsageError
 from quorate_reports.commands.check.options import CheckFormat
 from quorate_reports.formats.check_json import lint_to_data
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.diagnostics import write_lint
+from quorate_reports.text.diagnostics import write_lint_report
 
 
-def show_mistakes(model: str, form: CheckFormat, page: TextPage) -> int:
-    """Show the mistakes in a model, or in all models of a file, in a format; the exit code.
+def run_lint(model: str, output_format: CheckFormat, page: TextPage) -> int:
+    """Report the diagnostics of a model, or of every model in a file, and return the exit code.
 
-    Raises UsageError for a format that there is not.
+    Raises UsageError for the JUnit format, which is unsupported.
     """
-    # most checks are no such reading, and the compiler takes long to import
+    # Imported lazily: the compiler is slow to import, and most checks do not lint.
     from quorate.compiler.lint import lint
 
-    if form == "junit":
+    if output_format == "junit":
         raise UsageError("mistakes cannot be shown as junit", hint="there is text, json, github")
-    found = lint(model)
-    code = Exit.LOAD if any(one.severity == "error" for one in found) else Exit.HOLDS
-    match form:
+    diagnostics = lint(model)
+    code = Exit.LOAD if any(item.severity == "error" for item in diagnostics) else Exit.HOLDS
+    match output_format:
         case "json":
-            page.verbatim(json.dumps(lint_to_data(model, found, code), indent=2))
+            page.verbatim(json.dumps(lint_to_data(model, diagnostics, code), indent=2))
         case "text":
-            write_lint(page, model, found)
+            write_lint_report(page, model, diagnostics)
         case "github":
-            from quorate_reports.formats.github import diagnostic_annotations, no_commands
+            from quorate_reports.formats.github import diagnostic_annotations, suspend_workflow_commands
 
-            with no_commands(page):
-                write_lint(page, model, found)
-            for line in diagnostic_annotations(found):
+            with suspend_workflow_commands(page):
+                write_lint_report(page, model, diagnostics)
+            for line in diagnostic_annotations(diagnostics):
                 page.verbatim(line)
         case _:
-            assert_never(form)
+            assert_never(output_format)
     return code

@@ -1,4 +1,4 @@
-"""What to do when a check has ended: commands that work as they are printed."""
+"""Follow-up commands that are suggested after a check, ready to copy and run."""
 
 from __future__ import annotations
 
@@ -8,138 +8,149 @@ from itertools import islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.reasons.advice import Goal, NextStep
+from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
-from quorate.execution.explain_property import show
+from quorate.execution.explain_property import show_value
 from quorate.execution.missing_guard_hints import is_full_network
 from quorate.host import shell
-from quorate.host.input import STANDARD
-from quorate.language.params import constant_data, one_larger
-from quorate_reports.cli.faults import Faults
-from quorate_reports.cli.options import MODEL, along, argument, command_line, faults, option, parameters
-from quorate_reports.cli.save_trace import DEFAULT_FOLDER
-from quorate_reports.commands.check.related_checks import liveness_check, suite_run
-from quorate_reports.commands.check.run_check import asked_about
+from quorate.host.input import STDIN_PATH
+from quorate.language.params import constant_to_data, increment_parameters
+from quorate_reports.cli.faults import FaultBudgets
+from quorate_reports.cli.options import (
+    MODEL_HELP,
+    along_option,
+    argument,
+    faults_option,
+    option,
+    parameters_option,
+    shell_command,
+)
+from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
+from quorate_reports.commands.check.related_checks import suggest_liveness, suggest_suite
+from quorate_reports.commands.check.run_check import selected_properties
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
     from quorate_reports.commands.check.options import CheckOptions
 
-LARGE = 200_000
-"""From so many states on, a larger model may take long."""
+MAX_STATES_TO_ENLARGE = 200_000
+"""Above this many states, a larger instance may be slow to check and is not suggested."""
 
 
-def next_step(model: Model, result: CheckResult, options: CheckOptions, files: Sequence[Path]) -> list[NextStep]:
-    """The next thing to do; where the search was stopped, there are several. `options` are those
-    of the check, `files` what it saved."""
-    given = _given(model)
+def suggest_next_steps(
+    model: Model, result: CheckResult, options: CheckOptions, files: Sequence[Path]
+) -> list[SuggestedCommand]:
+    """Suggest follow-up commands for a verdict. `options` are the check's options, and `files` the files it saved."""
+    params = _nondefault_parameters(model)
     match result.verdict:
         case Violated(trace):
-            mended = command_line("mend", _SameModel(options.model, (), options.faults), given)
-            return [*picture(files), *([NextStep("mend it", mended)] if _can_mend(model, trace, options) else [])]
+            repair = shell_command("mend", _RepairOptions(options.model, (), options.faults), params)
+            return [
+                *suggest_show(files),
+                *([SuggestedCommand("mend it", repair)] if _can_repair(model, trace, options) else []),
+            ]
         case Vacuous():
-            return [look_around(options.model)]
+            return [suggest_explore(options.model)]
         case Inconclusive(_, cause):
             if options.store is not None:
-                return [_stored(options, given, "go on", options.store, "--resume")]
-            walks = command_line("simulate", _SameCheck.by(options), given)
+                return [_suggest_disk_search(options, params, "go on", options.store, "--resume")]
+            simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
             if options.along is not None:
-                return [NextStep("walk along", walks)]
-            kept = command_line("check", replace(options, along=f"{_first_step(model)}, ..."), given)
-            steps = [NextStep("walk", walks), NextStep("keep to steps", kept)]
-            if cause == "memory" and not any(prop.is_temporal for prop in asked_about(model, options.only)):
-                steps.insert(0, _stored(options, given, "use disk", Path("levels")))
+                return [SuggestedCommand("walk along", simulate)]
+            constrained = shell_command("check", replace(options, along=f"{_example_first_step(model)}, ..."), params)
+            steps = [SuggestedCommand("walk", simulate), SuggestedCommand("keep to steps", constrained)]
+            if cause == "memory" and not any(prop.is_temporal for prop in selected_properties(model, options.only)):
+                steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
-    liveness = liveness_check(type(model), options.model)
-    return [*liveness, *(suite_run(type(model), options.model) or _enlarge(model, result, options))]
+    liveness = suggest_liveness(type(model), options.model)
+    return [*liveness, *(suggest_suite(type(model), options.model) or _suggest_larger_check(model, result, options))]
 
 
-def _enlarge(model: Model, result: CheckResult, options: CheckOptions) -> list[NextStep]:
+def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptions) -> list[SuggestedCommand]:
     """Return the same check with one parameter raised: preferably one that lets a vacuous invariant fail."""
-    given = _given(model)
+    params = _nondefault_parameters(model)
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:
-        return [NextStep("go further", command_line("check", options, given | dict([raised])))]
-    larger = one_larger(model.parameters(), model.parameter_values)
+        return [SuggestedCommand("go further", shell_command("check", options, params | dict([raised])))]
+    larger = increment_parameters(model.parameters(), model.parameter_values)
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)
-    if name is None or result.states.distinct > LARGE:
-        return [NextStep("walk through", command_line("explore", _ModelOptions(options.model), given))]
-    further = command_line("check", options, {**given, name: larger[name]})
-    return [NextStep("go further" if bound else "go larger", further)]
+    if name is None or result.states.distinct > MAX_STATES_TO_ENLARGE:
+        return [SuggestedCommand("walk through", shell_command("explore", _ModelOptions(options.model), params))]
+    command = shell_command("check", options, {**params, name: larger[name]})
+    return [SuggestedCommand("go further" if bound else "go larger", command)]
 
 
-def _can_mend(model: Model, trace: Trace, options: CheckOptions) -> bool:
+def _can_repair(model: Model, trace: Trace, options: CheckOptions) -> bool:
     """Return True if `quorate mend` accepts this model and this violation."""
-    if options.model == str(STANDARD) or is_full_network(trace.fault):
+    if options.model == str(STDIN_PATH) or is_full_network(trace.fault):
         return False
     if options.faults is None and "fault_actions" in vars(type(model)):
-        # the file itself calls `with_faults`, so the class has no source to edit
+        # The file itself calls `with_faults`, so the class has no source to edit.
         return False
-    # a run along given steps is one of many, and a state without successors may be an intended end
+    # `--along` covers only some executions, and a state without successors may be an intended final state.
     return options.along is None and trace.kind != "deadlock"
 
 
-def _stored(options: CheckOptions, given: Mapping[str, Any], goal: Goal, folder: Path, *more: str) -> NextStep:
-    """The command that searches in a folder, without a limit."""
-    free = replace(options, max_states=None, max_depth=None, max_time=None, max_memory=None)
-    return NextStep(goal, f"{command_line('check', free, given)} {shell.join(['--store', str(folder), *more])}")
+def _suggest_disk_search(
+    options: CheckOptions, params: Mapping[str, Any], goal: CommandGoal, folder: Path, *flags: str
+) -> SuggestedCommand:
+    """Return the same check with `--store folder` and without resource limits."""
+    unlimited = replace(options, max_states=None, max_depth=None, max_time=None, max_memory=None)
+    return SuggestedCommand(
+        goal, f"{shell_command('check', unlimited, params)} {shell.join_command(['--store', str(folder), *flags])}"
+    )
 
 
-def _first_step(model: Model) -> str:
-    """A step that is possible at the start, as one writes it; of initial states there may be very many."""
-    starts = (made.state for made in model.initial_transitions() if made.state is not None)
-    step = next((step for state in islice(starts, 1) for step in model.successors(state)), None)
+def _example_first_step(model: Model) -> str:
+    """Format a step that is enabled in the first initial state, in the syntax of `--along`."""
+    states = (init.state for init in model.initial_transitions() if init.state is not None)
+    step = next((step for state in islice(states, 1) for step in model.successors(state)), None)
     if step is None:
         return next(action.name for action in model.actions if action.kind != "init")
-    arguments = ", ".join(show(value) for value in step.arguments.values())
+    arguments = ", ".join(show_value(value) for value in step.arguments.values())
     return f"{step.action}({arguments})" if arguments.isalnum() else step.action
 
 
-def look_around(model: str) -> NextStep:
-    """How to walk through a model as it is named."""
-    return NextStep("look around", shell.join(["quorate", "explore", model]))
+def suggest_explore(spec: str) -> SuggestedCommand:
+    return SuggestedCommand("look around", shell.join_command(["quorate", "explore", spec]))
 
 
-def picture(files: Sequence[Path]) -> list[NextStep]:
-    """How to see a saved failure, if one was saved."""
+def suggest_show(files: Sequence[Path]) -> list[SuggestedCommand]:
     saved = next((path for path in files if path.name.endswith(".trace.json")), None)
-    where = [] if saved is None or saved.parts[0] == DEFAULT_FOLDER else [str(saved)]
-    return [] if saved is None else [NextStep("see it", shell.join(["quorate", "show", *where]))]
+    args = [] if saved is None or saved.parts[0] == DEFAULT_OUT_FOLDER else [str(saved)]
+    return [] if saved is None else [SuggestedCommand("see it", shell.join_command(["quorate", "show", *args]))]
 
 
 @dataclass(frozen=True)
 class _ModelOptions:
-    """The options that all commands have which take a model."""
-
-    model: str = argument("MODEL", MODEL)
-    parameters: tuple[str, ...] = parameters()
+    model: str = argument("MODEL", MODEL_HELP)
+    parameters: tuple[str, ...] = parameters_option()
 
 
 @dataclass(frozen=True)
-class _SameModel(_ModelOptions):
-    """What a check is about."""
+class _RepairOptions(_ModelOptions):
+    """The model, parameters and faults of a check, for formatting a `mend` command."""
 
-    faults: Faults | None = faults()
+    faults: FaultBudgets | None = faults_option()
 
 
 @dataclass(frozen=True)
-class _SameCheck(_ModelOptions):
-    """What a check asks, without how it searches."""
+class _CheckScopeOptions(_ModelOptions):
+    """The options that define what a check verifies, without those that tune the search."""
 
     only: tuple[str, ...] = option("--only", "", default=())
-    along: str | None = along()
-    faults: Faults | None = faults()
+    along: str | None = along_option()
+    faults: FaultBudgets | None = faults_option()
 
     @staticmethod
-    def by(options: CheckOptions) -> _SameCheck:
-        """What these options ask."""
-        return _SameCheck(options.model, (), options.only, options.along, options.faults)
+    def from_check(options: CheckOptions) -> _CheckScopeOptions:
+        return _CheckScopeOptions(options.model, (), options.only, options.along, options.faults)
 
 
-def _given(model: Model) -> dict[str, Any]:
-    """The parameters that are not at their defaults, and the numbers of nodes that were given."""
-    defaults = {name: constant_data(param.default) for name, param in model.parameters().items()}
+def _nondefault_parameters(model: Model) -> dict[str, Any]:
+    """Return the parameters that differ from their defaults, including explicitly set node counts."""
+    defaults = {name: constant_to_data(param.default) for name, param in model.parameters().items()}
     return {name: value for name, value in model.parameter_values.items() if value != defaults.get(name)}

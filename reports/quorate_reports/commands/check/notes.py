@@ -1,40 +1,42 @@
-"""What a reader of a good verdict should know besides: that the model is broken on purpose, and what never happened."""
+"""Caveats for a passing verdict: a known bug that was not found, untaken actions, and undecorated methods."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import Diagnostic
-from quorate.data.reasons.advice import BrokenOnPurpose, NeverCalled, Untaken
+from quorate.data.reasons.advice import ExpectedViolationMissed, MissingDecorator, UntakenActions
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, HoldsWithinBounds
-from quorate_reports.text.values import show_parameters
+from quorate_reports.text.values import format_parameters
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
 
 
-def variant_note(result: CheckResult, instance: Model) -> BrokenOnPurpose | None:
-    """Where the bug of a broken variant is found, if it was looked for here and not found."""
+def missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
+    """Return a note with the parameters that expose a broken variant's bug, if this check passed despite it."""
     expected = instance.expected
-    looked_for = {item.name for item in result.properties}
-    if expected is None or not any(map(expected.is_about, looked_for)) or not _is_good(result):
+    checked = {item.name for item in result.properties}
+    if expected is None or not any(map(expected.matches, checked)) or not _has_passed(result):
         return None
-    is_here = instance.parameter_values == type(instance)(**expected.found_at).parameter_values
-    return BrokenOnPurpose(result.model, expected.property, None if is_here else show_parameters(expected.found_at))
+    at_bug = instance.parameter_values == type(instance)(**expected.found_at).parameter_values
+    return ExpectedViolationMissed(
+        result.model, expected.property, None if at_bug else format_parameters(expected.found_at)
+    )
 
 
-def never_happened(result: CheckResult) -> Untaken | None:
-    """The actions that were never taken, though no parameter switches them off."""
+def untaken_note(result: CheckResult) -> UntakenActions | None:
+    """Return a note on the actions that a passing check never took, except those that a parameter disables."""
     names = tuple(action.name for action in result.actions if not action.generated and not action.is_off)
-    return Untaken(names) if names and _is_good(result) else None
+    return UntakenActions(names) if names and _has_passed(result) else None
 
 
-def never_called(result: CheckResult) -> NeverCalled | None:
-    """The first method that lacks its decorator: it is no part of what was checked."""
-    found = [one for one in result.suspicions if isinstance(one, Diagnostic) and one.code in ("Q906", "Q907")]
-    return NeverCalled(found[0]) if found and _is_good(result) else None
+def uncalled_note(result: CheckResult) -> MissingDecorator | None:
+    """Return a note on the first method that a passing check ignored because it lacks a decorator."""
+    warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code in ("Q906", "Q907")]
+    return MissingDecorator(warnings[0]) if warnings and _has_passed(result) else None
 
 
-def _is_good(result: CheckResult) -> bool:
+def _has_passed(result: CheckResult) -> bool:
     return isinstance(result.verdict, Holds | HoldsWithinBounds)

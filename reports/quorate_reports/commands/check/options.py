@@ -1,4 +1,4 @@
-"""The options of `check`."""
+"""The options of the `check` command."""
 
 from __future__ import annotations
 
@@ -6,20 +6,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, TypeAlias
 
-from quorate_reports.cli.faults import Faults
+from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
-    MODEL,
+    MODEL_HELP,
     OUTPUT,
-    along,
+    along_option,
     argument,
-    faults,
-    folder,
-    max_time,
+    faults_option,
+    folder_option,
+    max_time_option,
     option,
-    parameters,
-    quiet,
+    parameters_option,
+    quiet_option,
     report_format,
 )
 
@@ -30,28 +30,28 @@ CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
 class CheckOptions:
     """Explore every reachable state of a model.
 
-    A violation is shown as a shortest way to it, and saved with its picture.
+    A violation is shown as a shortest counterexample, and saved with its sequence diagram.
 
     Exit code: 0 holds, 10 vacuous, 11 deadlock, 12 safety, 13 liveness, 14 assertion, 20 inconclusive,
-    75 the model failed, 150 it does not load, 151 bad parameter, 2 usage, 255 internal.
+    75 runtime error in the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
-    model: str = argument("MODEL", MODEL)
-    parameters: tuple[str, ...] = parameters("Set a parameter; low..high or a,b sweeps.")
+    model: str = argument("MODEL", MODEL_HELP)
+    parameters: tuple[str, ...] = parameters_option("Set a parameter; low..high or a,b sweeps.")
     only: tuple[str, ...] = option("--only", "Check this property only; repeatable.", default=(), metavar="PROPERTY")
-    along: str | None = along()
-    watch: bool = option("--watch", "Check again whenever the model is saved.", default=False, again=False)
+    along: str | None = along_option()
+    watch: bool = option("--watch", "Check again whenever the model is saved.", default=False, rerun=False)
     only_read: bool = option(
         "--only-read", "Find mistakes in the text, and explore nothing.", default=False, group=ENGINE
     )
     format: CheckFormat = report_format(CheckFormat)
-    faults: Faults | None = faults()
-    folder: Path | None = folder()
-    report: Path | None = option("--report", "Write a page for a browser too.", metavar="FILE", kind=Path, again=False)
+    faults: FaultBudgets | None = faults_option()
+    folder: Path | None = folder_option()
+    report: Path | None = option("--report", "Write a page for a browser too.", metavar="FILE", type=Path, rerun=False)
     deadlock: bool = option("--deadlock", "A state without any step is a violation.", default=False, group=ENGINE)
     max_states: str | None = option("--max-states", "Stop at N distinct states (as 10M).", metavar="N", group=LIMITS)
     max_depth: str | None = option("--max-depth", "Stop at depth N.", metavar="N", group=LIMITS)
-    max_time: str | None = max_time()
+    max_time: str | None = max_time_option()
     max_memory: str | None = option("--max-memory", "Stop at SIZE (512MB, 2GB, 1GiB).", metavar="SIZE", group=LIMITS)
     z3_time: str | None = option(
         "--z3-time",
@@ -69,31 +69,31 @@ class CheckOptions:
         "--audit", "Look at the states again, with native Python and with z3.", default=False, group=ENGINE
     )
     threads: str | None = option(
-        "--threads", "Threads that expand states.  [default: one per processor]", metavar="N", group=ENGINE, again=False
+        "--threads", "Threads that expand states.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False
     )
     store: Path | None = option(
         "--store",
         "Keep the search in a folder: for more states than fit into memory.",
         metavar="DIR",
-        kind=Path,
+        type=Path,
         group=ENGINE,
-        again=False,
+        rerun=False,
     )
-    resume: bool = option("--resume", "Go on with the search in --store.", default=False, group=ENGINE, again=False)
+    resume: bool = option("--resume", "Go on with the search in --store.", default=False, group=ENGINE, rerun=False)
     cluster: str | None = option(
         "--cluster",
         "Search on the Dask workers of a scheduler (tcp://host:8786).",
         metavar="ADDRESS",
         group=ENGINE,
-        again=False,
+        rerun=False,
     )
-    show_layout: bool = option("--show-layout", "Show how a state is packed.", default=False, group=OUTPUT, again=False)
+    show_layout: bool = option("--show-layout", "Show how a state is packed.", default=False, group=OUTPUT, rerun=False)
     coverage: bool = option(
         "--coverage",
         "Show the source, with which conditions were ever true and false.",
         default=False,
         group=OUTPUT,
-        again=False,
+        rerun=False,
     )
     keep_going: bool = option(
         "--keep-going",
@@ -101,10 +101,9 @@ class CheckOptions:
         default=False,
         group=ENGINE,
     )
-    verbose: bool = option("-v --verbose", "Add docstrings, z3 details and coverage.", default=False, again=False)
-    quiet: bool = quiet()
+    verbose: bool = option("-v --verbose", "Add docstrings, z3 details and coverage.", default=False, rerun=False)
+    quiet: bool = quiet_option()
 
     @property
     def is_json(self) -> bool:
-        """True if the report is for a program."""
         return self.format == "json"

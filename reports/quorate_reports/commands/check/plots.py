@@ -1,4 +1,4 @@
-"""Small plots as inline SVG. Their texts stand in the page around them, so that they keep their size at any width."""
+"""Small bar charts as inline SVG. Labels are left to the surrounding HTML, so that they do not scale with the chart."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ from dataclasses import dataclass
 
 from markupsafe import Markup
 
-MOST_BARS = 160
-HEIGHT = 100
+MAX_BARS = 160
+PLOT_HEIGHT = 100
 
 
 @dataclass(frozen=True)
-class LevelPlot:
-    """States at each depth: the drawing, what it says in a sentence, and the numbers at its axes."""
+class DepthHistogram:
+    """A bar chart of new states per BFS depth, with a one-sentence summary and the values for its axis labels."""
 
     svg: Markup
     summary: str
@@ -22,35 +22,35 @@ class LevelPlot:
     last: int
 
 
-def level_plot(levels: Sequence[int]) -> LevelPlot | None:
-    """Bars for the states found at each depth; neighbouring depths share a bar where there are too many for one each.
+def depth_histogram(levels: Sequence[int]) -> DepthHistogram | None:
+    """Plot the number of new states at each depth, or return None if there are fewer than two depths.
 
-    None if there are fewer than two.
+    Adjacent depths share a bar if there are more than `MAX_BARS`.
     """
     if len(levels) < 2:
         return None
-    each = -(-len(levels) // MOST_BARS)
-    groups = [(start + 1, levels[start : start + each]) for start in range(0, len(levels), each)]
-    most = max(sum(group) for _, group in groups)
+    bin_size = -(-len(levels) // MAX_BARS)
+    bins = [(start + 1, levels[start : start + bin_size]) for start in range(0, len(levels), bin_size)]
+    tallest = max(sum(counts) for _, counts in bins)
     bars = []
-    for number, (first, group) in enumerate(groups):
-        found = sum(group)
-        height = max(1.0, HEIGHT * found / most)
-        last = first + len(group) - 1
-        where = f"depth {first}" if first == last else f"depths {first} to {last}"
+    for index, (first, counts) in enumerate(bins):
+        states = sum(counts)
+        height = max(1.0, PLOT_HEIGHT * states / tallest)
+        last = first + len(counts) - 1
+        label = f"depth {first}" if first == last else f"depths {first} to {last}"
         bars.append(
-            f'<rect x="{number * 10 + 1}" y="{HEIGHT - height:.1f}" width="8" height="{height:.1f}">'
-            f"<title>{where}: {found:,} states</title></rect>"
+            f'<rect x="{index * 10 + 1}" y="{PLOT_HEIGHT - height:.1f}" width="8" height="{height:.1f}">'
+            f"<title>{label}: {states:,} states</title></rect>"
         )
     widest = levels.index(max(levels)) + 1
     summary = f"{len(levels):,} depths; most states, {max(levels):,}, at depth {widest:,}"
-    svg = _svg(len(groups) * 10, summary, "".join(bars))
-    return LevelPlot(svg, summary, most, 1, len(levels))
+    svg = _plot_svg(len(bins) * 10, summary, "".join(bars))
+    return DepthHistogram(svg, summary, tallest, 1, len(levels))
 
 
-def share_bar(value: int, most: int) -> Markup:
-    """A bar for one number among several, the largest of which is `most`. What it says stands beside it."""
-    width = 100 * value / most if most else 0
+def proportion_bar(value: int, maximum: int) -> Markup:
+    """Draw `value` as an unlabeled horizontal bar whose full width represents `maximum`."""
+    width = 100 * value / maximum if maximum else 0
     bar = f'<rect x="0" y="0" width="{max(width, 0.8):.1f}" height="10"/>' if value else ""
     return Markup(
         f'<svg class="bar" viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">'
@@ -58,8 +58,8 @@ def share_bar(value: int, most: int) -> Markup:
     )
 
 
-def _svg(width: int, label: str, body: str) -> Markup:
+def _plot_svg(width: int, label: str, body: str) -> Markup:
     return Markup(
-        f'<svg class="plot" viewBox="0 0 {width} {HEIGHT}" preserveAspectRatio="none" role="img" '
+        f'<svg class="plot" viewBox="0 0 {width} {PLOT_HEIGHT}" preserveAspectRatio="none" role="img" '
         f'aria-label="{label}">{body}</svg>'
     )

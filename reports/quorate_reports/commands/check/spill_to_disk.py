@@ -1,4 +1,4 @@
-"""A search that has outgrown the memory, and goes on in files by itself."""
+"""Automatic fallback to a disk-based search when the in-memory search runs out of memory."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ if TYPE_CHECKING:
     from quorate_reports.commands.check.options import CheckOptions
 
 
-def has_outgrown(verdict: Verdict, asked: Iterable[Property], options: CheckOptions) -> bool:
-    """True if a search ended since memory did, and files can do its work. A limit on memory is kept; and a search that
-    has little time would come less far in files, where it begins again."""
+def should_spill(verdict: Verdict, properties: Iterable[Property], options: CheckOptions) -> bool:
+    """Return True if the search ran out of memory and a disk-based search can take over. An explicit memory limit is
+    respected, and under a time limit a restart on disk would explore fewer states."""
     if not isinstance(verdict, Inconclusive) or verdict.cause != "memory":
         return False
-    needs_memory = options.audit or options.along is not None or any(one.is_temporal for one in asked)
+    needs_memory = options.audit or options.along is not None or any(prop.is_temporal for prop in properties)
     is_limited = options.max_memory is not None or options.max_time is not None
     return not (needs_memory or is_limited or options.store is not None)
 
 
-def new_folder(beside: Path) -> Path:
-    """A folder for its levels that is not there yet."""
+def unused_store_folder(parent: Path) -> Path:
+    """Return the first of `levels`, `levels-2`, ... that does not exist in `parent`."""
     names = itertools.chain(["levels"], (f"levels-{number}" for number in itertools.count(2)))
-    return next(beside / name for name in names if not (beside / name).exists())
+    return next(parent / name for name in names if not (parent / name).exists())

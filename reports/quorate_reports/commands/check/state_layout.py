@@ -1,20 +1,20 @@
-"""How a state is packed, as text and as JSON."""
+"""Output of `--show-layout`: the bit layout of a packed state, as text and as JSON."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.styled import Part
+from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate import LayoutReport
 
 
 def layout_to_data(layout: LayoutReport) -> dict[str, Any]:
-    """The layout as JSON objects: bits and offsets in bits, words of 64 bits counted from 0."""
+    """Convert a layout to JSON-compatible data. Sizes and offsets are in bits; 64-bit words are numbered from 0."""
     return {
         "words": layout.words,
         "fields": [
@@ -31,11 +31,10 @@ def layout_to_data(layout: LayoutReport) -> dict[str, Any]:
 
 
 def write_layout(page: TextPage, layout: LayoutReport) -> None:
-    """The layout as a table."""
     used = sum(field.bits for field in layout.fields)
-    page.line(f"a state takes {count(layout.words, 'word')} of 64 bits, of which {count(used, 'bit')} are used")
-    rows: list[list[Part]] = [
+    page.line(f"a state takes {pluralize(layout.words, 'word')} of 64 bits, of which {pluralize(used, 'bit')} are used")
+    rows: list[list[Segment]] = [
         [f"{field.word}", f"{field.offset}", f"{field.bits}", field.name, printable(field.type_text)]
         for field in layout.fields
     ]
-    page.table(["word", "offset", "bits", "field", "type"], rows, indent=2, right="rrrll")
+    page.table(["word", "offset", "bits", "field", "type"], rows, indent=2, align="rrrll")

@@ -1,4 +1,4 @@
-"""`quorate check --watch`: the process stays, and checks again whenever a file of the model is saved."""
+"""`quorate check --watch`: repeats the check whenever one of the model's source files is saved."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
-from quorate.host.console import enable_escapes
-from quorate.language.loading.finder import file_meant, split_spec
+from quorate.host.console import enable_ansi_escapes
+from quorate.language.loading.finder import resolve_model_file, split_spec
 from quorate.language.loading.importer import loaded_files
-from quorate_reports.cli.error_handling import guarded
-from quorate_reports.text.console import QUIET, TextPage
+from quorate_reports.cli.error_handling import run_reporting_errors
+from quorate_reports.text.console import DIM, TextPage
 
 if TYPE_CHECKING:
     from quorate_reports.commands.check.options import CheckOptions
 
-LOOK = 0.01
-"""How often the files are read, in seconds. They are few and small."""
-CLEAR = "\x1b[H\x1b[2J\x1b[3J"
+POLL_SECONDS = 0.01
+"""Polling this often is cheap, because the watched files are few and small."""
+CLEAR_SCREEN = "\x1b[H\x1b[2J\x1b[3J"
 
 
 def watch(
@@ -30,51 +30,51 @@ def watch(
     interrupted: Callable[[], bool] | None,
     check: Callable[[CheckOptions], int],
 ) -> int:
-    """Check, and again after each change, until Ctrl-C; the exit code of the last check.
+    """Run `check` now and after every change until Ctrl-C, and return the last exit code.
 
-    z3 takes longer than all the rest, and is left out unless its time is given. Raises UsageError for another format
-    than text.
+    z3 would dominate the run time, so it is skipped unless `--z3-time` is given. Raises UsageError unless the format is
+    text.
     """
     if options.format != "text":
         raise UsageError(f"--watch is for people, and --format {options.format} is not", hint="leave one of them out")
     options = replace(options, no_z3=options.z3_time is None)
-    file = (file_meant(split_spec(options.model)[0]) or Path("model.py")).resolve()
-    texts: dict[Path, bytes] = {}
+    file = (resolve_model_file(split_spec(options.model)[0]) or Path("model.py")).resolve()
+    sources: dict[Path, bytes] = {}
     while True:
-        # read before the check, so that no edit is missed that is made meanwhile
-        texts = _texts({*texts, file, *file.parent.glob("*.py")})
-        if enable_escapes(page.stream):
-            page.stream.write(CLEAR)
-        code = guarded(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
+        # Read the files before checking, so that an edit made during the check is noticed.
+        sources = _read_files({*sources, file, *file.parent.glob("*.py")})
+        if enable_ansi_escapes(page.stream):
+            page.stream.write(CLEAR_SCREEN)
+        code = run_reporting_errors(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
         page.blank()
-        page.line((f"Watching {options.model}. Ctrl-C ends it.", QUIET))
+        page.line((f"Watching {options.model}. Ctrl-C ends it.", DIM))
         page.flush()
         loaded = loaded_files()
-        texts = loaded | texts
-        # what a file that does not load would import is not known: it may be whatever stands beside it
-        watched = loaded if loaded and loaded.get(file, texts[file]) == texts[file] else texts
-        if not _wait({path: texts[path] for path in watched}, interrupted or (lambda: False)):
+        sources = loaded | sources
+        # The imports of a file that fails to load are unknown, so watch all its sibling files.
+        watched = loaded if loaded and loaded.get(file, sources[file]) == sources[file] else sources
+        if not _wait_for_change({path: sources[path] for path in watched}, interrupted or (lambda: False)):
             return code
 
 
-def _wait(before: dict[Path, bytes], interrupted: Callable[[], bool]) -> bool:
-    """Wait until files are saved with other texts; False if Ctrl-C was pressed."""
-    now = before
+def _wait_for_change(before: dict[Path, bytes], interrupted: Callable[[], bool]) -> bool:
+    """Poll until the file contents differ from `before`. Return False if Ctrl-C is pressed first."""
+    current = before
     while not interrupted():
-        last, now = now, _texts(before)
-        # many editors empty a file before they write it: it is saved when it stays as it is
-        if now == last != before:
+        previous, current = current, _read_files(before)
+        # Many editors truncate a file before writing it, so wait for two identical reads.
+        if current == previous != before:
             return True
-        time.sleep(LOOK)
+        time.sleep(POLL_SECONDS)
     return False
 
 
-def _texts(files: Iterable[Path]) -> dict[Path, bytes]:
-    """The texts of files; one that is not there has none."""
-    found = {}
+def _read_files(files: Iterable[Path]) -> dict[Path, bytes]:
+    """Read each file; a missing or unreadable file counts as empty."""
+    contents = {}
     for path in files:
         try:
-            found[path] = path.read_bytes()
+            contents[path] = path.read_bytes()
         except OSError:
-            found[path] = b""
-    return found
+            contents[path] = b""
+    return contents

@@ -1,1 +1,1 @@
-"""The command `check-log`."""
+"""The `check-log` command, implemented in `command`, and its legacy form `trace-check`."""

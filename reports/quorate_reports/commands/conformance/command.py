@@ -1,4 +1,4 @@
-"""The command `check-log`: is the log of a program a behaviour of its model?"""
+"""The `check-log` command, which checks that a program's log is a behavior of its model."""
 
 from __future__ import annotations
 
@@ -10,42 +10,49 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import Exit, listed
-from quorate.data.reasons.conformance import in_words
-from quorate.host.files import portable
-from quorate.host.input import Lines
-from quorate.language.model import instance
-from quorate.language.state import data_of
-from quorate_reports.cli.options import TextOrJson, argument, command_line, is_json, option, quiet, report_format
-from quorate_reports.cli.progress import LIVE_INTERVAL, PLAIN_INTERVAL, LiveLine
-from quorate_reports.text.console import BAD, GOOD, QUIET, WARN, TextPage
-from quorate_reports.text.values import in_lines, printable, show_call
-from quorate_reports.text.wording import count, duration
+from quorate.data.errors import Exit, join_names
+from quorate.data.reasons.conformance import describe_rejection
+from quorate.host.files import portable_path
+from quorate.host.input import LogLines
+from quorate.language.model import as_model_instance
+from quorate.language.state import value_to_data
+from quorate_reports.cli.options import (
+    TextOrJson,
+    argument,
+    is_json,
+    option,
+    quiet_option,
+    report_format,
+    shell_command,
+)
+from quorate_reports.cli.progress import LIVE_INTERVAL, PLAIN_INTERVAL, StatusLine
+from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.values import format_call, printable, variable_lines
+from quorate_reports.text.wording import format_duration, pluralize
 
 if TYPE_CHECKING:
     from quorate.analyses.conformance.adapter import Adapter
-    from quorate.analyses.conformance.event import Diverges, Event
-    from quorate.analyses.conformance.inferred_steps import Story
+    from quorate.analyses.conformance.event import ConformanceFailure, Event
+    from quorate.analyses.conformance.inferred_steps import LogExplanation
     from quorate.analyses.conformance.logs.reader import LogReader
-    from quorate.analyses.conformance.logs.trace_validation import Answer, Conforms
+    from quorate.analyses.conformance.logs.trace_validation import ConformingLog, LogVerdict
     from quorate.language.state import Transition
 
-LONGEST = 200
-"""The characters of a line of the log that are shown."""
-SHORT = 100
-"""Those of a line that was skipped."""
+MAX_LINE_CHARS = 200
+"""Longer log lines are truncated in the report."""
+MAX_SKIPPED_LINE_CHARS = 100
 
 
 @dataclass(frozen=True)
 class CheckLogOptions:
-    """Check whether a program's log is a behaviour of the model; if not, show the first line that does not fit.
+    """Check whether a program's log is a behavior of the model; if not, show the first line that does not fit.
 
-    Exit code: 0 it is, 12 it is not, 2 the log cannot be read, 150 the adapter or its model does not load, 151 a line
-    speaks of actions, variables or values that the model does not have, 255 internal.
+    Exit code: 0 the log conforms, 12 it does not, 2 the log cannot be read, 150 the adapter or its model does not load,
+    151 a line uses actions, variables or values that the model does not have, 255 internal error.
     """
 
     adapter: str = argument("ADAPTER", "FILE.py, FILE.py:NAME or pkg.mod:NAME: names the model, and reads the log.")
-    log: Path = argument("LOG", "What a program logged, line by line; also .gz, and - for standard input.", kind=Path)
+    log: Path = argument("LOG", "What a program logged, line by line; also .gz, and - for standard input.", type=Path)
     from_the_middle: bool = option(
         "--from-the-middle", "The log begins in the middle: the model may be in any state at first.", default=False
     )
@@ -54,17 +61,15 @@ class CheckLogOptions:
         "--explain", "Where the log does not fit, say what must have happened that nobody reported.", default=False
     )
     format: TextOrJson = report_format()
-    quiet: bool = quiet()
+    quiet: bool = quiet_option()
 
     @property
     def is_json(self) -> bool:
-        """True if the report is for a program."""
         return is_json(self.format)
 
 
 class CheckLogCommand:
-    """Follows a log as an `adapter` reads it. The report goes to `page`, progress to `errors`; `reproduce` is the
-    command that does it again."""
+    """One run of `check-log`. It writes the report to `page` and notes to `errors`; `reproduce` repeats it."""
 
     def __init__(
         self,
@@ -76,255 +81,251 @@ class CheckLogCommand:
         interrupted: Callable[[], bool] | None = None,
     ) -> None:
         self.options, self.adapter, self.reproduce, self.page, self.errors = options, adapter, reproduce, page, errors
-        from quorate.analyses.conformance.logs.step_statistics import Timekeeper
+        from quorate.analyses.conformance.logs.step_statistics import LogStatsCollector
 
         self.interrupted = interrupted or (lambda: False)
         self.reader: LogReader | None = None
-        self.times = Timekeeper()
+        self.stats = LogStatsCollector()
 
     def run(self) -> int:
-        """Follow the log; 0 if it is a behaviour of the model, otherwise 12."""
-        from quorate.analyses.conformance.logs.delayed_lines import with_beginnings
-        from quorate.analyses.conformance.logs.id_mapping import NodeNames
+        """Validate the log, write the report, and return 0 if the log conforms or 12 if it does not."""
+        from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
+        from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
         from quorate.analyses.conformance.logs.reader import LogReader
-        from quorate.analyses.conformance.logs.trace_validation import Conforms, follow
+        from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
         from quorate.analyses.conformance.logs.unknown_start import reachable_states
 
         options, adapter = self.options, self.adapter
-        model = instance(adapter.model)
-        line, lines = LiveLine(sys.stderr, width=self.errors.width), self._lines()
-        self.reader = reader = LogReader(adapter(), lines, str(options.log), NodeNames(model, adapter.per))
+        model = as_model_instance(adapter.model)
+        live_line, lines = StatusLine(sys.stderr, width=self.errors.width), self._open_log()
+        self.reader = reader = LogReader(adapter(), lines, str(options.log), LogIdMapper(model, adapter.per))
         start = reachable_states(model, self.interrupted) if options.from_the_middle else ()
-        progress = None if options.quiet else LogProgress(line)
+        progress = None if options.quiet else LogProgress(live_line)
 
-        def hear(event: Event, possible: int) -> None:
-            self.times.hear(event)
-            self.followed(possible)
+        def on_event(event: Event, state_count: int) -> None:
+            self.stats.record(event)
+            self.on_event_accepted(state_count)
             if progress is not None:
                 progress(event)
 
         try:
-            answer = follow(
+            verdict = validate_log(
                 model,
-                with_beginnings(reader),
+                insert_begin_events(reader),
                 hidden=adapter.hidden,
                 start=start,
                 explain=options.explain,
                 interrupted=self.interrupted,
-                on_event=hear,
+                on_event=on_event,
             )
         finally:
-            line.clear()
-        if lines.guessed is not None:
-            text = f"line {lines.guessed} of the log is not in UTF-8, and was read as Windows-1252"
+            live_line.clear()
+        if lines.fallback_line is not None:
+            text = f"line {lines.fallback_line} of the log is not in UTF-8, and was read as Windows-1252"
             self.errors.line(("note: ", WARN), text)
         if options.is_json:
-            data = {**self.to_data(type(model).__name__, answer), "reproduce": self.reproduce}
+            data = {**self.to_data(type(model).__name__, verdict), "reproduce": self.reproduce}
             self.page.verbatim(json.dumps(data, indent=2, ensure_ascii=False))
         else:
-            if isinstance(answer, Conforms):
-                self._write_conforms(answer)
+            if isinstance(verdict, ConformingLog):
+                self._write_success(verdict)
             else:
-                self._write_diverges(answer)
-            self._write_each(answer)
-            self._write_lines()
+                self._write_failure(verdict)
+            self._write_slicing_caveat(verdict)
+            self._write_unused_lines()
             self.page.verbatim(f"reproduce: {self.reproduce}")
-        return int(Exit.HOLDS if isinstance(answer, Conforms) else Exit.SAFETY)
+        return int(Exit.HOLDS if isinstance(verdict, ConformingLog) else Exit.SAFETY)
 
-    def _lines(self) -> Lines:
-        """The lines of the log. Of one that grows, Ctrl-C is the end."""
+    def _open_log(self) -> LogLines:
+        """Open the log. With `--follow`, Ctrl-C ends the log instead of interrupting the check."""
         if not self.options.follow:
-            return Lines(self.options.log)
+            return LogLines(self.options.log)
         until, self.interrupted = self.interrupted, lambda: False
-        return Lines(self.options.log, until)
+        return LogLines(self.options.log, until)
 
-    def followed(self, possible: int) -> None:
-        """An event fits, and the model may be in so many states after it."""
+    def on_event_accepted(self, state_count: int) -> None:
+        """Let a subclass record the number of possible states after each accepted event."""
 
-    def to_data(self, model: str, answer: Answer) -> dict[str, Any]:
-        """The answer about a model of this name, as JSON objects."""
-        from quorate.analyses.conformance.logs.trace_validation import Conforms
+    def to_data(self, model: str, verdict: LogVerdict) -> dict[str, Any]:
+        """Return the JSON report for a verdict; `model` is the model's name."""
+        from quorate.analyses.conformance.logs.trace_validation import ConformingLog
 
-        conforms = isinstance(answer, Conforms)
-        found = self._conforms(answer) if isinstance(answer, Conforms) else self._diverges(answer)
-        return {"model": model, "log": str(self.options.log), "conforms": conforms, **found, **self._read(answer)}
+        conforms = isinstance(verdict, ConformingLog)
+        body = self._success_data(verdict) if isinstance(verdict, ConformingLog) else self._failure_data(verdict)
+        return {"model": model, "log": str(self.options.log), "conforms": conforms, **body, **self._log_stats(verdict)}
 
-    def _read(self, answer: Answer) -> dict[str, Any]:
-        """What became of the lines of the log, and which of its ids stand for which nodes."""
+    def _log_stats(self, verdict: LogVerdict) -> dict[str, Any]:
+        """Return the report's line counts, id bindings and per-action statistics."""
         assert self.reader is not None, "it was read"
         skipped = [{"line": line.number, "text": line.text} for line in self.reader.skipped]
         return {
-            "lines": self.reader.lines,
-            "silent": self.reader.silent,
+            "lines": self.reader.line_count,
+            "silent": self.reader.ignored,
             "skips": self.reader.skips,
             "skipped": skipped,
-            "names": self._names(answer),
-            "seen": {name: {"count": one.count, "seconds": one.seconds} for name, one in self.times.steps.items()},
+            "names": self._ids_by_node(verdict),
+            "seen": {name: {"count": s.count, "seconds": s.median} for name, s in self.stats.by_action.items()},
         }
 
-    def _names(self, answer: Answer) -> dict[str, str]:
-        """The ids of the log by the nodes that stand for them."""
+    def _ids_by_node(self, verdict: LogVerdict) -> dict[str, str]:
         assert self.reader is not None
-        assert self.reader.names is not None
-        names, own = self.reader.names, getattr(answer, "own", None)
-        return names.strangers | ({} if names.per is None or own is None else {names.per.label(0): own})
+        assert self.reader.mapper is not None
+        mapper, node = self.reader.mapper, getattr(verdict, "own", None)
+        return mapper.ids_by_node | ({} if mapper.per is None or node is None else {mapper.per.label(0): node})
 
     @staticmethod
-    def _conforms(answer: Conforms) -> dict[str, Any]:
+    def _success_data(verdict: ConformingLog) -> dict[str, Any]:
         return {
-            "events": answer.events,
-            "possible": answer.possible,
-            "most_possible": answer.most,
-            "never": list(answer.never),
-            "nodes": answer.nodes,
+            "events": verdict.event_count,
+            "possible": verdict.final_states,
+            "most_possible": verdict.peak_states,
+            "never": list(verdict.unused_actions),
+            "nodes": verdict.node_count,
         }
 
     @staticmethod
-    def _diverges(answer: Diverges) -> dict[str, Any]:
-        near = answer.nearest
+    def _failure_data(verdict: ConformanceFailure) -> dict[str, Any]:
+        step = verdict.closest
         return {
-            "events": answer.events,
-            "line": answer.event.line,
-            "event": answer.event.text,
-            "action": answer.event.action,
-            "possible": answer.count,
-            "states": [dict(state) for state in answer.possible],
-            "enabled": list(answer.enabled),
-            "nearest": None if near is None else str(near),
-            "blocked": None if near is None or near.blocked is None else near.blocked.line(),
-            "place": None if near is None or near.span is None else f"{portable(near.span.path)}:{near.span.line}",
-            "unlike": list(answer.unlike),
-            "own": answer.own,
-            "story": None if answer.story is None else _story_to_data(answer.story),
+            "events": verdict.event_count,
+            "line": verdict.event.line,
+            "event": verdict.event.text,
+            "action": verdict.event.action,
+            "possible": verdict.state_count,
+            "states": [dict(state) for state in verdict.samples],
+            "enabled": list(verdict.enabled),
+            "nearest": None if step is None else str(step),
+            "blocked": None if step is None or step.blocked is None else step.blocked.line(),
+            "place": None if step is None or step.span is None else f"{portable_path(step.span.path)}:{step.span.line}",
+            "unlike": list(verdict.mismatched),
+            "own": verdict.own,
+            "story": None if verdict.explanation is None else _explanation_to_data(verdict.explanation),
         }
 
-    def _write_conforms(self, answer: Conforms) -> None:
-        self.page.line(("the log is a behaviour of the model", GOOD), f": {count(answer.events, 'event')}")
-        if answer.most > 1:
-            most = f"{count(answer.most, 'state')} at most at once, {answer.possible} at the end"
-            self.page.line(f"it does not tell the state: {most}")
-        for name, one in self.times.steps.items():
-            took = "" if one.seconds is None else f", half of them within {duration(one.seconds)}"
-            self.page.line(printable(f"{name}: {one.count:,}{took}"), indent=4)
-        if answer.never:
-            self.page.line(("not tried, since they are not in the log: ", QUIET), ", ".join(answer.never))
+    def _write_success(self, verdict: ConformingLog) -> None:
+        self.page.line(("the log is a behaviour of the model", GOOD), f": {pluralize(verdict.event_count, 'event')}")
+        if verdict.peak_states > 1:
+            counts = f"{pluralize(verdict.peak_states, 'state')} at most at once, {verdict.final_states} at the end"
+            self.page.line(f"it does not tell the state: {counts}")
+        for name, s in self.stats.by_action.items():
+            timing = "" if s.median is None else f", half of them within {format_duration(s.median)}"
+            self.page.line(printable(f"{name}: {s.count:,}{timing}"), indent=4)
+        if verdict.unused_actions:
+            self.page.line(("not tried, since they are not in the log: ", DIM), ", ".join(verdict.unused_actions))
 
-    def _write_each(self, answer: Answer) -> None:
-        """What it means that each node was judged by itself."""
-        from quorate.analyses.conformance.logs.trace_slicing import competed_for
-        from quorate.analyses.conformance.logs.trace_validation import Conforms
+    def _write_slicing_caveat(self, verdict: LogVerdict) -> None:
+        """Report that each node was checked separately, and which shared variables were therefore not checked."""
+        from quorate.analyses.conformance.logs.trace_slicing import shared_variables
+        from quorate.analyses.conformance.logs.trace_validation import ConformingLog
 
-        names = self.reader.names if self.reader is not None else None
-        if names is not None and names.per is not None:
-            kind, model = names.per.describe(), instance(self.adapter.model)
-            several = f": {answer.nodes:,}" if isinstance(answer, Conforms) else ""
-            self.page.line(f"each {kind} was judged by itself{several}")
-            shared = competed_for(model, names.per)
+        mapper = self.reader.mapper if self.reader is not None else None
+        if mapper is not None and mapper.per is not None:
+            kind, model = mapper.per.describe(), as_model_instance(self.adapter.model)
+            total = f": {verdict.node_count:,}" if isinstance(verdict, ConformingLog) else ""
+            self.page.line(f"each {kind} was judged by itself{total}")
+            shared = shared_variables(model, mapper.per)
             if shared:
-                self.page.line((f"not judged: what one {kind} does to another through {listed(shared)}", WARN))
+                self.page.line((f"not judged: what one {kind} does to another through {join_names(shared)}", WARN))
 
-    def _write_lines(self) -> None:
-        """What was not an event."""
+    def _write_unused_lines(self) -> None:
         assert self.reader is not None
         reader = self.reader
-        if reader.silent:
-            self.page.line((f"the adapter ignores {count(reader.silent, reader.part)} of {reader.lines:,}", QUIET))
+        if reader.ignored:
+            self.page.line(
+                (f"the adapter ignores {pluralize(reader.ignored, reader.unit)} of {reader.line_count:,}", DIM)
+            )
         if reader.skips:
             shown = f", the first {len(reader.skipped)}" if reader.skips > len(reader.skipped) else ""
-            self.page.line((f"skipped {count(reader.skips, 'line')} that the adapter cannot read{shown}:", WARN))
+            self.page.line((f"skipped {pluralize(reader.skips, 'line')} that the adapter cannot read{shown}:", WARN))
             for line in reader.skipped:
-                self.page.verbatim(printable(f"{line.number}: {line.text[:SHORT]}"), indent=4)
+                self.page.verbatim(printable(f"{line.number}: {line.text[:MAX_SKIPPED_LINE_CHARS]}"), indent=4)
 
-    def _write_diverges(self, answer: Diverges) -> None:
+    def _write_failure(self, verdict: ConformanceFailure) -> None:
         assert self.reader is not None
-        page, event, own, part = self.page, answer.event, answer.own, self.reader.part
-        after = f", after {count(answer.events, 'event')}"
-        page.line((f"{part} {event.line} is no step of the model", BAD), after if own is None else f" for {own}{after}")
-        page.verbatim(printable(event.text[:LONGEST]), indent=4)
-        self._write_nearest(answer)
-        shown = f", {len(answer.possible)} of which are shown" if answer.count > len(answer.possible) else ""
+        page, event, node, unit = self.page, verdict.event, verdict.own, self.reader.unit
+        after = f", after {pluralize(verdict.event_count, 'event')}"
+        page.line(
+            (f"{unit} {event.line} is no step of the model", BAD), after if node is None else f" for {node}{after}"
+        )
+        page.verbatim(printable(event.text[:MAX_LINE_CHARS]), indent=4)
+        self._write_closest_step(verdict)
+        shown = f", {len(verdict.samples)} of which are shown" if verdict.state_count > len(verdict.samples) else ""
         page.blank()
-        page.line(f"before it the model is in one of {count(answer.count, 'state')}{shown}")
-        for state in answer.possible:
+        page.line(f"before it the model is in one of {pluralize(verdict.state_count, 'state')}{shown}")
+        for state in verdict.samples:
             for name, value in state.items():
-                for line in in_lines(name, value, page.width - 4):
+                for line in variable_lines(name, value, page.width - 4):
                     page.verbatim(line, indent=4)
             page.blank()
-        page.line(("possible there: ", QUIET), ", ".join(printable(step) for step in answer.enabled) or "nothing")
-        names = self._names(answer)
-        if names:
-            page.line(
-                ("in the log: ", QUIET), printable(", ".join(f"{node} is {name}" for node, name in names.items()))
-            )
-        if answer.story is not None:
-            self._write_story(answer.story, part)
-        if not answer.events and not self.options.from_the_middle:
+        page.line(("possible there: ", DIM), ", ".join(printable(step) for step in verdict.enabled) or "nothing")
+        ids = self._ids_by_node(verdict)
+        if ids:
+            page.line(("in the log: ", DIM), printable(", ".join(f"{node} is {name}" for node, name in ids.items())))
+        if verdict.explanation is not None:
+            self._write_explanation(verdict.explanation, unit)
+        if not verdict.event_count and not self.options.from_the_middle:
             page.line("if the log has older lines elsewhere, add --from-the-middle")
         page.blank()
 
-    def _write_story(self, story: Story, part: str) -> None:
-        """Writes the steps that may have happened between the lines, or the spans."""
+    def _write_explanation(self, explanation: LogExplanation, unit: str) -> None:
         page = self.page
         page.blank()
-        if story.ends is None:
+        if explanation.unexplained_line is None:
             page.line(("The log is possible if this has happened, which nobody reported:", GOOD))
         else:
-            more = " Up to there this may have happened:" if story.steps else ""
-            page.line((f"No missing step explains {part} {story.ends}.", BAD), more)
-        for one in story.steps:
-            where = f"between {part}s {one.after} and {one.before}" if one.after else f"before {part} {one.before}"
-            page.line(printable(f"{where}: {show_call(one.step.action, _plain(one.step))}"), indent=4)
+            lead_in = " Up to there this may have happened:" if explanation.steps else ""
+            page.line((f"No missing step explains {unit} {explanation.unexplained_line}.", BAD), lead_in)
+        for item in explanation.steps:
+            gap = f"between {unit}s {item.after} and {item.before}" if item.after else f"before {unit} {item.before}"
+            page.line(printable(f"{gap}: {format_call(item.step.action, _step_args(item.step))}"), indent=4)
 
-    def _write_nearest(self, answer: Diverges) -> None:
-        page, near = self.page, answer.nearest
-        if near is None and answer.event.action is not None:
-            page.line(f"{answer.event.action} is not possible: {in_words(answer.why)}", indent=4)
-        elif near is not None and near.blocked is not None:
-            where = "" if near.span is None else f" ({Path(near.span.path).name}:{near.span.line})"
-            page.line(printable(f"{near} is blocked: {near.blocked.line()}{where}"), indent=4)
-        elif near is not None and near.fault is not None:
-            page.line(printable(f"{near} fails: {near.fault.message}"), indent=4)
-        if answer.unlike:
-            after = f"after {near}" if near is not None else "in the model"
-            state = dict(near.state.to_data()) if near is not None and near.state is not None else answer.possible[0]
-            page.line(printable(f"{after} it is another {', '.join(answer.unlike)}:"), indent=4)
-            for name in answer.unlike:
-                for line in in_lines(name, state[name], page.width - 8):
+    def _write_closest_step(self, verdict: ConformanceFailure) -> None:
+        page, step = self.page, verdict.closest
+        if step is None and verdict.event.action is not None:
+            page.line(f"{verdict.event.action} is not possible: {describe_rejection(verdict.reason)}", indent=4)
+        elif step is not None and step.blocked is not None:
+            location = "" if step.span is None else f" ({Path(step.span.path).name}:{step.span.line})"
+            page.line(printable(f"{step} is blocked: {step.blocked.line()}{location}"), indent=4)
+        elif step is not None and step.fault is not None:
+            page.line(printable(f"{step} fails: {step.fault.message}"), indent=4)
+        if verdict.mismatched:
+            after = f"after {step}" if step is not None else "in the model"
+            state = dict(step.state.to_data()) if step is not None and step.state is not None else verdict.samples[0]
+            page.line(printable(f"{after} it is another {', '.join(verdict.mismatched)}:"), indent=4)
+            for name in verdict.mismatched:
+                for line in variable_lines(name, state[name], page.width - 8):
                     page.verbatim(line, indent=8)
-                page.verbatim(printable(f"the log has {answer.event.state[name]!r}"), indent=8)
+                page.verbatim(printable(f"the log has {verdict.event.state[name]!r}"), indent=8)
 
 
-def _plain(step: Transition) -> dict[str, Any]:
-    return {name: data_of(value) for name, value in step.arguments.items()}
+def _step_args(step: Transition) -> dict[str, Any]:
+    return {name: value_to_data(value) for name, value in step.arguments.items()}
 
 
-def _story_to_data(story: Story) -> dict[str, Any]:
-    """What may have happened, as JSON objects."""
+def _explanation_to_data(explanation: LogExplanation) -> dict[str, Any]:
     steps = [
-        {"action": one.step.action, "arguments": _plain(one.step), "after": one.after, "before": one.before}
-        for one in story.steps
+        {"action": item.step.action, "arguments": _step_args(item.step), "after": item.after, "before": item.before}
+        for item in explanation.steps
     ]
-    return {"steps": steps, "events": story.events, "ends": story.ends}
+    return {"steps": steps, "events": explanation.event_count, "ends": explanation.unexplained_line}
 
 
 class LogProgress:
-    """Shows how far a log has been followed."""
+    """A rate-limited progress line that shows the current log line and the event count."""
 
-    def __init__(self, line: LiveLine) -> None:
+    def __init__(self, line: StatusLine) -> None:
         self.line, self.interval = line, LIVE_INTERVAL if line.is_live else PLAIN_INTERVAL
-        self.due, self.events = time.monotonic() + self.interval, 0
+        self.next_update, self.event_count = time.monotonic() + self.interval, 0
 
     def __call__(self, event: Event) -> None:
-        """The next event was followed."""
-        self.events += 1
-        if self.events % 256 == 0 and time.monotonic() >= self.due:
-            self.due = time.monotonic() + self.interval
-            self.line.show(f"line {event.line:,}: {count(self.events, 'event')}")
+        self.event_count += 1
+        if self.event_count % 256 == 0 and time.monotonic() >= self.next_update:
+            self.next_update = time.monotonic() + self.interval
+            self.line.show(f"line {event.line:,}: {pluralize(self.event_count, 'event')}")
 
 
 def run(options: CheckLogOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Follow the log; the exit code."""
     from quorate.analyses.conformance.adapter import find_adapter
 
-    adapter, reproduce = find_adapter(options.adapter), command_line("check-log", options)
+    adapter, reproduce = find_adapter(options.adapter), shell_command("check-log", options)
     return CheckLogCommand(options, adapter, reproduce, page, errors, interrupted).run()

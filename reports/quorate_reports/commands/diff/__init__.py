@@ -1,1 +1,1 @@
-"""The command `diff`."""
+"""The `diff` command, which compares a model with another version or a TLA+ spec. Read `command.py` first."""

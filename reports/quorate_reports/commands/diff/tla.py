@@ -1,4 +1,4 @@
-"""The command `diff` with a TLA+ specification as the old version."""
+"""The `diff` command for comparing a model with a TLA+ specification."""
 
 from __future__ import annotations
 
@@ -9,32 +9,32 @@ from pathlib import Path
 
 from quorate.analyses.diff.tla.dump_parser import SpecificationGraph
 from quorate.analyses.diff.tla.specification import compare_with
-from quorate.analyses.diff.tla.tlc import find_states
-from quorate.analyses.diff.tla.value_paths import plain
-from quorate.analyses.diff.tla.variable_matching import Counterparts
-from quorate.data.errors import Exit, listed
+from quorate.analyses.diff.tla.tlc import dump_state_graph
+from quorate.analyses.diff.tla.value_paths import fold_name
+from quorate.analyses.diff.tla.variable_matching import SpecCorrespondence
+from quorate.data.errors import Exit, join_names
 from quorate.language.loading.finder import find_function
-from quorate_reports.cli.git_revisions import model_at
-from quorate_reports.cli.options import command_line
-from quorate_reports.cli.trace_model_lookup import source_of
-from quorate_reports.commands.diff.options import DiffOptions, instances
+from quorate_reports.cli.git_revisions import open_model
+from quorate_reports.cli.options import shell_command
+from quorate_reports.cli.trace_model_lookup import trace_source
+from quorate_reports.commands.diff.options import DiffOptions, instantiate
 from quorate_reports.commands.diff.report import difference_to_data
-from quorate_reports.text.console import QUIET, WARN, TextPage
+from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import pluralize
 
 
 def compare_specification(
     options: DiffOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool]
 ) -> int:
-    """Compare a model with a specification. 0 if both do the same, 10 if they differ."""
+    """Compare a model with a TLA+ specification. Return exit code 0 if they behave the same, otherwise 10."""
     limits = options.limits
     mapping = find_function(options.mapping) if options.mapping else None
     with ExitStack() as stack:
-        (model,) = instances([stack.enter_context(model_at(options.new, options.faults))], options)
+        (model,) = instantiate([stack.enter_context(open_model(options.new, options.faults))], options)
 
-        def find(model_states: int) -> SpecificationGraph:
-            return find_states(
+        def explore_spec(model_states: int) -> SpecificationGraph:
+            return dump_state_graph(
                 Path(options.old),
                 configuration=options.configuration,
                 jar=options.tlc,
@@ -43,46 +43,46 @@ def compare_specification(
                 interrupted=interrupted,
             )
 
-        found, counterparts = compare_with(find, model, mapping=mapping, interrupted=interrupted, **limits)
-    code = Exit.HOLDS if found.same and found.refines else Exit.VACUOUS
+        diff, counterparts = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)
+    code = Exit.HOLDS if diff.same and diff.refines else Exit.VACUOUS
     if options.is_json:
         data = {
             "old": options.old,
             "new": options.new,
-            **difference_to_data(found),
+            **difference_to_data(diff),
             "verdicts": [],
             "variables": dict(counterparts.variables),
             "names": dict(counterparts.names),
-            "left_out": [*counterparts.only_there, *counterparts.only_here],
+            "left_out": [*counterparts.spec_only, *counterparts.model_only],
             "exit_code": int(code),
-            "reproduce": command_line("diff", options),
+            "reproduce": shell_command("diff", options),
         }
         page.verbatim(json.dumps(data, indent=2))
         return int(code)
-    report = options.page(page, errors)
-    report.head(options.old, options.new)
-    _write_counterparts(page, counterparts)
-    report.difference(found)
-    report.first("gained", found.gained, source_of(options.new, options.faults), type(model))
-    report.first("lost", found.lost, None, None)
-    report.end()
+    report = options.make_report(page, errors)
+    report.write_header(options.old, options.new)
+    _write_name_matching(page, counterparts)
+    report.write_summary(diff)
+    report.write_example("gained", diff.gained, trace_source(options.new, options.faults), type(model))
+    report.write_example("lost", diff.lost, None, None)
+    report.write_footer()
     return int(code)
 
 
-def _write_counterparts(page: TextPage, found: Counterparts) -> None:
-    """Which variable and name is which, where they are not called the same; and what was left aside."""
-    pairs = [*found.variables.items(), *found.names.items()]
-    renamed = [f"{there} is {here}" for there, here in pairs if plain(there) != plain(str(here))]
+def _write_name_matching(page: TextPage, matching: SpecCorrespondence) -> None:
+    """Write the variables and values that were matched under different names, and those that were not compared."""
+    pairs = [*matching.variables.items(), *matching.names.items()]
+    renamed = [f"{tla} is {ours}" for tla, ours in pairs if fold_name(tla) != fold_name(str(ours))]
     if renamed:
-        page.line((printable(listed(renamed)), QUIET))
+        page.line((printable(join_names(renamed)), DIM))
         page.blank()
-    for names, whose in ((found.only_there, "the specification"), (found.only_here, "the model")):
+    for names, owner in ((matching.spec_only, "the specification"), (matching.model_only, "the model")):
         if names:
-            page.line(("note: ", WARN), f"only {whose} has {printable(listed(names))}, which was not compared")
-    if found.constant:
-        first, *others = found.constant
-        more = f" and {count(len(others), 'place')} like it" if others else ""
-        page.line(("note: ", WARN), f"only the model has {printable(first)}{more}, where nothing ever changes")
-    if found.unknown:
-        cure = "choose as many nodes as there, call things as they are called there, or use --map"
-        page.line(("note: ", WARN), f"the model has nothing for {printable(listed(found.unknown))}: {cure}")
+            page.line(("note: ", WARN), f"only {owner} has {printable(join_names(names))}, which was not compared")
+    if matching.constant:
+        first, *others = matching.constant
+        rest = f" and {pluralize(len(others), 'place')} like it" if others else ""
+        page.line(("note: ", WARN), f"only the model has {printable(first)}{rest}, where nothing ever changes")
+    if matching.unknown:
+        hint = "choose as many nodes as there, call things as they are called there, or use --map"
+        page.line(("note: ", WARN), f"the model has nothing for {printable(join_names(matching.unknown))}: {hint}")

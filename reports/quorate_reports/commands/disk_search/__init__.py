@@ -1,1 +1,1 @@
-"""The workers of a search that keeps its states in a folder."""
+"""Command-line support for running an external-memory search on a cluster. See `dask_cluster.py`."""

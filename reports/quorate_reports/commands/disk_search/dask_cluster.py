@@ -1,4 +1,4 @@
-"""The workers of a Dask cluster, on which a search is done."""
+"""Connect to a Dask cluster for a distributed search."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from quorate.host import shell
 if TYPE_CHECKING:
     from concurrent.futures import Executor
 
-PATIENCE = 10
-"""How many seconds a scheduler may take to answer."""
-START = 60
-"""How many seconds the first worker may take to start."""
+CONNECT_TIMEOUT = 10
+"""The number of seconds to wait for the scheduler to respond."""
+WORKER_TIMEOUT = 60
+"""The number of seconds to wait for the first worker to start."""
 
 
 @contextmanager
-def workers_of(address: str | None) -> Iterator[Executor | None]:
-    """An executor on the workers that the scheduler at an address has; None without an address.
+def cluster_executor(address: str | None) -> Iterator[Executor | None]:
+    """Yield an executor for the Dask scheduler at `address`, or None if there is no address.
 
-    Raises UsageError if Dask is not installed, or nobody answers.
+    Raises UsageError if Dask is not installed, the scheduler does not respond, or it has no workers.
     """
     if address is None:
         yield None
@@ -31,20 +31,20 @@ def workers_of(address: str | None) -> Iterator[Executor | None]:
         import distributed
     except ImportError:
         raise UsageError(
-            "--cluster needs Dask", hint=shell.join(["pip", "install", "quorate-checker[cluster]"])
+            "--cluster needs Dask", hint=shell.join_command(["pip", "install", "quorate-checker[cluster]"])
         ) from None
     import logging
 
-    dask: Any = distributed  # only parts of it have types
-    # it says at length what we say in a sentence
+    dask: Any = distributed  # Dask is only partly typed.
+    # Silence Dask's verbose logs; failures are reported as a UsageError.
     logging.getLogger("distributed").setLevel(logging.CRITICAL)
     try:
-        client = dask.Client(address, timeout=PATIENCE)
+        client = dask.Client(address, timeout=CONNECT_TIMEOUT)
     except (OSError, ValueError) as error:
         raise UsageError(f"--cluster {address}: no scheduler answers ({error})", hint="dask scheduler") from None
     with client:
         try:
-            client.wait_for_workers(1, timeout=START)
+            client.wait_for_workers(1, timeout=WORKER_TIMEOUT)
         except TimeoutError:
             raise UsageError(
                 f"--cluster {address}: the scheduler has no workers", hint=f"dask worker {address}"

@@ -1,1 +1,1 @@
-"""The command `explore`: a page to walk through a model, and its server."""
+"""The `explore` command: a local web server for stepping through a model in a browser. Read `command` first."""

@@ -1,6 +1,6 @@
-"""Answers worked out in a process of their own, within bounds: whoever writes an address can ask for anything.
+"""A worker process with CPU and memory limits, because a URL can request an arbitrarily expensive evaluation.
 
-A thread could not be stopped: `sum(range(10**12))` is a single step of Python, during which no other thread runs.
+A thread would not do: `sum(range(10**12))` cannot be interrupted, and it holds the GIL throughout.
 """
 
 from __future__ import annotations
@@ -16,54 +16,54 @@ from quorate.host import processes
 
 Question = TypeVar("Question")
 Answer = TypeVar("Answer")
-MOST_MEMORY = 2 * 10**9
-"""Bytes that an answer may take."""
-LOOK_SECONDS = 0.05
+MAX_REQUEST_BYTES = 2 * 10**9
+"""The additional memory that one request may use."""
+POLL_SECONDS = 0.05
 READY = "ready"
-"""The child's first message. Its start-up does not count against the first answer."""
+"""The worker's first message, so that its start-up time is not charged to the first request."""
 
 
-class BoundedAnswers(Generic[Question, Answer]):
-    """Has a function answer questions, one after the other. Each answer may take so many seconds of processor time, and
-    may wait for something else, such as a lock, as long."""
+class LimitedWorker(Generic[Question, Answer]):
+    """A subprocess that calls `handler` on one request at a time. Each call may use `seconds` of CPU time, and may stay
+    blocked (on a lock, for example) for equally long."""
 
-    def __init__(self, answer: Callable[[Question], Answer], seconds: float) -> None:
-        self._answer, self._seconds = answer, seconds
+    def __init__(self, handler: Callable[[Question], Answer], seconds: float) -> None:
+        self._handler, self._seconds = handler, seconds
         self._lock, self._is_closed = threading.Lock(), False
-        self._begin()
+        self._start_process()
 
-    def _begin(self) -> None:
-        self._process, self._pipe = processes.start(_answer_all, self._answer, self._seconds)
+    def _start_process(self) -> None:
+        self._process, self._pipe = processes.start_child(_worker_loop, self._handler, self._seconds)
         self._is_ready = False
 
-    def ask(self, question: Question) -> Answer | None:
-        """The answer, or None if it took too much time or memory. Raises InternalError if the function fails."""
+    def call(self, request: Question) -> Answer | None:
+        """Return the handler's response, or None if it exceeded a limit. Raises InternalError if the handler fails."""
         with self._lock:
             if self._is_closed:
                 return None
             try:
-                found = self._exchange(question)
+                reply = self._send_and_wait(request)
             except (EOFError, OSError):
-                found = None
-            if found is None or isinstance(found, QuorateError):
-                processes.stop(self._process, self._pipe)
+                reply = None
+            if reply is None or isinstance(reply, QuorateError):
+                processes.stop_child(self._process, self._pipe)
                 if not self._is_closed:
-                    self._begin()
-            if isinstance(found, QuorateError):
-                raise found if isinstance(found, InternalError) else InternalError(found.message, hint=found.hint)
-            answer: Answer | None = found
-            return answer
+                    self._start_process()
+            if isinstance(reply, QuorateError):
+                raise reply if isinstance(reply, InternalError) else InternalError(reply.message, hint=reply.hint)
+            response: Answer | None = reply
+            return response
 
-    def _exchange(self, question: Question) -> Any:
+    def _send_and_wait(self, request: Question) -> Any:
         if not self._is_ready:
             if (first := self._pipe.recv()) != READY:
                 return first
             self._is_ready = True
         pid = self._process.pid
-        max_memory, cpu_seconds = processes.resident_memory(pid) + MOST_MEMORY, processes.cpu_stopwatch(pid)
-        self._pipe.send(question)
+        max_memory, cpu_seconds = processes.resident_memory(pid) + MAX_REQUEST_BYTES, processes.cpu_stopwatch(pid)
+        self._pipe.send(request)
         used, last_progress = 0.0, time.monotonic()
-        while not processes.is_readable(self._pipe, LOOK_SECONDS):
+        while not processes.is_readable(self._pipe, POLL_SECONDS):
             before, used = used, cpu_seconds()
             if used != before:
                 last_progress = time.monotonic()
@@ -73,25 +73,25 @@ class BoundedAnswers(Generic[Question, Answer]):
         return self._pipe.recv()
 
     def close(self) -> None:
-        """End the process, also while somebody asks, who then gets no answer."""
+        """Kill the worker process. A call in progress returns None."""
         self._is_closed = True
         self._process.kill()
         with self._lock:
-            processes.stop(self._process, self._pipe)
+            processes.stop_child(self._process, self._pipe)
 
 
-def _answer_all(answer: Callable[[Any], Any], seconds: float, pipe: Connection) -> None:
-    processes.limit_memory_growth(MOST_MEMORY)
+def _worker_loop(handler: Callable[[Any], Any], seconds: float, pipe: Connection) -> None:
+    processes.limit_memory_growth(MAX_REQUEST_BYTES)
     pipe.send(READY)
     while True:
         try:
-            question = pipe.recv()
+            request = pipe.recv()
         except EOFError:
             return
         processes.set_cpu_alarm(seconds)
         try:
-            found = answer(question)
+            response = handler(request)
         except MemoryError:
-            found = None
+            response = None
         processes.set_cpu_alarm(0)
-        pipe.send(found)
+        pipe.send(response)

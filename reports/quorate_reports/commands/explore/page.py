@@ -1,4 +1,4 @@
-"""The page of the explorer: a state, how one came there, what can happen next, and what holds there."""
+"""The explorer's HTML pages: the current state, the path to it, the next steps and the values of the properties."""
 
 from __future__ import annotations
 
@@ -15,21 +15,20 @@ from quorate.execution.explain_property import explain_expression, explain_prope
 from quorate.execution.state_expression import StateExpression
 from quorate.language.model import Model
 from quorate.language.state import State
-from quorate_reports.html.interactive_walk import ModelExplorer, Path, written
-from quorate_reports.html.jinja_env import embedded_json, render, template
-from quorate_reports.html.state_table import state_tables
-from quorate_reports.html.trace_drawing import way
-from quorate_reports.text.values import printable, show, show_step
-from quorate_reports.text.wording import GOOD_KINDS, claim
+from quorate_reports.html.interactive_walk import ChoicePath, ModelExplorer, format_path
+from quorate_reports.html.jinja_env import embedded_json, load_template, render_page
+from quorate_reports.html.state_table import build_state_tables
+from quorate_reports.html.trace_drawing import walk_markup
+from quorate_reports.text.values import format_step, format_value, printable
+from quorate_reports.text.wording import WITNESS_KINDS, trace_headline
 
-POLICY = "default-src 'none'; base-uri 'none'; form-action 'self'; connect-src 'self'"
-LONGEST = 1000
-"""Characters of an expression."""
+CONTENT_SECURITY_POLICY = "default-src 'none'; base-uri 'none'; form-action 'self'; connect-src 'self'"
+MAX_EXPR_CHARS = 1000
 
 
 @dataclass(frozen=True)
-class Truth:
-    """What a property is in a state: "true", "false" or "undefined", and why."""
+class PropertyValue:
+    """A property's value in one state ("true", "false" or "undefined"), with an explanation."""
 
     name: str
     kind: str
@@ -39,8 +38,8 @@ class Truth:
 
 
 @dataclass(frozen=True)
-class Evaluated:
-    """What came of an expression: its value, and why; or why it was refused."""
+class EvalResult:
+    """The value of a user's expression with an explanation, or an error message if `is_refused` is set."""
 
     expression: str
     text: str
@@ -49,8 +48,8 @@ class Evaluated:
 
 
 @dataclass(frozen=True)
-class FoundTrace:
-    """A trace that the check beside has found: what it shows, and the way to its end."""
+class TraceLink:
+    """A link to the last state of a trace that the background check found, labeled with the trace's claim."""
 
     claim: str
     is_good: bool
@@ -59,175 +58,177 @@ class FoundTrace:
 
 
 @dataclass(frozen=True)
-class Background:
-    """How the check beside stands. `found` are its traces, in the order of the report."""
+class CheckStatus:
+    """The status of the background check. `traces` holds its counterexamples and witnesses, in report order."""
 
     is_running: bool
     sentence: str
     tone: str = "quiet"
-    found: tuple[Trace, ...] = ()
+    traces: tuple[Trace, ...] = ()
 
 
 @dataclass(frozen=True)
 class PageRequest:
-    """What an address asks for: the `page` at the end of a path, or without it only how the check beside stands."""
+    """A parsed explorer URL. It requests the page for `path`, or only the background status if `is_page` is false."""
 
     is_page: bool
     path: str
     expression: str
-    background: Background | None
+    status: CheckStatus | None
 
 
-def answered(walker: ModelExplorer, asked: PageRequest) -> tuple[int, str]:
-    """The status and the text of an answer."""
+def handle_request(explorer: ModelExplorer, request: PageRequest) -> tuple[int, str]:
+    """Return the HTTP status code and the HTML body for a request."""
     try:
-        if not asked.is_page:
-            return 200, beside_html(walker, asked.background, asked.expression)
-        if not asked.path and len(walker.initial) != 1:
-            return 200, start_html(walker, asked.expression, asked.background)
-        path = walker.parsed(asked.path) if asked.path else (0,)
-        return 200, explorer_html(walker, path, asked.expression, asked.background)
+        if not request.is_page:
+            return 200, render_check_status(explorer, request.status, request.expression)
+        if not request.path and len(explorer.initial_states) != 1:
+            return 200, render_start_page(explorer, request.expression, request.status)
+        path = explorer.parse_path(request.path) if request.path else (0,)
+        return 200, render_state_page(explorer, path, request.expression, request.status)
     except QuorateError as error:
-        return 404, refusal_html(walker, error)
+        return 404, render_error_page(explorer, error)
 
 
-def explorer_html(walker: ModelExplorer, path: Path, expression: str, background: Background | None) -> str:
-    """The page at the end of a path. Raises UsageError for a path that the model does not have."""
-    run = walker.follow(path)
-    trace = walker.trace(run)
+def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str, status: CheckStatus | None) -> str:
+    """Render the page for the state at the end of `path`. Raises UsageError if the model has no such path."""
+    run = explorer.follow(path)
+    trace = explorer.trace(run)
     last = len(run.steps)
     state, before = trace.shown(last), trace.shown(last - 1) if last else None
-    known = truths(walker.model, run.states)
-    found = () if background is None else (one for one in background.found if one.kind not in GOOD_KINDS)
-    failures = [way for way in map(walker.path_of, found) if way is not None]
-    calls = ["start" if len(walker.initial) == 1 else f"start {path[0] + 1}"]
-    calls += [show_step(step) for step in trace.steps[1:]]
-    return render(
+    values = evaluate_properties(explorer.model, run.states)
+    traces = () if status is None else (trace for trace in status.traces if trace.kind not in WITNESS_KINDS)
+    failures = [route for route in map(explorer.find_path, traces) if route is not None]
+    calls = ["start" if len(explorer.initial_states) == 1 else f"start {path[0] + 1}"]
+    calls += [format_step(step) for step in trace.steps[1:]]
+    return render_page(
         "explore.html",
         script="explore.js",
-        policy=POLICY,
-        **_subject(walker.model),
-        path=written(path),
+        policy=CONTENT_SECURITY_POLICY,
+        **_header_context(explorer.model),
+        path=format_path(path),
         length=len(path) - 1,
-        trail=[(number, call, address(path[: number + 1], expression)) for number, call in enumerate(calls)],
-        back=address(path[:-1], expression) if len(path) > 1 else None,
-        start=address((), expression),
-        starts=len(walker.initial),
-        tables=state_tables(state, before),
-        next=walker.next(path, run.last),
-        link=lambda to: address(to, expression),
-        written=written,
-        truths=known,
+        trail=[(index, call, explorer_url(path[: index + 1], expression)) for index, call in enumerate(calls)],
+        back=explorer_url(path[:-1], expression) if len(path) > 1 else None,
+        start=explorer_url((), expression),
+        starts=len(explorer.initial_states),
+        tables=build_state_tables(state, before),
+        next=explorer.next(path, run.last_state),
+        link=lambda target: explorer_url(target, expression),
+        written=format_path,
+        truths=values,
         expression=expression,
-        answer=answer(walker.model, run.last, expression) if expression else None,
-        drawing=way(trace, is_bad=any(truth.tone == "bad" for truth in known)),
+        answer=evaluate_expression(explorer.model, run.last_state, expression) if expression else None,
+        drawing=walk_markup(trace, is_violation=any(value.tone == "bad" for value in values)),
         data=embedded_json(state),
-        beside=beside_html(walker, background, expression),
-        leads=lambda to: any(way[: len(to)] == to for way in failures),
+        beside=render_check_status(explorer, status, expression),
+        leads=lambda target: any(route[: len(target)] == target for route in failures),
     )
 
 
-def start_html(walker: ModelExplorer, expression: str, background: Background | None) -> str:
-    """The page where one chooses an initial state."""
-    states = [state.to_data() for state in walker.initial]
-    telling = [name for name in walker.model.variables if any(state[name] != states[0][name] for state in states)]
-    shown = [
+def render_start_page(explorer: ModelExplorer, expression: str, status: CheckStatus | None) -> str:
+    states = [state.to_data() for state in explorer.initial_states]
+    varying = [name for name in explorer.model.variables if any(state[name] != states[0][name] for state in states)]
+    choices = [
         (
-            number + 1,
-            address((number,), expression),
-            ", ".join(f"{printable(name)} = {show(state[name])}" for name in telling),
+            index + 1,
+            explorer_url((index,), expression),
+            ", ".join(f"{printable(name)} = {format_value(state[name])}" for name in varying),
         )
-        for number, state in enumerate(states)
+        for index, state in enumerate(states)
     ]
-    return render(
+    return render_page(
         "start.html",
         script="explore.js",
-        policy=POLICY,
-        **_subject(walker.model),
-        starts=shown,
-        beside=beside_html(walker, background, expression),
+        policy=CONTENT_SECURITY_POLICY,
+        **_header_context(explorer.model),
+        starts=choices,
+        beside=render_check_status(explorer, status, expression),
     )
 
 
-def refusal_html(walker: ModelExplorer, error: QuorateError) -> str:
-    """The page for an address without an answer."""
-    return render(
+def render_error_page(explorer: ModelExplorer, error: QuorateError) -> str:
+    return render_page(
         "refusal.html",
         script="explore.js",
-        policy=POLICY,
-        **_subject(walker.model),
+        policy=CONTENT_SECURITY_POLICY,
+        **_header_context(explorer.model),
         message=printable(error.message),
         hint=printable(error.hint or ""),
     )
 
 
-def beside_html(walker: ModelExplorer, background: Background | None, expression: str = "") -> Markup:
-    """How the check beside stands, with ways to what it found; a part of a page."""
-    if background is None:
+def render_check_status(explorer: ModelExplorer, status: CheckStatus | None, expression: str = "") -> Markup:
+    """Render the HTML fragment with the background check's status and links to its traces."""
+    if status is None:
         return Markup("")
-    found = []
-    for trace in background.found:
-        path = walker.path_of(trace)
+    links = []
+    for trace in status.traces:
+        path = explorer.find_path(trace)
         if path is not None:
-            is_good = trace.kind in GOOD_KINDS
-            found.append(FoundTrace(claim(trace), is_good, address(path, expression), written(path)))
-    return Markup(template("beside.html").render(background=background, found=found))
+            is_good = trace.kind in WITNESS_KINDS
+            links.append(TraceLink(trace_headline(trace), is_good, explorer_url(path, expression), format_path(path)))
+    return Markup(load_template("beside.html").render(background=status, found=links))
 
 
-def address(path: Path, expression: str = "") -> str:
-    """The address of a path, which keeps the expression that is looked at."""
-    asked = {name: text for name, text in (("path", written(path)), ("eval", expression)) if text}
-    return f"/?{urlencode(asked)}" if asked else "/"
+def explorer_url(path: ChoicePath, expression: str = "") -> str:
+    """Return the URL of the page for `path`, preserving the expression being evaluated."""
+    query = {name: text for name, text in (("path", format_path(path)), ("eval", expression)) if text}
+    return f"/?{urlencode(query)}" if query else "/"
 
 
-def answer(model: Model, state: State, text: str) -> Evaluated:
-    """What comes of an expression in a state."""
-    if len(text) > LONGEST:
-        return Evaluated(text[:LONGEST], f"an expression here has at most {LONGEST:,} characters", is_refused=True)
+def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
+    """Evaluate a user's expression in a state. An invalid or failing expression gives a refused result."""
+    if len(text) > MAX_EXPR_CHARS:
+        return EvalResult(
+            text[:MAX_EXPR_CHARS], f"an expression here has at most {MAX_EXPR_CHARS:,} characters", is_refused=True
+        )
     try:
         expression = StateExpression(model, text)
-        value = expression.value(state)
+        value = expression.evaluate(state)
     except UsageError as error:
-        return Evaluated(text, printable(f"{error.message}{f' ({error.hint})' if error.hint else ''}"), is_refused=True)
+        return EvalResult(
+            text, printable(f"{error.message}{f' ({error.hint})' if error.hint else ''}"), is_refused=True
+        )
     if isinstance(value, Fault):
-        return Evaluated(text, printable(f"it has no value in this state: {value.message}"), is_refused=True)
-    why = explain_expression(expression, state).line() if isinstance(value, bool) else ""
-    return Evaluated(text, show(value), printable(why))
+        return EvalResult(text, printable(f"it has no value in this state: {value.message}"), is_refused=True)
+    explanation = explain_expression(expression, state).line() if isinstance(value, bool) else ""
+    return EvalResult(text, format_value(value), printable(explanation))
 
 
-def truths(model: Model, states: Sequence[State]) -> list[Truth]:
-    """What each property of states is in the last of some states, and each of steps in the last step."""
-    found = []
+def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyValue]:
+    """Evaluate the state properties in the last of `states`, and the step invariants on the last step."""
+    values = []
     for prop in model.model_properties():
         views = [model.at(state) for state in (states[-2:] if prop.kind == "step_invariant" else states[-1:])]
         if prop.kind == "step_invariant" and len(views) < 2:
             continue
         if prop.kind == "refines":
-            # it speaks of steps that another model has
+            # Refinement relates steps to another model, so it has no value in a single state.
             continue
-        # of a property of runs, whether its condition is true just now
+        # For a temporal property, show the current value of each of its conditions.
         if prop.goal is None:
-            found.append(_truth(prop.kind, prop.name, prop, prop, views))
+            values.append(_evaluate_condition(prop.kind, prop.name, prop, prop, views))
         else:
             named = ((f"{prop.name}: {condition.__name__}", condition) for condition in prop.conditions)
-            found += [_truth(prop.kind, name, None, condition, views) for name, condition in named]
-    return found
+            values += [_evaluate_condition(prop.kind, name, None, condition, views) for name, condition in named]
+    return values
 
 
-def _truth(kind: str, name: str, prop: Any, condition: Any, views: list[Any]) -> Truth:
-    said = kind.replace("_", " ")
+def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: list[Any]) -> PropertyValue:
+    label = kind.replace("_", " ")
     try:
         value = bool(condition(*views))
         reason = None if prop is None else explain_property(prop, *views)
-    except Exception as error:  # noqa: BLE001 - whatever the model's own text raises is what is shown
-        return Truth(printable(name), said, "undefined", "bad", printable(f"{type(error).__name__}: {error}"))
-    must = kind in ("invariant", "step_invariant")
-    tone = "good" if value else "bad" if must else "quiet"
-    why = "" if reason is None or (value and must) else printable(reason.line())
-    return Truth(printable(name), said, "true" if value else "false", tone, why)
+    except Exception as error:  # noqa: BLE001 - any exception from the model's code is shown to the user
+        return PropertyValue(printable(name), label, "undefined", "bad", printable(f"{type(error).__name__}: {error}"))
+    is_invariant = kind in ("invariant", "step_invariant")
+    tone = "good" if value else "bad" if is_invariant else "quiet"
+    explanation = "" if reason is None or (value and is_invariant) else printable(reason.line())
+    return PropertyValue(printable(name), label, "true" if value else "false", tone, explanation)
 
 
-def _subject(model: Model) -> dict[str, Any]:
+def _header_context(model: Model) -> dict[str, Any]:
     name = printable(type(model).__name__)
-    parameters = [(printable(key), show(value)) for key, value in model.parameter_values.items()]
+    parameters = [(printable(key), format_value(value)) for key, value in model.parameter_values.items()]
     return {"title": f"{name}: explore", "model": name, "parameters": parameters}

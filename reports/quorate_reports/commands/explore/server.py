@@ -1,4 +1,4 @@
-"""The explorer as a web application: pages to read, for one host name, refused to other origins."""
+"""The explorer as a read-only Starlette application that rejects unknown hosts and cross-origin requests."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from starlette.routing import Route
 
 from quorate.data.errors import InternalError, UsageError
-from quorate_reports.commands.explore.limited_worker import BoundedAnswers
-from quorate_reports.commands.explore.page import Background, PageRequest, answered, refusal_html
+from quorate_reports.commands.explore.limited_worker import LimitedWorker
+from quorate_reports.commands.explore.page import CheckStatus, PageRequest, handle_request, render_error_page
 from quorate_reports.html.interactive_walk import ModelExplorer
 
-SECONDS = 2.0
-"""The processor time that one answer may take."""
-LOOPBACK = ("localhost", "127.0.0.1", "[::1]")
-HEADERS = {
+MAX_TIME = 2.0
+"""The CPU time, in seconds, that one request may use."""
+LOOPBACK_HOSTS = ("localhost", "127.0.0.1", "[::1]")
+SECURITY_HEADERS = {
     "Cache-Control": "no-store",
     "Content-Security-Policy": "frame-ancestors 'none'",
     "Cross-Origin-Opener-Policy": "same-origin",
@@ -35,32 +35,30 @@ HEADERS = {
 
 
 @dataclass(frozen=True)
-class HostNames:
-    """The values of the header `Host` that mean this server.
+class AllowedHosts:
+    """The `Host` header values that this server accepts, as a defense against DNS rebinding.
 
-    A name of another site that was made to point here (DNS rebinding) is none of them. A server that listens on all
-    addresses is also known by any address, which no site can take for a name. The port may be any: `ssh -L`, a
-    container and an editor forward another one.
+    A server that listens on all interfaces also accepts any IP address, since an address cannot be rebound. The port is
+    ignored, because `ssh -L`, containers and editors forward from other ports.
     """
 
-    known: frozenset[str]
-    any_address: bool
+    names: frozenset[str]
+    allows_any_ip: bool
 
     @classmethod
-    def of(cls, address: str, asked: str) -> HostNames:
-        """The names of a server that listens at an address, by the host that was asked for."""
+    def for_listener(cls, address: str, host: str) -> AllowedHosts:
+        """Return the allowed hosts for a server bound to the IP `address`; `host` is the value of `--host`."""
         bound = ipaddress.ip_address(address)
-        own = f"[{address}]" if bound.version == 6 else address
-        names = {own, asked.lower(), *(LOOPBACK if bound.is_loopback or bound.is_unspecified else ())}
+        literal = f"[{address}]" if bound.version == 6 else address
+        names = {literal, host.lower(), *(LOOPBACK_HOSTS if bound.is_loopback or bound.is_unspecified else ())}
         return cls(frozenset(names), bound.is_unspecified)
 
-    def has(self, host: str) -> bool:
-        """True if a header names this server."""
+    def allows(self, host: str) -> bool:
         name = re.sub(r":\d*$", "", host.lower())
-        return name in self.known or (self.any_address and _is_address(name))
+        return name in self.names or (self.allows_any_ip and _is_ip_address(name))
 
 
-def _is_address(name: str) -> bool:
+def _is_ip_address(name: str) -> bool:
     try:
         ipaddress.ip_address(name.removeprefix("[").removesuffix("]"))
     except ValueError:
@@ -68,59 +66,58 @@ def _is_address(name: str) -> bool:
     return True
 
 
-class SameOrigin:
-    """Answers 403 to whatever does not come from the server's own pages, or from a reader who follows an address."""
+class SameOriginMiddleware:
+    """ASGI middleware that responds with 403 to all but same-origin requests and top-level navigations."""
 
-    def __init__(self, app: Any, names: HostNames) -> None:
-        self.app, self.names = app, names
+    def __init__(self, app: Any, names: AllowedHosts) -> None:
+        self.app, self.hosts = app, names
 
     async def __call__(self, scope: Any, receive: Any, send: Any) -> None:
-        """Handle one request."""
         if scope["type"] == "http":
-            refusal = self._refusal(Request(scope))
-            if refusal is not None:
-                await PlainTextResponse(f"{refusal}\n", 403, HEADERS)(scope, receive, send)
+            reason = self._rejection_reason(Request(scope))
+            if reason is not None:
+                await PlainTextResponse(f"{reason}\n", 403, SECURITY_HEADERS)(scope, receive, send)
                 return
         await self.app(scope, receive, send)
 
-    def _refusal(self, request: Request) -> str | None:
+    def _rejection_reason(self, request: Request) -> str | None:
         headers = request.headers
         host = headers.get("host", "")
-        if not self.names.has(host):
+        if not self.hosts.allows(host):
             return "this server does not go by that name"
         origin = headers.get("origin")
         if origin is not None and origin.lower() != f"http://{host.lower()}":
             return "requests of other origins are refused"
-        foreign = headers.get("sec-fetch-site", "none") not in ("none", "same-origin")
-        if foreign and (headers.get("sec-fetch-mode"), headers.get("sec-fetch-dest")) != ("navigate", "document"):
+        is_cross_site = headers.get("sec-fetch-site", "none") not in ("none", "same-origin")
+        if is_cross_site and (headers.get("sec-fetch-mode"), headers.get("sec-fetch-dest")) != ("navigate", "document"):
             return "requests of other sites are refused"
         return None
 
 
 @contextlib.contextmanager
 def explorer_app(
-    walker: ModelExplorer, background: Callable[[], Background | None], names: HostNames, *, seconds: float = SECONDS
+    explorer: ModelExplorer, status: Callable[[], CheckStatus | None], names: AllowedHosts, *, seconds: float = MAX_TIME
 ) -> Iterator[Starlette]:
-    """The application, while this lasts. It is read only: no request changes anything, the address says it all. An
-    answer that takes more than so many seconds of processor time is refused."""
-    answers = BoundedAnswers(partial(answered, walker), seconds)
+    """Yield the web application, and stop its worker process on exit. The application is stateless: the URL determines
+    the page. A request that needs more than `seconds` of CPU time gets a 503 response."""
+    worker = LimitedWorker(partial(handle_request, explorer), seconds)
 
     async def respond(request: Request) -> Response:
         path, expression = (request.query_params.get(name, "").strip() for name in ("path", "eval"))
-        asked = PageRequest(request.url.path == "/", path, expression, background())
+        page_request = PageRequest(request.url.path == "/", path, expression, status())
         try:
-            found = await asyncio.to_thread(answers.ask, asked)
+            response = await asyncio.to_thread(worker.call, page_request)
         except InternalError as error:
-            found = 500, refusal_html(walker, error)
-        if found is None:
+            response = 500, render_error_page(explorer, error)
+        if response is None:
             hint = "let the expression range over less" if expression else "try a smaller model"
-            refusal = UsageError(f"this takes more than {seconds:g} s, or too much memory", hint=hint)
-            found = 503, refusal_html(walker, refusal)
-        return HTMLResponse(found[1], found[0], HEADERS)
+            too_costly = UsageError(f"this takes more than {seconds:g} s, or too much memory", hint=hint)
+            response = 503, render_error_page(explorer, too_costly)
+        return HTMLResponse(response[1], response[0], SECURITY_HEADERS)
 
-    with contextlib.closing(answers):
+    with contextlib.closing(worker):
         routes = [Route("/", respond), Route("/beside", respond)]
-        app = Starlette(routes=routes, middleware=[Middleware(SameOrigin, names=names)])
-        # a server that ends does not wait for an answer
-        app.state.end_answers = answers.close
+        app = Starlette(routes=routes, middleware=[Middleware(SameOriginMiddleware, names=names)])
+        # Shutdown calls this, so that it does not wait for a request in progress.
+        app.state.end_answers = worker.close
         yield app

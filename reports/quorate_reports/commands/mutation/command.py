@@ -1,4 +1,4 @@
-"""The command `mutate`: would the properties of a model notice if its text were wrong?"""
+"""The `quorate mutate` command, which runs mutation testing and reports the score and the surviving mutants."""
 
 from __future__ import annotations
 
@@ -9,226 +9,225 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import NOTHING, Exit, UsageError
-from quorate.host.files import relative
+from quorate.data.errors import NOTHING_CHECKED, Exit, UsageError
+from quorate.host.files import relative_path
 from quorate.host.processes import default_workers
 from quorate.language.loading.finder import find_model
-from quorate_reports.cli.faults import Faults
+from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
-    MODEL,
+    MODEL_HELP,
     TextOrJson,
     argument,
-    command_line,
-    faults,
+    faults_option,
     is_json,
     option,
-    parameters,
-    quiet,
+    parameters_option,
+    quiet_option,
     report_format,
+    shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_points
-from quorate_reports.cli.progress import LiveLine
+from quorate_reports.cli.parameter_sweeps import parse_parameters
+from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_count
-from quorate_reports.commands.mutation.survivors import Survivors, read_survivors
-from quorate_reports.text.console import BAD, GOOD, QUIET, WARN, TextPage
-from quorate_reports.text.styled import Part
-from quorate_reports.text.values import printable, show_parameters
-from quorate_reports.text.wording import count
+from quorate_reports.commands.mutation.survivors import AcceptedSurvivors, read_survivors
+from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.values import format_parameters, printable
+from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
-    from quorate.analyses.mutation.mutation_testing import Fate, Judged, Score
+    from quorate.analyses.mutation.mutation_testing import MutantResult, MutantStatus, MutationScore
 
 
 @dataclass(frozen=True)
 class MutateOptions:
-    """Change the text of a model a little, many times over, and see whether its properties notice.
+    """Inject small bugs into a model, one at a time, and report how many its properties detect.
 
-    Exit code: 0; 10 the score is below --least, or a survivor is not in --survivors; 2 the model itself does not hold,
-    or usage; 150 it does not load, 151 bad parameter, 255 internal.
+    Exit code: 0 passed; 10 the score is below --least, or a survivor is not in --survivors; 2 the original model does
+    not hold, or usage error; 150 the model does not load, 151 bad parameter, 255 internal error.
     """
 
-    model: str = argument("MODEL", MODEL)
-    parameters: tuple[str, ...] = parameters()
-    faults: Faults | None = faults()
+    model: str = argument("MODEL", MODEL_HELP)
+    parameters: tuple[str, ...] = parameters_option()
+    faults: FaultBudgets | None = faults_option()
     workers: str | None = option(
-        "--workers", "Mutants at a time.  [default: one per processor]", metavar="N", again=False
+        "--workers", "Mutants at a time.  [default: one per processor]", metavar="N", rerun=False
     )
     at_most: str | None = option("--at-most", "Only some N mutants, spread over the text.", metavar="N")
     least: str | None = option("--least", "The least share that must be killed.", metavar="PERCENT")
     survivors: Path | None = option(
-        "--survivors", "Survivors that are known, each with the reason.", metavar="FILE", kind=Path
+        "--survivors", "Survivors that are known, each with the reason.", metavar="FILE", type=Path
     )
     format: TextOrJson = report_format()
-    quiet: bool = quiet()
+    quiet: bool = quiet_option()
 
     @property
     def is_json(self) -> bool:
-        """True if the report is for a program."""
         return is_json(self.format)
 
 
 class MutateCommand:
-    """Judges mutants as asked for. The report goes to `page`, progress to `errors`."""
+    """One invocation of `quorate mutate`, which writes its report to `page` and its progress to standard error."""
 
     def __init__(
         self, options: MutateOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None = None
     ) -> None:
         self.options, self.page, self.errors = options, page, errors
         self.interrupted = interrupted or (lambda: False)
-        self.known = Survivors()
+        self.accepted = AcceptedSurvivors()
         self.done = self.killed = 0
 
     def run(self) -> int:
-        """Judge the mutants; 0, or 10 where there was none to judge, where the score is below the least that was asked
-        for, or where some survivor is not among those that are known."""
-        from quorate.analyses.mutation.mutation_testing import Setting, mutation_score
+        """Check the mutants and write the report. Return 10 if no mutant counts toward the score, the score is below
+        `--least`, or a survivor is missing from `--survivors`, and 0 otherwise."""
+        from quorate.analyses.mutation.mutation_testing import CheckSetup, run_mutation_tests
 
         options = self.options
         workers = parse_count(options.workers, "--workers") if options.workers else default_workers()
         if options.survivors is not None:
-            self.known = read_survivors(options.survivors)
-        at_most = parse_count(options.at_most, "--at-most") if options.at_most else self.known.at_most
-        least = _percent(options.least) if options.least else None
-        given = {text.partition("=")[0].strip() for text in options.parameters}
-        also = [f"{name}={value}" for name, value in self.known.parameters.items() if name not in given]
-        points = parse_points(find_model(options.model), [*also, *options.parameters])
+            self.accepted = read_survivors(options.survivors)
+        max_mutants = parse_count(options.at_most, "--at-most") if options.at_most else self.accepted.max_mutants
+        min_score = _parse_percent(options.least) if options.least else None
+        overridden = {text.partition("=")[0].strip() for text in options.parameters}
+        defaults = [f"{name}={value}" for name, value in self.accepted.parameters.items() if name not in overridden]
+        points = parse_parameters(find_model(options.model), [*defaults, *options.parameters])
         if points.swept:
             raise UsageError("mutate checks at one point, not along a sweep", hint="give each parameter one value")
-        line = LiveLine(sys.stderr, width=self.errors.width)
+        progress = StatusLine(sys.stderr, width=self.errors.width)
         try:
-            score = mutation_score(
-                Setting(options.model, points.points[0], options.faults or {}),
+            score = run_mutation_tests(
+                CheckSetup(options.model, points.points[0], options.faults or {}),
                 workers=workers,
-                at_most=at_most,
-                on_judged=lambda judged: self._tell(line, judged),
+                max_mutants=max_mutants,
+                on_result=lambda result: self._show_progress(progress, result),
                 interrupted=self.interrupted,
             )
         finally:
-            line.clear()
-        is_enough = score.share is not None and score.share >= (least or 0)
+            progress.clear()
+        passed = score.kill_ratio is not None and score.kill_ratio >= (min_score or 0)
         if options.survivors is not None:
-            is_enough = is_enough and not self._unexplained(score)
-        code = Exit.HOLDS if is_enough else Exit.VACUOUS
+            passed = passed and not self._count_unexplained(score)
+        code = Exit.HOLDS if passed else Exit.VACUOUS
         if options.is_json:
-            self.page.verbatim(json.dumps(self._data(score, code), indent=2))
+            self.page.verbatim(json.dumps(self._to_data(score, code), indent=2))
         else:
-            self._write(score, least, is_enough=is_enough)
+            self._write_report(score, min_score, passed=passed)
         return int(code)
 
-    def _why(self, one: Judged) -> str | None:
-        """The known reason why a mutant survives; None for one that is killed."""
-        return self.known.why(one.mutant) if one.fate in ("survived", "unknown") else None
+    def _survival_reason(self, result: MutantResult) -> str | None:
+        """Return the documented reason why a mutant survives, or None if there is none or it did not survive."""
+        return self.accepted.reason_for(result.mutant) if result.status in ("survived", "unknown") else None
 
-    def _unexplained(self, score: Score) -> int:
-        return sum(one.fate in ("survived", "unknown") and self._why(one) is None for one in score.judged)
+    def _count_unexplained(self, score: MutationScore) -> int:
+        return sum(r.status in ("survived", "unknown") and self._survival_reason(r) is None for r in score.results)
 
-    def _tell(self, line: LiveLine, judged: Judged) -> None:
+    def _show_progress(self, line: StatusLine, result: MutantResult) -> None:
         self.done += 1
-        self.killed += judged.fate == "killed"
-        # a log wants no line for each
+        self.killed += result.status == "killed"
+        # Show progress only on a terminal, so that logs do not get a line per mutant.
         if line.is_live and not self.options.quiet:
-            line.show(f"{count(self.done, 'mutant')}, {self.killed} killed: {judged.mutant.method} {judged.fate}")
+            line.show(f"{pluralize(self.done, 'mutant')}, {self.killed} killed: {result.mutant.method} {result.status}")
 
-    def _data(self, score: Score, code: Exit) -> dict[str, Any]:
+    def _to_data(self, score: MutationScore, code: Exit) -> dict[str, Any]:
         return {
             "model": score.model,
             "parameters": dict(score.parameters),
-            "score": score.share,
+            "score": score.kill_ratio,
             "killed": score.count("killed"),
             "survived": score.count("survived"),
             "unknown": score.count("unknown"),
             "equivalent": score.count("equivalent"),
             "invalid": score.count("invalid"),
-            "left_out": score.left_out,
-            "stale": [dict(zip(("method", "was", "now"), change, strict=True)) for change in self.known.stale(score)],
+            "left_out": score.skipped,
+            "stale": [dict(zip(("method", "was", "now"), key, strict=True)) for key in self.accepted.find_stale(score)],
             "mutants": [
                 {
-                    "file": relative(one.mutant.path),
-                    "line": one.mutant.line,
-                    "method": one.mutant.method,
-                    "operator": one.mutant.operator,
-                    "diff": one.mutant.diff(),
-                    "fate": one.fate,
-                    "by": one.by,
-                    "why": self._why(one),
-                    "seconds": one.seconds,
+                    "file": relative_path(result.mutant.path),
+                    "line": result.mutant.line,
+                    "method": result.mutant.method,
+                    "operator": result.mutant.operator,
+                    "diff": result.mutant.diff(),
+                    "fate": result.status,
+                    "by": result.reason,
+                    "why": self._survival_reason(result),
+                    "seconds": result.seconds,
                 }
-                for one in score.judged
+                for result in score.results
             ],
             "exit_code": int(code),
-            "reproduce": command_line("mutate", self.options, score.parameters),
+            "reproduce": shell_command("mutate", self.options, score.parameters),
         }
 
-    def _write(self, score: Score, least: float | None, *, is_enough: bool) -> None:
+    def _write_report(self, score: MutationScore, min_score: float | None, *, passed: bool) -> None:
         page = self.page
-        page.line((printable(score.model), GOOD), f"  {show_parameters(score.parameters)}")
+        page.line((printable(score.model), GOOD), f"  {format_parameters(score.parameters)}")
         if not self.options.quiet:
-            for fate in ("survived", "unknown", "equivalent"):
-                for one in score.judged:
-                    if one.fate == fate:
-                        self._write_one(one)
-            self._write_killers(score)
+            for status in ("survived", "unknown", "equivalent"):
+                for result in score.results:
+                    if result.status == status:
+                        self._write_mutant(result)
+            self._write_kill_counts(score)
         page.blank()
-        share = f"{NOTHING}: no mutant is another model"
-        if score.share is not None:
-            share = f"{100 * score.share:.0f} % of the mutants are killed"
-        page.line((share, GOOD if is_enough else BAD), f": {score.count('killed')} killed, {self._rest(score)}")
-        if not is_enough and least is not None and score.share is not None:
-            page.line(f"{100 * least:g} % were asked for: a property that a survivor violates is missing")
-        self._write_known(score)
-        page.verbatim(f"reproduce: {command_line('mutate', self.options, score.parameters)}")
+        title = f"{NOTHING_CHECKED}: no mutant is another model"
+        if score.kill_ratio is not None:
+            title = f"{100 * score.kill_ratio:.0f} % of the mutants are killed"
+        page.line((title, GOOD if passed else BAD), f": {score.count('killed')} killed, {self._format_counts(score)}")
+        if not passed and min_score is not None and score.kill_ratio is not None:
+            page.line(f"{100 * min_score:g} % were asked for: a property that a survivor violates is missing")
+        self._write_survivor_mismatches(score)
+        page.verbatim(f"reproduce: {shell_command('mutate', self.options, score.parameters)}")
 
-    def _rest(self, score: Score) -> str:
-        named: dict[Fate, str] = {
+    def _format_counts(self, score: MutationScore) -> str:
+        labels: dict[MutantStatus, str] = {
             "survived": "survived",
             "unknown": "unknown",
             "equivalent": "equivalent (the same states and steps)",
             "invalid": "invalid (refused before they ran)",
         }
-        parts = [f"{score.count(fate)} {word}" for fate, word in named.items() if score.count(fate)]
-        parts += [f"{score.left_out} left out"] if score.left_out else []
+        parts = [f"{score.count(status)} {label}" for status, label in labels.items() if score.count(status)]
+        parts += [f"{score.skipped} left out"] if score.skipped else []
         return ", ".join(parts) or "none left"
 
-    def _write_one(self, one: Judged) -> None:
-        style = {"survived": BAD, "unknown": WARN}.get(one.fate, QUIET)
-        mutant, page = one.mutant, self.page
+    def _write_mutant(self, result: MutantResult) -> None:
+        style = {"survived": BAD, "unknown": WARN}.get(result.status, DIM)
+        mutant, page = result.mutant, self.page
         page.blank()
-        reason = f" ({printable(one.by)})" if one.by else ""
-        place = f"{Path(mutant.path).name}:{mutant.line}"
-        page.line((one.fate, style), f"  {place}  {mutant.method}: {mutant.operator}{reason}")
+        reason = f" ({printable(result.reason)})" if result.reason else ""
+        location = f"{Path(mutant.path).name}:{mutant.line}"
+        page.line((result.status, style), f"  {location}  {mutant.method}: {mutant.operator}{reason}")
         page.verbatim("\n".join(printable(line) for line in mutant.diff().split("\n")), indent=4)
-        why = self._why(one)
-        if why is not None:
-            page.line(("why: ", QUIET), printable(why), indent=4)
+        explanation = self._survival_reason(result)
+        if explanation is not None:
+            page.line(("why: ", DIM), printable(explanation), indent=4)
 
-    def _write_known(self, score: Score) -> None:
-        """How far the survivors agree with those that are known."""
-        known = self.options.survivors
-        if known is None:
+    def _write_survivor_mismatches(self, score: MutationScore) -> None:
+        """Report the survivors that the `--survivors` file lacks, and its stale entries."""
+        path = self.options.survivors
+        if path is None:
             return
-        unexplained = self._unexplained(score)
+        unexplained = self._count_unexplained(score)
         if unexplained:
-            what = f"{count(unexplained, 'survivor')} without a reason in {known}"
-            self.page.line(("unexplained: ", BAD), what, wraps=False)
-        for method, was, now in self.known.stale(score):
-            what = f"{known} has a change of {method} that does not survive: {was} -> {now}"
-            self.page.line(("stale: ", WARN), printable(what.replace("\n", " ")))
+            message = f"{pluralize(unexplained, 'survivor')} without a reason in {path}"
+            self.page.line(("unexplained: ", BAD), message, wraps=False)
+        for method, was, now in self.accepted.find_stale(score):
+            message = f"{path} has a change of {method} that does not survive: {was} -> {now}"
+            self.page.line(("stale: ", WARN), printable(message.replace("\n", " ")))
 
-    def _write_killers(self, score: Score) -> None:
-        """Which property kills how many: one that kills none may say nothing of its own."""
-        killers: dict[str, int] = {}
-        for one in score.judged:
-            if one.fate == "killed":
-                killers[one.by] = killers.get(one.by, 0) + 1
-        rows: list[list[Part]] = [
-            [str(number), printable(name)] for name, number in sorted(killers.items(), key=lambda item: -item[1])
+    def _write_kill_counts(self, score: MutationScore) -> None:
+        """Write the number of mutants that each property killed. A property that kills none may be redundant."""
+        kills: dict[str, int] = {}
+        for result in score.results:
+            if result.status == "killed":
+                kills[result.reason] = kills.get(result.reason, 0) + 1
+        rows: list[list[Segment]] = [
+            [str(number), printable(name)] for name, number in sorted(kills.items(), key=lambda item: -item[1])
         ]
         if rows:
             self.page.blank()
-            self.page.table(["killed", "by"], rows, indent=2, right="r ")
+            self.page.table(["killed", "by"], rows, indent=2, align="r ")
 
 
-def _percent(text: str) -> float:
+def _parse_percent(text: str) -> float:
     try:
         value = float(text.rstrip("% "))
     except ValueError:
@@ -239,5 +238,4 @@ def _percent(text: str) -> float:
 
 
 def run(options: MutateOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Judge the mutants; the exit code."""
     return MutateCommand(options, page, errors, interrupted).run()

@@ -1,4 +1,4 @@
-"""The survivors of a mutation that somebody has looked at, each with the reason why no property kills it."""
+"""The `--survivors` file: reviewed surviving mutants, each with the reason why no property kills it."""
 
 from __future__ import annotations
 
@@ -7,80 +7,79 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from quorate.data.errors import UsageError, nearest
-from quorate_reports.commands.suite.config import read_list, read_toml
-from quorate_reports.commands.suite.config_schema import word_of
+from quorate.data.errors import UsageError, did_you_mean
+from quorate_reports.commands.suite.config import read_toml, require_list
+from quorate_reports.commands.suite.config_schema import format_parameter
 
 if TYPE_CHECKING:
     from quorate.analyses.mutation.mutants import Mutant
-    from quorate.analyses.mutation.mutation_testing import Score
+    from quorate.analyses.mutation.mutation_testing import MutationScore
 
-KEYS = ("parameters", "at_most", "survivor")
-PARTS = ("method", "was", "now", "why")
-Change: TypeAlias = tuple[str, str, str]
-"""A method, the lines that the change takes away, and those that it puts there, without their indentation."""
+TOP_LEVEL_KEYS = ("parameters", "at_most", "survivor")
+ENTRY_KEYS = ("method", "was", "now", "why")
+MutantKey: TypeAlias = tuple[str, str, str]
+"""A mutant's method name, removed lines and added lines, without indentation."""
 
 
 @dataclass(frozen=True)
-class Survivors:
-    """The reasons by changes; `parameters` and `at_most` are those that the mutation is to be run with."""
+class AcceptedSurvivors:
+    """The reason for each accepted survivor, and the `parameters` and `max_mutants` with which to run the mutants."""
 
-    reasons: Mapping[Change, str] = field(default_factory=dict)
+    reasons: Mapping[MutantKey, str] = field(default_factory=dict)
     parameters: Mapping[str, str] = field(default_factory=dict)
-    at_most: int | None = None
+    max_mutants: int | None = None
 
-    def why(self, mutant: Mutant) -> str | None:
-        """The reason why a mutant survives, if it is known."""
-        return self.reasons.get(change_of(mutant))
+    def reason_for(self, mutant: Mutant) -> str | None:
+        return self.reasons.get(mutant_key(mutant))
 
-    def stale(self, score: Score) -> list[Change]:
-        """The changes that no longer survive, or are no longer made; of a score that leaves some out, none."""
-        if score.left_out:
+    def find_stale(self, score: MutationScore) -> list[MutantKey]:
+        """Return the entries that match no surviving mutant, or an empty list if only a sample of mutants was run."""
+        if score.skipped:
             return []
-        alive = {change_of(one.mutant) for one in score.judged if one.fate in ("survived", "unknown")}
-        return [change for change in self.reasons if change not in alive]
+        surviving = {mutant_key(result.mutant) for result in score.results if result.status in ("survived", "unknown")}
+        return [key for key in self.reasons if key not in surviving]
 
 
-def change_of(mutant: Mutant) -> Change:
-    """The change that a mutant is, wherever in the text it stands."""
-    changes = mutant.changes()
-    was = [line for taken, _ in changes for line in taken]
-    now = [line for _, put in changes for line in put]
-    return mutant.method, _plain("\n".join(was)), _plain("\n".join(now))
+def mutant_key(mutant: Mutant) -> MutantKey:
+    """Return a key that identifies a mutant independently of its line number."""
+    hunks = mutant.hunks()
+    removed = [line for old, _ in hunks for line in old]
+    added = [line for _, new in hunks for line in new]
+    return mutant.method, _strip_lines("\n".join(removed)), _strip_lines("\n".join(added))
 
 
-def read_survivors(path: Path) -> Survivors:
-    """The survivors in a TOML file: `[[survivor]]` with `method`, `was`, `now` (the lines of the change) and `why`,
-    and before them perhaps `at_most` and `[parameters]`.
-
-    Raises UsageError, naming what is wrong and where.
-    """
+def read_survivors(path: Path) -> AcceptedSurvivors:
+    """Read a TOML file with optional `at_most` and `[parameters]`, and `[[survivor]]` tables with `method`, `was` and
+    `now` (the lines before and after the mutation) and `why`. Raise UsageError naming any invalid entry."""
     data = read_toml(path)
     for key in data:
-        if key not in KEYS:
-            raise UsageError(f"{path}: there is no {key}", hint=nearest(key, KEYS) or f"there is {', '.join(KEYS)}")
-    parameters, at_most = data.get("parameters", {}), data.get("at_most")
-    if not isinstance(parameters, dict) or not isinstance(at_most, int | None) or isinstance(at_most, bool):
+        if key not in TOP_LEVEL_KEYS:
+            raise UsageError(
+                f"{path}: there is no {key}",
+                hint=did_you_mean(key, TOP_LEVEL_KEYS) or f"there is {', '.join(TOP_LEVEL_KEYS)}",
+            )
+    parameters, max_mutants = data.get("parameters", {}), data.get("at_most")
+    if not isinstance(parameters, dict) or not isinstance(max_mutants, int | None) or isinstance(max_mutants, bool):
         raise UsageError(f"{path}: parameters are a table, and at_most is a number")
     reasons = {}
-    listed = read_list(path, data.get("survivor", []), dict, "a survivor is written [[survivor]]")
-    for number, given in enumerate(listed, start=1):
-        change, why = _survivor(given, f"{path}, survivor {number}")
-        if change in reasons:
+    entries = require_list(path, data.get("survivor", []), dict, "a survivor is written [[survivor]]")
+    for number, entry in enumerate(entries, start=1):
+        mutant, reason = _parse_survivor(entry, f"{path}, survivor {number}")
+        if mutant in reasons:
             raise UsageError(f"{path}, survivor {number}: this change stands there twice")
-        reasons[change] = why
-    return Survivors(reasons, {name: word_of(value) for name, value in parameters.items()}, at_most)
+        reasons[mutant] = reason
+    return AcceptedSurvivors(reasons, {name: format_parameter(v) for name, v in parameters.items()}, max_mutants)
 
 
-def _survivor(given: Mapping[str, Any], where: str) -> tuple[Change, str]:
-    for key, value in given.items():
-        if key not in PARTS or not isinstance(value, str):
-            raise UsageError(f"{where}: {key} = {value!r} means nothing", hint=f"it has the texts {', '.join(PARTS)}")
-    missing: Sequence[str] = [part for part in PARTS if part not in given]
-    if missing or not given["why"].strip():
-        raise UsageError(f"{where}: it has no {missing[0] if missing else 'why'}")
-    return (given["method"], _plain(given["was"]), _plain(given["now"])), " ".join(given["why"].split())
+def _parse_survivor(entry: Mapping[str, Any], source: str) -> tuple[MutantKey, str]:
+    for key, v in entry.items():
+        if key not in ENTRY_KEYS or not isinstance(v, str):
+            raise UsageError(f"{source}: {key} = {v!r} means nothing", hint=f"it has the texts {', '.join(ENTRY_KEYS)}")
+    missing: Sequence[str] = [part for part in ENTRY_KEYS if part not in entry]
+    if missing or not entry["why"].strip():
+        raise UsageError(f"{source}: it has no {missing[0] if missing else 'why'}")
+    return (entry["method"], _strip_lines(entry["was"]), _strip_lines(entry["now"])), " ".join(entry["why"].split())
 
 
-def _plain(lines: str) -> str:
-    return "\n".join(line.strip() for line in lines.strip().splitlines())
+def _strip_lines(text: str) -> str:
+    return "\n".join(line.strip() for line in text.strip().splitlines())

@@ -1,4 +1,4 @@
-"""The command `new`: write a starter model, or copy a shipped protocol into a folder."""
+"""The `new` command: writes a starter model, or copies a shipped protocol into a folder."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
-from quorate.data.errors import Exit, UsageError, nearest
+from quorate.data.errors import Exit, UsageError, did_you_mean
 from quorate.host import shell
-from quorate.language.loading.finder import find_model, shipped_names
+from quorate.language.loading.finder import find_model, installed_model_names
 from quorate_reports.cli.options import argument, option
-from quorate_reports.cli.starter_models import STARTERS, starter
+from quorate_reports.cli.starter_models import STARTERS, read_starter
 from quorate_reports.text.console import WARN, TextPage
 
 
@@ -25,7 +25,7 @@ class NewOptions:
     an edit, `quorate test` in that folder verifies it again.
     """
 
-    file: Path = argument("PATH", "The Python file for a starter (jobs.py), or the folder for a protocol.", kind=Path)
+    file: Path = argument("PATH", "The Python file for a starter (jobs.py), or the folder for a protocol.", type=Path)
     like: str = option(
         "--like",
         f"A starter ({', '.join(STARTERS)}), or a protocol that `quorate examples` lists.  [default: queue]",
@@ -35,37 +35,36 @@ class NewOptions:
 
 
 def run(options: NewOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Write the starter or the copy, and return the exit code."""
     if options.like in STARTERS:
         return _write_starter(options.file, options.like, page)
-    if options.like in shipped_names():
+    if options.like in installed_model_names():
         return _copy_protocol(options.file, options.like, page, errors, interrupted)
     listing = f"the starters are {', '.join(STARTERS)}; `quorate examples` lists the protocols"
-    hint = nearest(options.like, [*STARTERS, *shipped_names()]) or listing
+    hint = did_you_mean(options.like, [*STARTERS, *installed_model_names()]) or listing
     raise UsageError(f"--like {options.like}: there is no such starter or protocol", hint=hint)
 
 
-def _write_starter(file: Path, like: str, page: TextPage) -> int:
-    _refuse_bad_name(file)
+def _write_starter(file: Path, name: str, page: TextPage) -> int:
+    _validate_file_name(file)
     try:
         with file.open("xb") as out:
-            out.write(starter(like))
+            out.write(read_starter(name))
     except FileExistsError:
         raise UsageError(f"{file} exists already", hint="choose another name") from None
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
-    page.line(f"Wrote {file}: {STARTERS[like]} with a bug in it.")
+    page.line(f"Wrote {file}: {STARTERS[name]} with a bug in it.")
     page.blank()
     page.line(f"Find it:  quorate check {shell.quote(str(file))}")
     return Exit.HOLDS
 
 
-def _refuse_bad_name(file: Path) -> None:
-    """Refuse a name that `check` does not take for a file, or that would keep Python from finding a module."""
+def _validate_file_name(file: Path) -> None:
+    """Raise UsageError unless the name ends in `.py` and shadows neither a standard module nor `quorate`."""
     if file.suffix != ".py":
         raise UsageError(
             f"a model is a Python file, and {file} is none",
-            hint=shell.join(["quorate", "new", f"{file.name or 'jobs'}.py"]),
+            hint=shell.join_command(["quorate", "new", f"{file.name or 'jobs'}.py"]),
         )
     if file.stem in sys.stdlib_module_names or file.stem == "quorate":
         hint = f"quorate new {shell.quote(str(file.with_stem(f'my_{file.stem}')))}"
@@ -73,32 +72,32 @@ def _refuse_bad_name(file: Path) -> None:
 
 
 def _copy_protocol(
-    folder: Path, like: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
+    folder: Path, name: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
     """Write the copy, and run its suite once to record the baseline."""
-    from quorate_reports.commands.new.protocol_copy import model_spec, protocol_files
+    from quorate_reports.commands.new.protocol_copy import copied_model_spec, protocol_files
     from quorate_reports.commands.suite.command import TestCommand, TestOptions
 
     if folder.suffix == ".py":
-        hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {like}"
-        raise UsageError(f"a copy of {like} is a folder, and {folder} names a Python file", hint=hint)
-    files = protocol_files(like)
+        hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
+        raise UsageError(f"a copy of {name} is a folder, and {folder} names a Python file", hint=hint)
+    files = protocol_files(name)
     _write_folder(folder, files)
     errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
     options = TestOptions(suites=(str(folder / "quorate.toml"),), update=True, format="json")
     code = TestCommand(options, TextPage.in_memory(80), errors, interrupted).run()
     if code != Exit.HOLDS:
-        # an unfinished search would become the expected result
+        # Delete the baseline, or an unfinished search would become the expected result.
         (folder / "quorate.lock").unlink(missing_ok=True)
         errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
         errors.line(f"help: {shell.in_folder(str(folder), 'quorate test --update')}", indent=2, wraps=False)
         return code
-    page.line(f"Wrote {folder}, a copy of {like}:")
+    page.line(f"Wrote {folder}, a copy of {name}:")
     for path in (*files, "quorate.lock"):
         if not str(path).endswith("__init__.py"):
             page.verbatim(str(path), indent=2)
     page.blank()
-    page.line(f"The model is {model_spec(find_model(like))}.")
+    page.line(f"The model is {copied_model_spec(find_model(name))}.")
     page.verbatim(f"Verify it after each edit:  {shell.in_folder(str(folder), 'quorate test')}")
     return Exit.HOLDS
 
@@ -106,7 +105,7 @@ def _copy_protocol(
 def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:
     """Write all files into a new or empty folder, or none of them. Raises UsageError."""
     try:
-        if os.path.lexists(folder) and (not folder.is_dir() or any(one.name != ".git" for one in folder.iterdir())):
+        if os.path.lexists(folder) and (not folder.is_dir() or any(entry.name != ".git" for entry in folder.iterdir())):
             raise UsageError(f"{folder} exists already, and is not an empty folder", hint="choose another name")
         try:
             for path, text in files.items():

@@ -13,19 +13,19 @@ from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model, split_spec
-from quorate_reports.commands.suite.config import SUITE
-from quorate_reports.commands.suite.config_schema import PINS
+from quorate_reports.commands.suite.config import SUITE_FILENAME
+from quorate_reports.commands.suite.config_schema import PIN_KEYS
 from quorate_reports.commands.suite.shipped import shipped_suite_file
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
 
-MODELS, INVARIANTS = "quorate_models", "quorate_invariants"
-DROPPED_KEYS = (*PINS, "verdict", "source", "size")
-"""Keys that describe the shipped model. In a copy any passing verdict is good, and the baseline holds the counts."""
-IGNORED = "quorate-out/\n__pycache__/\n"
-PASSING = (None, "holds", "holds within bounds", "proved")
-HEADER = """\
+MODELS_PKG, LIBRARY_PKG = "quorate_models", "quorate_invariants"
+DROPPED_KEYS = (*PIN_KEYS, "verdict", "source", "size")
+"""Suite keys specific to the shipped model. A copy accepts any passing verdict, and its baseline holds the counts."""
+GITIGNORE = "quorate-out/\n__pycache__/\n"
+PASSING_VERDICTS = (None, "holds", "holds within bounds", "proved")
+SUITE_HEADER = """\
 # The checks that `quorate test` runs. Their last accepted results are in quorate.lock;
 # `quorate test --update` accepts a change."""
 
@@ -37,49 +37,49 @@ def protocol_files(name: str) -> dict[PurePosixPath, str]:
     another package installed.
     """
     model = find_model(name)
-    if not model.__module__.startswith(f"{MODELS}."):
+    if not model.__module__.startswith(f"{MODELS_PKG}."):
         raise UsageError(f"{name} belongs to another package, and cannot be copied", hint="copy its files by hand")
-    suite, checked = _suite(name)
-    modules = _import_closure({one.__module__ for one in (model, *checked)})
-    files = {_path(module): _renamed(source) for module, source in modules.items()}
+    suite, suite_models = _extract_suite(name)
+    modules = _import_closure({cls.__module__ for cls in (model, *suite_models)})
+    files = {_path_in_copy(module): _relocate(source) for module, source in modules.items()}
     for package in {parent for path in files for parent in path.parents if parent.name}:
-        files.setdefault(package / "__init__.py", _package_source(package, model))
-    return {**dict(sorted(files.items())), PurePosixPath(SUITE): suite, PurePosixPath(".gitignore"): IGNORED}
+        files.setdefault(package / "__init__.py", _generate_init(package, model))
+    return {**dict(sorted(files.items())), PurePosixPath(SUITE_FILENAME): suite, PurePosixPath(".gitignore"): GITIGNORE}
 
 
-def model_spec(model: type[Model]) -> str:
-    """Name a shipped model by its file in a copy."""
-    return f"{_path(model.__module__)}:{model.__name__}"
+def copied_model_spec(model: type[Model]) -> str:
+    """Return the `FILE:CLASS` spec that a shipped model has in the copy."""
+    return f"{_path_in_copy(model.__module__)}:{model.__name__}"
 
 
-def _suite(name: str) -> tuple[str, list[type[Model]]]:
+def _extract_suite(name: str) -> tuple[str, list[type[Model]]]:
     """Select the protocol's passing checks from its shipped suite; return their text and their models.
 
     The text is filtered by paragraph, so that each check keeps its comments.
     """
-    kept, models = [HEADER], list["type[Model]"]()
+    paragraphs, models = [SUITE_HEADER], list["type[Model]"]()
     for paragraph in re.split(r"\n\s*\n", shipped_suite_file(name).read_text(encoding="utf-8").strip()):
         data = tomllib.loads(paragraph)
         if "highlight" in data:
-            kept.append(re.sub(r"(?m)^#.*\n", "", paragraph))
+            paragraphs.append(re.sub(r"(?m)^#.*\n", "", paragraph))
         elif data:
             (check,) = data["check"]
             model = find_model(check["model"]) if split_spec(check["model"])[0] == name else None
-            if model is not None and model.expected is None and _is_routine(check):
+            if model is not None and model.expected is None and _is_small_passing_check(check):
                 models.append(model)
-                kept.append(_check_text(paragraph, model))
+                paragraphs.append(_rewrite_check(paragraph, model))
     if not models:
-        kept.append(f'[[check]]\nmodel = "{model_spec(find_model(name))}"')
-    return "\n\n".join(kept) + "\n", models
+        paragraphs.append(f'[[check]]\nmodel = "{copied_model_spec(find_model(name))}"')
+    return "\n\n".join(paragraphs) + "\n", models
 
 
-def _is_routine(check: Mapping[str, object]) -> bool:
-    return check.get("verdict") in PASSING and check.get("size") != "big"
+def _is_small_passing_check(check: Mapping[str, object]) -> bool:
+    return check.get("verdict") in PASSING_VERDICTS and check.get("size") != "big"
 
 
-def _check_text(paragraph: str, model: type[Model]) -> str:
+def _rewrite_check(paragraph: str, model: type[Model]) -> str:
     lines = [line for line in paragraph.splitlines() if line.partition(" = ")[0] not in DROPPED_KEYS]
-    return "\n".join(f'model = "{model_spec(model)}"' if line.startswith("model = ") else line for line in lines)
+    return "\n".join(f'model = "{copied_model_spec(model)}"' if line.startswith("model = ") else line for line in lines)
 
 
 def _import_closure(roots: set[str]) -> dict[str, str]:
@@ -89,41 +89,45 @@ def _import_closure(roots: set[str]) -> dict[str, str]:
     while pending:
         module = pending.pop()
         if module not in sources:
-            sources[module] = _origin(module).read_text(encoding="utf-8")
-            pending += _imports(ast.parse(sources[module]))
+            sources[module] = _module_file(module).read_text(encoding="utf-8")
+            pending += _shipped_imports(ast.parse(sources[module]))
     return sources
 
 
-def _imports(tree: ast.Module) -> Iterator[str]:
+def _shipped_imports(tree: ast.Module) -> Iterator[str]:
     for node in ast.walk(tree):
-        if isinstance(node, ast.ImportFrom) and node.module and node.module.partition(".")[0] in (MODELS, INVARIANTS):
+        if (
+            isinstance(node, ast.ImportFrom)
+            and node.module
+            and node.module.partition(".")[0] in (MODELS_PKG, LIBRARY_PKG)
+        ):
             for alias in node.names:
                 submodule = f"{node.module}.{alias.name}"
                 yield submodule if submodule in sys.modules else node.module
 
 
-def _origin(module: str) -> Path:
+def _module_file(module: str) -> Path:
     spec = find_spec(module)
     assert spec is not None
     assert spec.origin is not None
     return Path(spec.origin)
 
 
-def _path(module: str) -> PurePosixPath:
-    parts = _renamed(module).split(".")
-    is_package = _origin(module).name == "__init__.py"
+def _path_in_copy(module: str) -> PurePosixPath:
+    parts = _relocate(module).split(".")
+    is_package = _module_file(module).name == "__init__.py"
     return PurePosixPath(*parts, "__init__.py") if is_package else PurePosixPath(*parts).with_suffix(".py")
 
 
-def _renamed(text: str) -> str:
+def _relocate(text: str) -> str:
     """Make references to the shipped packages refer to the copy."""
-    return text.replace(f"{MODELS}.", "").replace(INVARIANTS, "invariants")
+    return text.replace(f"{MODELS_PKG}.", "").replace(LIBRARY_PKG, "invariants")
 
 
-def _package_source(package: PurePosixPath, model: type[Model]) -> str:
-    """Write an `__init__.py`. The shipped one is not copied: it imports models that the copy does not need."""
-    if _path(model.__module__).parent != package:
-        what = "The properties that the model must satisfy." if package.name == "invariants" else "Shared models."
-        return f'"""{what}"""\n'
+def _generate_init(package: PurePosixPath, model: type[Model]) -> str:
+    """Generate an `__init__.py`. The shipped one is not copied, because it imports models that the copy lacks."""
+    if _path_in_copy(model.__module__).parent != package:
+        docstring = "The properties that the model must satisfy." if package.name == "invariants" else "Shared models."
+        return f'"""{docstring}"""\n'
     name = model.__name__
-    return f'"""The model {name}."""\n\nfrom {_renamed(model.__module__)} import {name}\n\n__all__ = ["{name}"]\n'
+    return f'"""The model {name}."""\n\nfrom {_relocate(model.__module__)} import {name}\n\n__all__ = ["{name}"]\n'

@@ -1,1 +1,1 @@
-"""The command `chance`."""
+"""The `chance` command (probabilistic model checking) and its reports. Read `command.py` first."""

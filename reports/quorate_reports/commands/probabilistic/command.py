@@ -1,4 +1,4 @@
-"""The command `chance`: how likely something is in a model, and how long it takes."""
+"""The `chance` command: compute reachability probabilities and expected step counts."""
 
 from __future__ import annotations
 
@@ -8,50 +8,50 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import quorate
-from quorate.data.errors import Exit, UsageError, listed
+from quorate.data.errors import Exit, UsageError, join_names
 from quorate.host import shell
-from quorate.host.input import text_of
+from quorate.host.input import read_input_text
 from quorate.language.model import Model
-from quorate_reports.cli.faults import Faults, find_faulty
+from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     LIMITS,
-    MODEL,
+    MODEL_HELP,
     OUTPUT,
     TextOrJson,
     argument,
-    command_line,
-    faults,
-    folder,
+    faults_option,
+    folder_option,
     is_json,
-    max_time,
+    max_time_option,
     option,
-    parameters,
+    parameters_option,
     report_format,
+    shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_points
+from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.save_trace import default_folder, refuse_unwritable, save_or_tell, write_file
-from quorate_reports.cli.trace_model_lookup import source_of
+from quorate_reports.cli.save_trace import default_out_folder, require_writable, try_save_traces, write_atomically
+from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.probabilistic.json import chance_to_data
-from quorate_reports.commands.probabilistic.plots import drawn
-from quorate_reports.commands.probabilistic.text import write_chance, write_swept
+from quorate_reports.commands.probabilistic.plots import plot_results
+from quorate_reports.commands.probabilistic.text import write_chance_report, write_sweep_table
 from quorate_reports.text.console import BAD, TextPage
-from quorate_reports.text.result import write_files
-from quorate_reports.text.values import show
+from quorate_reports.text.result import write_saved_files
+from quorate_reports.text.values import format_value
 
 
 @dataclass(frozen=True)
 class ChanceOptions:
-    """Answer what a model asks under @chance and @expected: how likely something is, and how long it takes.
+    """Compute the probabilities (@chance) and expected step counts (@expected) that a model declares.
 
-    Arguments of actions that are `Random` are drawn. Who acts next is free, so that an answer may be a range.
+    `Random` action arguments are drawn at random. Scheduling is nondeterministic, so an answer may be a range.
 
-    Exit code: 0 answered, 10 it asks nothing or about what never happens, 20 the search stopped early, 150 it does not
+    Exit code: 0 answered, 10 no queries or a target is unreachable, 20 the search stopped early, 150 it does not
     load, 151 bad parameter, 2 usage, 255 internal.
     """
 
-    model: str = argument("MODEL", MODEL)
-    parameters: tuple[str, ...] = parameters("Set a parameter; low..high or a,b sweeps.")
+    model: str = argument("MODEL", MODEL_HELP)
+    parameters: tuple[str, ...] = parameters_option("Set a parameter; low..high or a,b sweeps.")
     only: tuple[str, ...] = option("--only", "Answer this question only; repeatable.", default=(), metavar="NAME")
     schedule: str = option(
         "--schedule",
@@ -64,31 +64,30 @@ class ChanceOptions:
         "--measured",
         "Uniform, by the times in an answer of `check-log --format json`.",
         metavar="FILE",
-        kind=Path,
+        type=Path,
     )
     run: bool = option("--run", "Show the likeliest run to each, and save it.", default=False)
-    faults: Faults | None = faults()
+    faults: FaultBudgets | None = faults_option()
     max_states: str | None = option("--max-states", "Stop at N distinct states.", metavar="N", group=LIMITS)
-    max_time: str | None = max_time()
+    max_time: str | None = max_time_option()
     plot: Path | None = option(
-        "--plot", "Draw the curves as FILE.svg.", metavar="FILE", kind=Path, group=OUTPUT, again=False
+        "--plot", "Draw the curves as FILE.svg.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
     )
     report: Path | None = option(
-        "--report", "Also write the answers as a page, FILE.html.", metavar="FILE", kind=Path, group=OUTPUT, again=False
+        "--report", "Also write the answers as a page, FILE.html.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
     )
-    folder: Path | None = folder()
+    folder: Path | None = folder_option()
     format: TextOrJson = report_format()
 
     @property
     def is_json(self) -> bool:
-        """True if the report is for a program."""
         return is_json(self.format)
 
 
 def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Answer the questions; the exit code."""
-    model = find_faulty(options.model, options.faults)
-    points = parse_points(model, options.parameters)
+    """Run `quorate chance` and return the exit code."""
+    model = load_with_faults(options.model, options.faults)
+    points = parse_parameters(model, options.parameters)
     instances = [model(**point) for point in points.points]
     if points.swept and options.is_json:
         raise UsageError("--format json has one point, not a sweep", hint="give each parameter one value")
@@ -96,9 +95,9 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
         raise UsageError("--report has one point, not a sweep", hint="give each parameter one value, or use --plot")
     for flag, path in (("--plot in", options.plot), ("--report in", options.report)):
         if path is not None:
-            refuse_unwritable(path.parent, flag)
-    rates = None if options.measured is None else measured_rates(options.measured, instances[0])
-    found = [
+            require_writable(path.parent, flag)
+    rates = None if options.measured is None else load_measured_rates(options.measured, instances[0])
+    results = [
         quorate.how_likely(
             instance,
             questions=options.only or None,
@@ -111,55 +110,55 @@ def run(options: ChanceOptions, page: TextPage, errors: TextPage, interrupted: C
         )
         for instance in instances
     ]
-    stopped = any(result.stopped is not None for result in found)
-    never = any(answer.never for result in found for answer in result.answers)
-    code = Exit.INCONCLUSIVE if stopped else Exit.VACUOUS if never else Exit.HOLDS
-    reproduce = command_line("chance", options, None if points.swept else instances[0].parameter_values)
+    stopped = any(result.stopped is not None for result in results)
+    unreachable = any(answer.never for result in results for answer in result.answers)
+    code = Exit.INCONCLUSIVE if stopped else Exit.VACUOUS if unreachable else Exit.HOLDS
+    reproduce = shell_command("chance", options, None if points.swept else instances[0].parameter_values)
     if options.is_json:
-        page.verbatim(json.dumps(chance_to_data(found[0], reproduce=reproduce, exit_code=code), indent=2))
+        page.verbatim(json.dumps(chance_to_data(results[0], reproduce=reproduce, exit_code=code), indent=2))
     elif points.swept:
-        values = [[show(result.parameters[name]) for name in points.swept] for result in found]
-        write_swept(page, points.swept, list(zip(values, found, strict=True)))
+        values = [[format_value(result.parameters[name]) for name in points.swept] for result in results]
+        write_sweep_table(page, points.swept, list(zip(values, results, strict=True)))
     else:
-        write_chance(page, found[0])
+        write_chance_report(page, results[0])
     if options.plot is not None:
-        _write(options.plot, drawn(found, points.swept))
+        _write_output(options.plot, plot_results(results, points.swept))
     if options.report is not None:
-        from quorate_reports.commands.probabilistic.html import chance_html
+        from quorate_reports.commands.probabilistic.html import render_chance_html
 
-        _write(options.report, chance_html(found[0], reproduce=reproduce, model=instances[0]))
-    traces = [] if points.swept else [answer.run[0] for answer in found[0].answers if answer.run is not None]
+        _write_output(options.report, render_chance_html(results[0], reproduce=reproduce, model=instances[0]))
+    traces = [] if points.swept else [answer.run[0] for answer in results[0].answers if answer.run is not None]
     if traces:
-        place = options.folder or default_folder(options.model)
-        files, failure = save_or_tell(traces, place, reproduce, source_of(options.model, options.faults), model)
+        out_dir = options.folder or default_out_folder(options.model)
+        files, failure = try_save_traces(traces, out_dir, reproduce, trace_source(options.model, options.faults), model)
         if failure is not None:
             errors.line(("error: ", BAD), failure, wraps=False)
             code = code or Exit.INTERNAL
         elif not options.is_json:
-            write_files(page, files)
+            write_saved_files(page, files)
     if not options.is_json:
         page.verbatim(f"reproduce: {reproduce}")
     return int(code)
 
 
-def measured_rates(path: Path, model: Model) -> dict[str, float]:
-    """How often each step happens while it can, by how long it took in a log.
+def load_measured_rates(path: Path, model: Model) -> dict[str, float]:
+    """Return each action's rate, the reciprocal of its duration in a `check-log` JSON report.
 
-    Raises UsageError for a file that does not say it of all.
+    Raises UsageError if the report lacks a duration for any action.
     """
     try:
-        seen = json.loads(text_of(path))["seen"]
-        seconds = {name: one["seconds"] for name, one in seen.items()}
+        seen = json.loads(read_input_text(path))["seen"]
+        seconds = {name: stats["seconds"] for name, stats in seen.items()}
     except (ValueError, TypeError, KeyError, AttributeError):
         hint = f"quorate check-log ADAPTER LOG --format json > {shell.quote(str(path))}"
         raise UsageError(f"{path} has no times of steps", hint=hint) from None
-    missing = [one.name for one in model.actions if one.kind != "init" and not seconds.get(one.name)]
+    missing = [act.name for act in model.actions if act.kind != "init" and not seconds.get(act.name)]
     if missing:
         hint = "log where it begins and where it ends"
-        raise UsageError(f"{path} has no times of {listed(missing)}", hint=hint)
-    return {name: 1 / took for name, took in seconds.items() if took}
+        raise UsageError(f"{path} has no times of {join_names(missing)}", hint=hint)
+    return {name: 1 / duration for name, duration in seconds.items() if duration}
 
 
-def _write(path: Path, text: str) -> None:
+def _write_output(path: Path, text: str) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
-    write_file(path, text.encode(errors="backslashreplace"))
+    write_atomically(path, text.encode(errors="backslashreplace"))

@@ -1,4 +1,4 @@
-"""Answers to questions of chance as one HTML file: each with its curve, and with the likeliest run if that is there."""
+"""The HTML report of `chance`: each answer with its distribution curve and, if computed, its most likely execution."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from markupsafe import Markup
 
 from quorate.analyses.probabilistic.results import ChanceResult
 from quorate.language.model import Model
-from quorate_reports.commands.probabilistic.plots import curve_of
-from quorate_reports.commands.probabilistic.text import ends, notes, value
-from quorate_reports.html.jinja_env import embedded_json, render
-from quorate_reports.html.traces import TraceView, trace_views
-from quorate_reports.text.values import printable, show
+from quorate_reports.commands.probabilistic.plots import plot_answer
+from quorate_reports.commands.probabilistic.text import answer_notes, format_answer, truncation_notes
+from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.traces import TraceView, build_trace_views
+from quorate_reports.text.values import format_value, printable
 
 
 @dataclass(frozen=True)
 class AnswerView:
-    """An answer as the page shows it."""
+    """The template data for one answer. `said` holds its explanatory notes."""
 
     name: str
     value: str
@@ -26,30 +26,30 @@ class AnswerView:
     run: TraceView | None
 
 
-def chance_html(result: ChanceResult, *, reproduce: str, model: Model) -> str:
-    """The answers as a page that needs nothing beside itself, and can be read without its script."""
+def render_chance_html(result: ChanceResult, *, reproduce: str, model: Model) -> str:
+    """Render the answers as a self-contained HTML page that is readable without JavaScript."""
     traces = [answer.run[0] for answer in result.answers if answer.run is not None]
-    views = trace_views(traces, model)
-    left = iter(views)
+    views = build_trace_views(traces, model)
+    remaining = iter(views)
     answers = [
         AnswerView(
             name=printable(answer.name),
-            value=value(answer),
-            said=tuple(notes(answer)),
-            # the drawing escapes what it says
-            curve=Markup(curve_of(answer)) if len(answer.curve) > 1 else None,
-            run=None if answer.run is None else next(left),
+            value=format_answer(answer),
+            said=tuple(answer_notes(answer)),
+            # The SVG renderer already escapes its text.
+            curve=Markup(plot_answer(answer)) if len(answer.curve) > 1 else None,
+            run=None if answer.run is None else next(remaining),
         )
         for answer in result.answers
     ]
-    return render(
+    return render_page(
         "chance.html",
         script="report.js",
         title=f"{printable(result.model)}: {answers[0].name}",
         model=printable(result.model),
-        parameters=[(printable(name), show(given)) for name, given in result.parameters.items()],
+        parameters=[(printable(name), format_value(setting)) for name, setting in result.parameters.items()],
         answers=answers,
-        notes=ends(result),
+        notes=truncation_notes(result),
         data=embedded_json({view.name: view.data for view in views}),
         reproduce=printable(reproduce),
     )

@@ -1,4 +1,4 @@
-"""Answers to questions of chance as JSON."""
+"""The JSON report of `chance`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from quorate_reports.formats.trace_file import trace_to_data
 
 
 def chance_to_data(result: ChanceResult, *, reproduce: str, exit_code: Exit) -> dict[str, Any]:
-    """The answers and what they rest on, with the keys of the schema `chance`."""
+    """Convert a probabilistic result to JSON-compatible data that follows the `chance` schema."""
     return {
         "model": result.model,
         "parameters": dict(result.parameters),
@@ -24,13 +24,13 @@ def chance_to_data(result: ChanceResult, *, reproduce: str, exit_code: Exit) -> 
                 "doc": answer.doc,
                 "counted": answer.counted or None,
                 "within": answer.within,
-                "least": _estimate(answer.least),
-                "greatest": _estimate(answer.greatest),
+                "least": _estimate_to_data(answer.least),
+                "greatest": _estimate_to_data(answer.greatest),
                 "never": answer.never,
                 "curve": [
-                    {"least": _estimate(least), "greatest": _estimate(greatest)} for least, greatest in answer.curve
+                    {"least": _estimate_to_data(low), "greatest": _estimate_to_data(high)} for low, high in answer.curve
                 ],
-                "run": None if answer.run is None else _run(*answer.run),
+                "run": None if answer.run is None else _execution_to_data(*answer.run),
             }
             for answer in result.answers
         ],
@@ -44,11 +44,11 @@ def chance_to_data(result: ChanceResult, *, reproduce: str, exit_code: Exit) -> 
     }
 
 
-def _run(trace: Trace, chance: float) -> dict[str, Any]:
-    return {"chance": chance, "trace": trace_to_data(trace)}
+def _execution_to_data(trace: Trace, probability: float) -> dict[str, Any]:
+    return {"chance": probability, "trace": trace_to_data(trace)}
 
 
-def _estimate(estimate: Estimate) -> dict[str, Any]:
-    # JSON has no infinity
+def _estimate_to_data(estimate: Estimate) -> dict[str, Any]:
+    # JSON cannot represent infinity.
     low, high = (None if number == math.inf else number for number in (estimate.low, estimate.high))
     return {"low": low, "high": high, "exact": None if estimate.exact is None else str(estimate.exact)}

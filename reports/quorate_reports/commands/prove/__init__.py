@@ -1,1 +1,1 @@
-"""The command `prove`."""
+"""The `prove` command and its reports. Read `command.py` first."""

@@ -1,16 +1,16 @@
-"""The lines that qualify a proof: its bounds, the step failures that it does not exclude, and skipped properties."""
+"""The caveats of a proof report: bounds, runtime errors that were not excluded, and skipped properties."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from quorate.data.errors import Span, listed
+from quorate.data.errors import Span, join_names
 from quorate.data.results import PossibleFailure, ProofBound, ProofResult, SkippedProperty
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 
-FAILURES = {
+FAILURE_DESCRIPTIONS = {
     "assert": "an assert",
     "range": "a value out of range",
     "index": "an index out of range",
@@ -21,11 +21,11 @@ FAILURES = {
     "empty": "min() or max() of nothing",
     "overflow": "an integer overflow",
 }
-KINDS = {"reachable": "reachability", "refines": "refinement"}
+PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement"}
 
 
 def write_assumptions(page: TextPage, result: ProofResult) -> None:
-    """Write what the proofs assume and what they leave out."""
+    """Write the bounds that a proof assumes, and the failures and properties that it does not cover."""
     for line in (*_bound_lines(result.bounds), *_failure_lines(result), *skipped_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
 
@@ -34,32 +34,32 @@ def skipped_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
     """Return the line that names the skipped properties by kind, if there are any."""
     groups: dict[str, list[str]] = {}
     for prop in skipped:
-        groups.setdefault(KINDS.get(prop.kind, "liveness"), []).append(printable(prop.name))
+        groups.setdefault(PROPERTY_KIND_LABELS.get(prop.kind, "liveness"), []).append(printable(prop.name))
     names = "; ".join(f"{', '.join(names)} ({kind})" for kind, names in groups.items())
     return [f"Skipped, use `quorate check`: {names}"] if groups else []
 
 
 def _bound_lines(bounds: Sequence[ProofBound]) -> Iterator[str]:
-    if restricting := [_bound(bound) for bound in bounds if not bound.lifted_by]:
-        yield f"Bounds, beyond which nothing is proved: {listed(restricting)}"
-    if lifted := [_bound(bound) for bound in bounds if bound.lifted_by]:
-        yield f"Bounds proved for every value, so no restriction: {listed(lifted)}"
+    if restricting := [_format_bound(bound) for bound in bounds if not bound.lifted_by]:
+        yield f"Bounds, beyond which nothing is proved: {join_names(restricting)}"
+    if lifted := [_format_bound(bound) for bound in bounds if bound.lifted_by]:
+        yield f"Bounds proved for every value, so no restriction: {join_names(lifted)}"
 
 
-def _bound(bound: ProofBound) -> str:
-    return f"@constraint {bound.condition}" if bound.kind == "constraint" else bound.condition + _at(bound.span)
+def _format_bound(bound: ProofBound) -> str:
+    return f"@constraint {bound.condition}" if bound.kind == "constraint" else bound.condition + _location(bound.span)
 
 
 def _failure_lines(result: ProofResult) -> Iterator[str]:
-    if failures := [_failure(one) for one in result.possible_failures if one.variable is None]:
-        yield f"Not proved that no step fails: z3 does not exclude {listed(failures)}"
-    if variables := [one.variable for one in result.possible_failures if one.variable is not None]:
-        yield f"Capacities are not checked for any number: {listed(variables)}"
+    if failures := [_format_failure(failure) for failure in result.possible_failures if failure.variable is None]:
+        yield f"Not proved that no step fails: z3 does not exclude {join_names(failures)}"
+    if variables := [failure.variable for failure in result.possible_failures if failure.variable is not None]:
+        yield f"Capacities are not checked for any number: {join_names(variables)}"
 
 
-def _failure(failure: PossibleFailure) -> str:
-    return f"{FAILURES.get(failure.kind, 'a failure')} in {failure.action}{_at(failure.span)}"
+def _format_failure(failure: PossibleFailure) -> str:
+    return f"{FAILURE_DESCRIPTIONS.get(failure.kind, 'a failure')} in {failure.action}{_location(failure.span)}"
 
 
-def _at(span: Span | None) -> str:
+def _location(span: Span | None) -> str:
     return "" if span is None else f" ({Path(span.path).name}:{span.line})"

@@ -1,4 +1,4 @@
-"""The command `prove`: by induction, by a bounded search, or by a search for the lemmas that are missing."""
+"""The `prove` command: proof by induction, bounded model checking, or lemma inference."""
 
 from __future__ import annotations
 
@@ -10,65 +10,66 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate.data.errors import Exit, ParameterError, UsageError, nearest
+from quorate.data.errors import Exit, ParameterError, UsageError, did_you_mean
 from quorate.data.results import CheckResult, FoundLemma, ProofResult, SkippedProperty
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_invariant, split_spec
-from quorate_reports.cli.faults import Faults, find_faulty
+from quorate_reports.cli.faults import FaultBudgets, load_with_faults
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
-    MODEL,
+    MODEL_HELP,
     TextOrJson,
     argument,
-    command_line,
-    faults,
-    folder,
+    faults_option,
+    folder_option,
     is_json,
-    max_time,
+    max_time_option,
     option,
-    parameters,
-    quiet,
+    parameters_option,
+    quiet_option,
     report_format,
+    shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_points, split_any
-from quorate_reports.cli.progress import LiveLine
+from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded
+from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.save_trace import default_folder, save_or_tell
-from quorate_reports.cli.trace_model_lookup import source_of
+from quorate_reports.cli.save_trace import default_out_folder, try_save_traces
+from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.prove.assumptions import skipped_lines
-from quorate_reports.commands.prove.lemmas import exit_code, search_to_data, write_search
-from quorate_reports.commands.prove.save_lemmas import refuse_to_overwrite, save_lemmas
-from quorate_reports.commands.prove.text import write_proof, write_proof_in_short
+from quorate_reports.commands.prove.lemmas import lemma_search_exit_code, lemma_search_to_data, write_lemma_search
+from quorate_reports.commands.prove.save_lemmas import save_lemmas, validate_save_path
+from quorate_reports.commands.prove.text import write_proof, write_proof_headline
 from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.formats.proof_json import proof_result_to_data, skipped_to_data
 from quorate_reports.text.console import BAD, TextPage
-from quorate_reports.text.result import violations, write_bounded
+from quorate_reports.text.result import counterexamples, write_bmc_report
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
     from quorate.language.properties.base import Property
 
 LEMMA_SECONDS = 20.0
-"""How much work a search for lemmas takes if nothing else is said."""
-DEPTH = 10
-"""The states of the longest runs that a bounded search looks at, if nothing else is said."""
+"""The default work budget for lemma inference."""
+DEFAULT_BMC_DEPTH = 10
+"""The default maximum number of states in an execution for bounded model checking."""
 
 
 @dataclass(frozen=True)
 class ProveOptions:
-    """Prove that the invariants of a model hold in runs of any length, with z3, for any number of nodes if it can be.
+    """Prove with z3 that a model's invariants hold in executions of any length and, if possible, for any number of
+    nodes.
 
-    What else has to be known for that is looked for, for 20 s, or as long as --max-time says. If something is missing,
-    the step that shows it is saved with its picture.
+    Missing lemmas are searched for automatically, for 20 s or for --max-time. If the proof is still incomplete, the
+    counterexample to induction is saved with its diagram.
 
     Exit code: 0 proved, 10 there is nothing to prove, 12 violated, 20 not proved;
     75, 14 a step fails, 150 it does not load, 151 bad parameter, 2 usage, 255 internal.
     """
 
-    model: str = argument("MODEL", MODEL)
-    parameters: tuple[str, ...] = parameters()
+    model: str = argument("MODEL", MODEL_HELP)
+    parameters: tuple[str, ...] = parameters_option()
     invariants: tuple[str, ...] = option(
         "--only", "Prove this property only; repeatable.", default=(), metavar="PROPERTY"
     )
@@ -83,7 +84,7 @@ class ProveOptions:
     query_time: str | None = option(
         "--query-time", "The solver's time for one question.  [default: 60s]", metavar="TIME", group=LIMITS
     )
-    max_time: str | None = max_time()
+    max_time: str | None = max_time_option()
     engine: str = option(
         "--engine",
         "Prove by induction, or search all runs up to a depth (bmc).",
@@ -96,28 +97,27 @@ class ProveOptions:
     )
     find_lemmas: bool = option("--find-lemmas", "Look for lemmas, though there is a proof.", default=False)
     save: Path | None = option(
-        "--save", "Write the lemmas that were found to this Python file.", metavar="FILE", kind=Path, again=False
+        "--save", "Write the lemmas that were found to this Python file.", metavar="FILE", type=Path, rerun=False
     )
     workers: str | None = option(
         "--workers",
         "Processes that ask the solver.  [default: one per processor]",
         metavar="N",
         group=ENGINE,
-        again=False,
+        rerun=False,
     )
-    faults: Faults | None = faults()
-    folder: Path | None = folder()
+    faults: FaultBudgets | None = faults_option()
+    folder: Path | None = folder_option()
     format: TextOrJson = report_format()
-    quiet: bool = quiet()
+    quiet: bool = quiet_option()
 
     @property
     def is_json(self) -> bool:
-        """True if the report is for a program."""
         return is_json(self.format)
 
 
-# the options of each way to prove, with the names they have on the command line
-SPELT = {
+# The options that only some modes accept, with their command-line flags.
+OPTION_FLAGS = {
     "with_lemmas": "--with",
     "without": "--without",
     "k": "--k",
@@ -125,7 +125,7 @@ SPELT = {
     "max_depth": "--max-depth",
     "workers": "--workers",
 }
-TAKEN = {
+MODE_OPTIONS = {
     "--engine induction": {"with_lemmas", "without", "k", "query_time", "workers"},
     "--engine bmc": {"max_depth"},
     "--find-lemmas": set[str](),
@@ -133,147 +133,144 @@ TAKEN = {
 
 
 class ProveCommand:
-    """Proves as asked for. Reports go to `page`, progress and complaints to `errors`.
-
-    `interrupted` says whether Ctrl-C was pressed; None leaves that to the proof.
-    """
+    """One run of `quorate prove`. Reports go to `page`, progress and errors to `errors`. `interrupted` returns True
+    after Ctrl-C; if it is None, the engine handles Ctrl-C."""
 
     def __init__(
         self, options: ProveOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None = None
     ) -> None:
         self.options, self.page, self.errors, self.interrupted = options, page, errors, interrupted
-        self.way = "--find-lemmas" if options.find_lemmas else f"--engine {options.engine}"
-        self.line = LiveLine(sys.stderr, width=errors.width)
+        self.mode = "--find-lemmas" if options.find_lemmas else f"--engine {options.engine}"
+        self.status = StatusLine(sys.stderr, width=errors.width)
         self.failed_to_save = False
-        _refuse_others(options, self.way)
-        self.numbers = _numbers(options)
+        _reject_unsupported_options(options, self.mode)
+        self.limits = _parse_numeric_options(options)
         if options.save is not None:
-            refuse_to_overwrite(options.save)
+            validate_save_path(options.save)
 
     def run(self) -> int:
-        """Prove what was asked for; the exit code."""
-        model = find_faulty(self.options.model, self.options.faults)
-        self.insisted, given = split_any(model, self.options.parameters)
-        points = parse_points(model, given)
+        model = load_with_faults(self.options.model, self.options.faults)
+        self.unbounded, assignments = split_unbounded(model, self.options.parameters)
+        points = parse_parameters(model, assignments)
         if points.swept:
             raise UsageError(
                 f"a proof takes one value of each parameter, not a sweep over {', '.join(points.swept)}",
                 hint="-p NAME=any is for every number at once",
             )
         instance = model(**points.points[0])
-        if self.insisted and self.way != "--engine induction":
-            raise UsageError(f"{self.way} does not take -p {self.insisted[0]}=any", hint="give it a number")
-        free = self._free(instance)
+        if self.unbounded and self.mode != "--engine induction":
+            raise UsageError(f"{self.mode} does not take -p {self.unbounded[0]}=any", hint="give it a number")
+        free = self._free_parameters(instance)
         in_use = {name: value for name, value in instance.parameter_values.items() if name not in free}
-        in_use |= dict.fromkeys(self.insisted, "any")
-        reproduce = command_line("prove", self.options, in_use)
-        ways = {
-            "--find-lemmas": self._find_lemmas,
-            "--engine bmc": self._bounded,
-            "--engine induction": self._induction,
+        in_use |= dict.fromkeys(self.unbounded, "any")
+        reproduce = shell_command("prove", self.options, in_use)
+        runners = {
+            "--find-lemmas": self._run_lemma_search,
+            "--engine bmc": self._run_bmc,
+            "--engine induction": self._run_induction,
         }
-        code = ways[self.way](instance, reproduce)
+        code = runners[self.mode](instance, reproduce)
         return code or (Exit.INTERNAL if self.failed_to_save else Exit.HOLDS)
 
-    # -- the ways to prove
+    # -- modes
 
-    def _induction(self, instance: Model, reproduce: str) -> int:
-        result: ProofResult = self._telling(
+    def _run_induction(self, instance: Model, reproduce: str) -> int:
+        result: ProofResult = self._with_progress(
             quorate.prove,
             instance,
             properties=self.options.invariants or None,
-            lemmas=self._lemmas(instance),
+            lemmas=self._selected_lemmas(instance),
             without=self.options.without,
-            unbounded=self.insisted,
-            for_any=self._free(instance),
+            unbounded=self.unbounded,
+            for_any=self._free_parameters(instance),
             lemma_time=self._lemma_time(),
-            **self.numbers,
+            **self.limits,
         )
-        files = self._save(shown_traces(result), reproduce, type(instance))
+        files = self._save_traces(counterexample_traces(result), reproduce, type(instance))
         if self.options.is_json:
             self._write_json(proof_result_to_data(result, reproduce=reproduce, files=files))
         elif self.options.quiet:
-            write_proof_in_short(self.page, result)
+            write_proof_headline(self.page, result)
         else:
             write_proof(self.page, result, reproduce=reproduce, files=files)
         self._save_lemmas(instance, result.found)
         return result.exit_code
 
-    def _bounded(self, instance: Model, reproduce: str) -> int:
-        result: CheckResult = self._telling(
+    def _run_bmc(self, instance: Model, reproduce: str) -> int:
+        result: CheckResult = self._with_progress(
             quorate.bounded_check,
             instance,
             properties=self.options.invariants or None,
-            **{"max_depth": DEPTH, **self.numbers},
+            **{"max_depth": DEFAULT_BMC_DEPTH, **self.limits},
         )
-        files = self._save(violations(result), reproduce, type(instance))
-        # a bounded search does look for reachable states
-        skipped = [] if self.options.invariants else [one for one in instance.model_properties() if one.is_temporal]
-        names = [SkippedProperty(one.name, one.kind) for one in skipped]
+        files = self._save_traces(counterexamples(result), reproduce, type(instance))
+        # BMC does check reachability properties, so only temporal properties are skipped.
+        skipped = [] if self.options.invariants else [prop for prop in instance.model_properties() if prop.is_temporal]
+        names = [SkippedProperty(prop.name, prop.kind) for prop in skipped]
         if self.options.is_json:
             data = check_to_data(result, reproduce=reproduce, files=files)
             self._write_json({**data, "skipped": skipped_to_data(names)})
         else:
             remarks = skipped_lines(names)
-            write_bounded(self.page, result, remarks, reproduce=reproduce, files=files, quiet=self.options.quiet)
+            write_bmc_report(self.page, result, remarks, reproduce=reproduce, files=files, quiet=self.options.quiet)
         return result.exit_code
 
-    def _find_lemmas(self, instance: Model, reproduce: str) -> int:
-        found = self._telling(
+    def _run_lemma_search(self, instance: Model, reproduce: str) -> int:
+        search = self._with_progress(
             quorate.find_lemmas,
             instance,
             properties=self.options.invariants or None,
-            for_any=free_numbers(instance, self.options.parameters),
-            **self.numbers,
+            for_any=free_parameters(instance, self.options.parameters),
+            **self.limits,
         )
-        shown = [] if found.proof is None else shown_traces(found.proof)
-        files = self._save(shown, reproduce, type(instance))
+        traces = [] if search.proof is None else counterexample_traces(search.proof)
+        files = self._save_traces(traces, reproduce, type(instance))
         if self.options.is_json:
-            self._write_json(search_to_data(instance, found, reproduce=reproduce, files=files))
+            self._write_json(lemma_search_to_data(instance, search, reproduce=reproduce, files=files))
         else:
-            write_search(self.page, instance, found, reproduce=reproduce, files=files, quiet=self.options.quiet)
-        self._save_lemmas(instance, found.lemmas)
-        return exit_code(found)
+            write_lemma_search(self.page, instance, search, reproduce=reproduce, files=files, quiet=self.options.quiet)
+        self._save_lemmas(instance, search.lemmas)
+        return lemma_search_exit_code(search)
 
-    def _telling(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
-        """Run an engine that tells its progress."""
-        told = None if self.options.quiet else lambda at: self.line.show(f"depth {at}" if isinstance(at, int) else at)
+    def _with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
+        """Call `engine`, showing its progress on a live line unless `--quiet` is set."""
+        show = None if self.options.quiet else lambda at: self.status.show(f"depth {at}" if isinstance(at, int) else at)
         try:
-            return engine(instance, on_progress=told, interrupted=self.interrupted, **options)
+            return engine(instance, on_progress=show, interrupted=self.interrupted, **options)
         finally:
-            self.line.clear()
+            self.status.clear()
 
-    # -- what the options mean
+    # -- interpreting options
 
-    def _free(self, instance: Model) -> tuple[str, ...]:
-        """The numbers of which each value is meant."""
-        return free_numbers(instance, self.options.parameters) if self.way == "--engine induction" else ()
+    def _free_parameters(self, instance: Model) -> tuple[str, ...]:
+        """Return the parameters to generalize over. Only the induction engine generalizes."""
+        return free_parameters(instance, self.options.parameters) if self.mode == "--engine induction" else ()
 
     def _lemma_time(self) -> float:
-        """The work to look for lemmas with. Who takes some away or tries k-induction wants to see what comes of it."""
+        """Return the budget for lemma inference: 0 with `--without` or `--k`, whose effect inference would hide."""
         if self.options.without or self.options.k is not None:
             return 0.0
-        return float(self.numbers.get("max_time", LEMMA_SECONDS))
+        return float(self.limits.get("max_time", LEMMA_SECONDS))
 
-    def _lemmas(self, instance: Model) -> list[Property] | None:
-        """The model's lemmas and those that were asked for besides; None if none were."""
+    def _selected_lemmas(self, instance: Model) -> list[Property] | None:
+        """Return the model's lemmas plus those named by `--with`, or None if that option is absent."""
         if not self.options.with_lemmas:
             return None
-        given = [_lemma(instance, spec) for spec in self.options.with_lemmas]
-        return list(dict.fromkeys([*instance.model_lemmas(), *given]))
+        extra = [_resolve_lemma(instance, spec) for spec in self.options.with_lemmas]
+        return list(dict.fromkeys([*instance.model_lemmas(), *extra]))
 
-    # -- what is written
+    # -- output
 
-    def _save_lemmas(self, instance: Model, found: Sequence[FoundLemma]) -> None:
-        if self.options.save is not None and found:
-            save_lemmas(self.options.save, instance, found)
+    def _save_lemmas(self, instance: Model, lemmas: Sequence[FoundLemma]) -> None:
+        if self.options.save is not None and lemmas:
+            save_lemmas(self.options.save, instance, lemmas)
             if not self.options.is_json:
                 self.page.line(f"Wrote {self.options.save}.")
 
-    def _save(self, traces: Sequence[Trace], reproduce: str, model: type[Model]) -> tuple[Path, ...]:
-        folder = self.options.folder or default_folder(self.options.model)
-        source = source_of(self.options.model, self.options.faults)
-        paths, failure = save_or_tell(traces, folder, reproduce, source, model)
+    def _save_traces(self, traces: Sequence[Trace], reproduce: str, model: type[Model]) -> tuple[Path, ...]:
+        folder = self.options.folder or default_out_folder(self.options.model)
+        source = trace_source(self.options.model, self.options.faults)
+        paths, failure = try_save_traces(traces, folder, reproduce, source, model)
         if failure is not None:
             self.failed_to_save = True
             self.errors.line(("error: ", BAD), failure, wraps=False)
@@ -283,17 +280,18 @@ class ProveCommand:
         self.page.verbatim(json.dumps(data, indent=2))
 
 
-def free_numbers(instance: Model, parameters: Sequence[str]) -> tuple[str, ...]:
-    """The numbers that no `-p` gives: each of their values is meant. A broken variant shows its bug at some."""
+def free_parameters(instance: Model, parameters: Sequence[str]) -> tuple[str, ...]:
+    """Return the numeric parameters that no `-p` sets, which a proof generalizes over. A model with an expected
+    violation has none, because its bug shows at specific values."""
     if instance.expected is not None:
         return ()
     given = {text.partition("=")[0].strip() for text in parameters}
-    numbers = [*(name for name, one in instance.parameters().items() if one.choices is None), *instance._node_counts()]
-    return tuple(name for name in numbers if name not in given)
+    numeric = [*(name for name, p in instance.parameters().items() if p.choices is None), *instance._node_counts()]
+    return tuple(name for name in numeric if name not in given)
 
 
-def shown_traces(result: ProofResult) -> list[Trace]:
-    """The trace that the report has of each property that is not proved."""
+def counterexample_traces(result: ProofResult) -> list[Trace]:
+    """Return the counterexample or CTI trace of each unproved property and lemma that has one."""
     traces = []
     for item in (*result.properties, *result.lemmas):
         if isinstance(item.verdict, Violated):
@@ -303,35 +301,35 @@ def shown_traces(result: ProofResult) -> list[Trace]:
     return traces
 
 
-def _lemma(instance: Model, spec: str) -> Property:
-    """The invariant that `--with` names. Raises ParameterError, with the nearest name, or LoadError."""
-    place, name = split_spec(spec)
+def _resolve_lemma(instance: Model, spec: str) -> Property:
+    """Return the invariant that `--with` names. Raises ParameterError (suggesting a similar name) or LoadError."""
+    module, name = split_spec(spec)
     if name:
-        return find_invariant(place, name)
-    own = (*instance.model_lemmas(), *instance.model_properties())
-    known = {prop.name: prop for prop in own if prop.kind == "invariant"}
-    if spec not in known:
+        return find_invariant(module, name)
+    declared = (*instance.model_lemmas(), *instance.model_properties())
+    by_name = {prop.name: prop for prop in declared if prop.kind == "invariant"}
+    if spec not in by_name:
         listing = (
-            f"it has {', '.join(known)}" if known else "one of another module is named pkg.mod:name or file.py:name"
+            f"it has {', '.join(by_name)}" if by_name else "one of another module is named pkg.mod:name or file.py:name"
         )
         raise ParameterError(
-            f"{type(instance).__name__} has no lemma or invariant {spec}", hint=nearest(spec, known) or listing
+            f"{type(instance).__name__} has no lemma or invariant {spec}", hint=did_you_mean(spec, by_name) or listing
         )
-    return known[spec]
+    return by_name[spec]
 
 
-def _refuse_others(options: ProveOptions, way: str) -> None:
-    """Refuse the options that a way to prove has no use for."""
+def _reject_unsupported_options(options: ProveOptions, mode: str) -> None:
+    """Raise UsageError if an option does not apply to the selected mode."""
     if options.find_lemmas and options.engine == "bmc":
         raise UsageError("--find-lemmas looks for proofs by induction, not by bmc")
-    for name, flag in SPELT.items():
-        if getattr(options, name) and name not in TAKEN[way]:
-            others = " or ".join(other for other, names in TAKEN.items() if name in names)
-            raise UsageError(f"{way} does not take {flag}", hint=f"{flag} is for {others}")
+    for name, flag in OPTION_FLAGS.items():
+        if getattr(options, name) and name not in MODE_OPTIONS[mode]:
+            others = " or ".join(other for other, names in MODE_OPTIONS.items() if name in names)
+            raise UsageError(f"{mode} does not take {flag}", hint=f"{flag} is for {others}")
 
 
-def _numbers(options: ProveOptions) -> dict[str, Any]:
-    """The numbers that were given. Raises UsageError for what is none."""
+def _parse_numeric_options(options: ProveOptions) -> dict[str, Any]:
+    """Parse the counts and durations that were given. Raises UsageError for a malformed value."""
     parsers: dict[str, Callable[[str, str], float]] = {
         "k": parse_count,
         "query_time": parse_seconds,
@@ -346,5 +344,5 @@ def _numbers(options: ProveOptions) -> dict[str, Any]:
 
 
 def run(options: ProveOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Prove what was asked for; the exit code."""
+    """Run `quorate prove` and return the exit code."""
     return ProveCommand(options, page, errors, interrupted).run()

@@ -1,4 +1,4 @@
-"""Writes the lemmas that a search found, for the list `lemmas` of a model."""
+"""Save inferred lemmas as a Python module that a model can import into its `lemmas` list."""
 
 from __future__ import annotations
 
@@ -9,58 +9,57 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
-from quorate.language.loading.importer import PREFIX
+from quorate.language.loading.importer import MODULE_PREFIX
 
 if TYPE_CHECKING:
     from quorate.data.results import FoundLemma
     from quorate.language.model import Model
 
-FIRST = '"""What is always true of '
-"""How such a file begins. Another one is never overwritten."""
+GENERATED_PREFIX = '"""What is always true of '
+"""The start of every generated lemma file. A file that starts differently is never overwritten."""
 
 
-def refuse_to_overwrite(file: Path) -> None:
-    """Raises UsageError if lemmas cannot be written to a file: it is no Python, or it has something else in it."""
+def validate_save_path(file: Path) -> None:
+    """Raise UsageError if `file` lacks the `.py` suffix, or exists and is not a generated lemma file."""
     if file.suffix != ".py":
         raise UsageError(f"lemmas are Python, and {file} is none", hint=f"--save {file.with_suffix('.py').name}")
-    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(FIRST):
+    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(GENERATED_PREFIX):
         raise UsageError(f"{file} exists already", hint="choose another name")
 
 
-def save_lemmas(file: Path, model: Model, found: Sequence[FoundLemma]) -> None:
-    """Write lemmas to a file. Raises UsageError if that cannot be done."""
+def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:
+    """Write lemmas to `file` as a Python module. Raises UsageError if the write fails."""
     try:
-        file.write_text(lemmas_as_module(file.stem, model, found), encoding="utf-8", newline="\n")
+        file.write_text(format_lemma_module(file.stem, model, lemmas), encoding="utf-8", newline="\n")
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
 
 
-def lemmas_as_module(name: str, model: Model, found: Sequence[FoundLemma]) -> str:
-    """The text of a module with some lemmas. They name what is in the model's module by way of it, for the two import
-    each other."""
-    from quorate.analyses.prove.lemmas.bound_variables import scope_of
+def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -> str:
+    """Return module source for `lemmas`. Enums are module-qualified because it and the model import each other."""
+    from quorate.analyses.prove.lemmas.bound_variables import enum_globals
 
-    text = "\n\n".join(lemma.source for lemma in found)
+    text = "\n\n".join(lemma.source for lemma in lemmas)
     modules = set()
-    for enum, kind in scope_of(model).items():
-        module = _imported(kind.__module__)
-        text, often = re.subn(rf"(?<![\w.]){enum}\.", f"{module}.{enum}.", text)
-        modules |= {module} if often else set()
+    for enum, kind in enum_globals(model).items():
+        module = _importable_name(kind.__module__)
+        text, uses = re.subn(rf"(?<![\w.]){enum}\.", f"{module}.{enum}.", text)
+        modules |= {module} if uses else set()
     imports = [*(f"import {module}" for module in sorted(modules)), "from quorate import invariant"]
     lines = [
-        f"{FIRST}{type(model).__name__}, as `quorate prove` found it.",
+        f"{GENERATED_PREFIX}{type(model).__name__}, as `quorate prove` found it.",
         "",
         f"To keep it there: `from {name} import found` in the file of the model, and `lemmas = found` in its class.",
         '"""',
         "",
         *imports,
         f"\n\n{text}\n",
-        f"found = [{', '.join(lemma.name for lemma in found)}]",
+        f"found = [{', '.join(lemma.name for lemma in lemmas)}]",
     ]
     return "\n".join(lines) + "\n"
 
 
-def _imported(module: str) -> str:
-    """The name by which others import a module. One that was read from a file has another."""
+def _importable_name(module: str) -> str:
+    """Return the name under which users import a module. One loaded from a file path has a prefixed internal name."""
     file = getattr(sys.modules.get(module), "__file__", None)
-    return Path(file).stem if file is not None and module.startswith(PREFIX) else module
+    return Path(file).stem if file is not None and module.startswith(MODULE_PREFIX) else module

@@ -1,4 +1,4 @@
-"""The command `receipt`: what is known about a design and its code, and what is not, on one page."""
+"""The `quorate receipt` command, which builds and saves a one-page assurance report or verifies a saved one."""
 
 from __future__ import annotations
 
@@ -9,72 +9,72 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, TypeAlias, assert_never
 
-from quorate.analyses.mutation.mutation_testing import Setting
-from quorate.analyses.receipt.receipt import SECONDS, receipt
+from quorate.analyses.mutation.mutation_testing import CheckSetup
+from quorate.analyses.receipt.receipt import DEFAULT_RECEIPT_SECONDS, build_receipt
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model, split_spec
-from quorate_reports.cli.faults import Faults
+from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.cli.options import (
     argument,
-    command_line,
-    faults,
-    folder,
-    max_time,
+    faults_option,
+    folder_option,
+    max_time_option,
     option,
-    parameters,
-    parse,
-    quiet,
+    parameters_option,
+    parse_options,
+    quiet_option,
     report_format,
+    shell_command,
 )
-from quorate_reports.cli.parameter_sweeps import parse_points
-from quorate_reports.cli.progress import LiveLine
+from quorate_reports.cli.parameter_sweeps import parse_parameters
+from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.quantities import parse_seconds
-from quorate_reports.cli.save_trace import default_folder, write_file
-from quorate_reports.commands.prove.command import free_numbers
-from quorate_reports.commands.receipt.render import markdown, receipt_to_data, write_receipt
-from quorate_reports.commands.receipt.run_pytest import run_tests
+from quorate_reports.cli.save_trace import default_out_folder, write_atomically
+from quorate_reports.commands.prove.command import free_parameters
+from quorate_reports.commands.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
+from quorate_reports.commands.receipt.run_pytest import run_conformance_tests
 from quorate_reports.commands.receipt.verify import (
-    arguments,
-    last_receipt,
+    find_latest_receipt,
+    find_mismatches,
     read_receipt,
-    refuse_outside,
-    verified,
-    write_verified,
+    reject_outside_paths,
+    stored_arguments,
+    write_verdict,
 )
 from quorate_reports.text.console import TextPage
 
-FILE = "receipt.json"
+RECEIPT_FILE = "receipt.json"
 ReceiptFormat: TypeAlias = Literal["text", "markdown", "json"]
 
 
 @dataclass(frozen=True)
 class ReceiptOptions:
-    """Say on one page what is known about a design and its code, and what is not.
+    """Summarize on one page what has been verified about a model and its code, and what has not.
 
-    It also looks for the ways in which an answer can be empty: a promise that is true by definition, an action that is
-    never taken, a bound that hides a bug, a test that never calls the code. Each is named, and costs the ✓. The receipt
-    has the digest of each file that it speaks of, and is saved. With --verify it is compared with the files as they are
-    now, and made once more.
+    It also looks for vacuous results: a property that is true by definition, an action that is never taken, a bound
+    that hides a bug, a test that never calls the code. Each is reported and withholds the ✓. The receipt is saved with
+    a digest of every file that it covers. --verify compares the digests with the current files, then repeats the
+    checks.
 
-    Exit code: 0 nothing speaks against it, 10 there are doubts, or it is no longer true; otherwise that of `check`.
+    Exit code: 0 no findings, 10 there are findings, or the receipt is no longer valid; otherwise as for `check`.
     """
 
-    model: str | None = argument("MODEL", "A model, or with --verify a receipt.  [default: the last]", needed=False)
-    parameters: tuple[str, ...] = parameters()
-    faults: Faults | None = faults()
+    model: str | None = argument("MODEL", "A model, or with --verify a receipt.  [default: the last]", required=False)
+    parameters: tuple[str, ...] = parameters_option()
+    faults: FaultBudgets | None = faults_option()
     code: tuple[str, ...] = option(
         "--code", "Tests that hold the code to this model; repeatable.", default=(), metavar="FILE"
     )
-    verify: bool = option("--verify", "Is a receipt still true?", default=False, again=False)
-    max_time: str | None = max_time("Try mistakes no longer than TIME (90, 90s, 5m).  [default: 60s]")
-    folder: Path | None = folder()
+    verify: bool = option("--verify", "Is a receipt still true?", default=False, rerun=False)
+    max_time: str | None = max_time_option("Try mistakes no longer than TIME (90, 90s, 5m).  [default: 60s]")
+    folder: Path | None = folder_option()
     format: ReceiptFormat = report_format(ReceiptFormat)
-    quiet: bool = quiet()
+    quiet: bool = quiet_option()
 
 
 class ReceiptCommand:
-    """Makes receipts and verifies them. The report goes to `page`, progress to standard error."""
+    """One invocation of `quorate receipt`, which writes its report to `page` and its progress to standard error."""
 
     def __init__(
         self, options: ReceiptOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
@@ -83,67 +83,66 @@ class ReceiptCommand:
         self.interrupted = interrupted or (lambda: False)
 
     def run(self) -> int:
-        """Make a receipt, or verify one; the exit code."""
+        """Build or verify a receipt, and return the exit code."""
         if self.options.verify:
-            path = Path(self.options.model) if self.options.model is not None else last_receipt(FILE)
-            known = read_receipt(path)
-            wrong = verified(known, lambda: self._again(known))
-            return write_verified(self.page, path, known, wrong, is_json=self.options.format == "json")
+            path = Path(self.options.model) if self.options.model is not None else find_latest_receipt(RECEIPT_FILE)
+            saved = read_receipt(path)
+            mismatches = find_mismatches(saved, lambda: self._rebuild(saved))
+            return write_verdict(self.page, path, saved, mismatches, is_json=self.options.format == "json")
         if self.options.model is None:
             raise UsageError("MODEL is missing", hint="quorate receipt --help")
-        made = self._made(self.options)
-        reproduce = command_line("receipt", self.options)
-        # the stored command is parsed again when the receipt is verified, perhaps on another system
-        stored = command_line("receipt", self.options, syntax="posix")
-        text = json.dumps(receipt_to_data(made, stored), indent=2)
-        out = self.options.folder or default_folder(self.options.model)
+        receipt = self._build(self.options)
+        reproduce = shell_command("receipt", self.options)
+        # Store POSIX syntax, because `--verify` parses the command again, possibly on another platform.
+        stored = shell_command("receipt", self.options, syntax="posix")
+        text = json.dumps(receipt_to_data(receipt, stored), indent=2)
+        out_dir = self.options.folder or default_out_folder(self.options.model)
         try:
-            out.mkdir(parents=True, exist_ok=True)
-            write_file(out / FILE, text.encode())
+            out_dir.mkdir(parents=True, exist_ok=True)
+            write_atomically(out_dir / RECEIPT_FILE, text.encode())
         except OSError as error:
-            raise UsageError(f"the receipt cannot be saved in {out}: {error.strerror or error}") from None
+            raise UsageError(f"the receipt cannot be saved in {out_dir}: {error.strerror or error}") from None
         match self.options.format:
             case "json":
                 self.page.verbatim(text)
             case "markdown":
-                self.page.verbatim(markdown(made, reproduce))
+                self.page.verbatim(receipt_to_markdown(receipt, reproduce))
             case "text":
-                write_receipt(self.page, made)
+                write_receipt(self.page, receipt)
                 if not self.options.quiet:
                     self.page.blank()
-                    self.page.verbatim(f"Saved as {out / FILE}")
+                    self.page.verbatim(f"Saved as {out_dir / RECEIPT_FILE}")
             case _:
                 assert_never(self.options.format)
-        return int(made.exit_code)
+        return int(receipt.exit_code)
 
-    def _again(self, known: Mapping[str, Any]) -> Mapping[str, Any]:
-        """The receipt that is made now of what a known one is about."""
-        options = parse(ReceiptOptions, "receipt", arguments(known))
-        refuse_outside([split_spec(options.model or "")[0], *options.code])
-        return receipt_to_data(self._made(options), known["reproduce"])
+    def _rebuild(self, saved: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Rerun the command stored in a saved receipt, and return the new receipt as JSON data."""
+        options = parse_options(ReceiptOptions, "receipt", stored_arguments(saved))
+        reject_outside_paths([split_spec(options.model or "")[0], *options.code])
+        return receipt_to_data(self._build(options), saved["reproduce"])
 
-    def _made(self, options: ReceiptOptions) -> Receipt:
+    def _build(self, options: ReceiptOptions) -> Receipt:
         assert options.model is not None
         model = find_model(options.model)
-        points = parse_points(model, options.parameters)
+        points = parse_parameters(model, options.parameters)
         if points.swept:
             raise UsageError("a receipt is for one point, not for a sweep", hint="give each parameter one value")
-        seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else SECONDS
-        line = LiveLine(sys.stderr, width=self.width)
+        seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else DEFAULT_RECEIPT_SECONDS
+        progress = StatusLine(sys.stderr, width=self.width)
         try:
-            return receipt(
-                Setting(options.model, points.points[0], options.faults or {}),
-                for_any=free_numbers(model(**points.points[0]), options.parameters),
+            return build_receipt(
+                CheckSetup(options.model, points.points[0], options.faults or {}),
+                for_any=free_parameters(model(**points.points[0]), options.parameters),
                 tests=[Path(file) for file in options.code],
-                run_tests=run_tests,
+                run_tests=run_conformance_tests,
                 seconds=seconds,
-                told=line.show if line.is_live and not options.quiet else lambda _: None,
+                on_progress=progress.show if progress.is_live and not options.quiet else lambda _: None,
                 interrupted=self.interrupted,
             )
         finally:
-            line.clear()
+            progress.clear()
 
 
 def run(options: ReceiptOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Make a receipt, or verify one; the exit code."""
     return ReceiptCommand(options, page, errors, interrupted).run()

@@ -1,4 +1,4 @@
-"""A receipt as text, as Markdown for a pull request, and as data."""
+"""Rendering of a receipt as terminal text, Markdown and JSON."""
 
 from __future__ import annotations
 
@@ -7,54 +7,52 @@ from typing import Any
 
 from quorate.analyses.receipt.results import Receipt
 from quorate.data.reasons import receipt_caveats, receipt_findings
-from quorate_reports.commands.receipt.rows import Row, rows_of, topic_of
+from quorate_reports.commands.receipt.rows import ReceiptRow, finding_topic, receipt_rows
 from quorate_reports.formats.proof_json import assumptions_to_data
-from quorate_reports.text.console import BAD, GOOD, QUIET, TextPage
-from quorate_reports.text.values import printable, show_parameters
+from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
+from quorate_reports.text.values import format_parameters, printable
 
-NOT_SAID = "not said"
-WIDTH = len(NOT_SAID) + 2
+CAVEATS_LABEL = "not said"
+LABEL_WIDTH = len(CAVEATS_LABEL) + 2
 
 
 def write_receipt(page: TextPage, receipt: Receipt) -> None:
-    """Write a receipt on a page, a row for each topic."""
-    rows = rows_of(receipt)
+    """Write a receipt as text: one row per topic, followed by the caveats."""
+    rows = receipt_rows(receipt)
     for row in rows:
-        mark, style = ("✓", GOOD) if row.is_good else ("✗", BAD)
-        first, *others = [*filter(None, [row.said]), *row.doubts]
-        page.line((f"{mark} ", style), f"{row.topic:{WIDTH}}", first, hang=WIDTH + 2)
+        mark, style = ("✓", GOOD) if row.is_clean else ("✗", BAD)
+        first, *others = [*filter(None, [row.summary]), *row.findings]
+        page.line((f"{mark} ", style), f"{row.topic:{LABEL_WIDTH}}", first, hang=LABEL_WIDTH + 2)
         for other in others:
-            page.line(other, indent=WIDTH + 2, hang=2)
-        for cure in row.cures:
-            page.line((f"help: {printable(cure)}", QUIET), indent=WIDTH + 2, hang=2)
-    for number, question in enumerate(map(receipt_caveats.in_words, receipt.unsaid)):
-        page.line(f"  {'' if number else NOT_SAID:{WIDTH}}", printable(question), hang=WIDTH + 2)
+            page.line(other, indent=LABEL_WIDTH + 2, hang=2)
+        for hint in row.hints:
+            page.line((f"help: {printable(hint)}", DIM), indent=LABEL_WIDTH + 2, hang=2)
+    for index, caveat in enumerate(map(receipt_caveats.describe_caveat, receipt.caveats)):
+        page.line(f"  {'' if index else CAVEATS_LABEL:{LABEL_WIDTH}}", printable(caveat), hang=LABEL_WIDTH + 2)
 
 
-def markdown(receipt: Receipt, reproduce: str) -> str:
-    """A receipt for a pull request."""
-    setting = show_parameters(receipt.parameters)
-    lines = [f"**{'✓' if receipt.is_clean else '✗'} `{receipt.spec}`**{f' with {setting}' if setting else ''}", ""]
+def receipt_to_markdown(receipt: Receipt, reproduce: str) -> str:
+    params = format_parameters(receipt.parameters)
+    lines = [f"**{'✓' if receipt.is_clean else '✗'} `{receipt.spec}`**{f' with {params}' if params else ''}", ""]
     lines += ["| | | |", "|---|---|---|"]
-    for row in rows_of(receipt):
-        lines.append(f"| {'✓' if row.is_good else '✗'} | {row.topic} | {_cell(row)} |")
-    questions = "<br>".join(map(receipt_caveats.in_words, receipt.unsaid))
-    lines += [f"| | {NOT_SAID} | {_escaped(questions)} |"] if questions else []
+    for row in receipt_rows(receipt):
+        lines.append(f"| {'✓' if row.is_clean else '✗'} | {row.topic} | {_format_cell(row)} |")
+    caveats = "<br>".join(map(receipt_caveats.describe_caveat, receipt.caveats))
+    lines += [f"| | {CAVEATS_LABEL} | {_escape(caveats)} |"] if caveats else []
     files = [f"`{digest[:12]}` {name}" for name, digest in receipt.files.items()]
     return "\n".join([*lines, "", f"True of {', '.join(files)}. Again: `{reproduce}`"])
 
 
-def _cell(row: Row) -> str:
-    return _escaped("<br>".join([*filter(None, [row.said]), *(f"**{doubt}**" for doubt in row.doubts), *row.cures]))
+def _format_cell(row: ReceiptRow) -> str:
+    return _escape("<br>".join([*filter(None, [row.summary]), *(f"**{text}**" for text in row.findings), *row.hints]))
 
 
-def _escaped(text: str) -> str:
+def _escape(text: str) -> str:
     return printable(text).replace("|", "\\|")
 
 
 def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
-    """A receipt as JSON objects."""
-    check, proof, teeth = receipt.check, receipt.proof, receipt.teeth
+    check, proof, mutation = receipt.check, receipt.proof, receipt.mutation
     return {
         "model": receipt.spec,
         "parameters": dict(receipt.parameters),
@@ -66,33 +64,33 @@ def receipt_to_data(receipt: Receipt, reproduce: str) -> Mapping[str, Any]:
             "proof_assumptions": None if proof is None else assumptions_to_data(proof),
         },
         "teeth": None
-        if teeth is None
+        if mutation is None
         else {
-            "noticed": teeth.noticed,
-            "tried": teeth.tried,
-            "missed": None if teeth.missed is None else teeth.missed.mutant.diff(),
+            "noticed": mutation.killed,
+            "tried": mutation.tried,
+            "missed": None if mutation.survivor is None else mutation.survivor.mutant.diff(),
         },
         "code": [
             {
-                "test": one.test,
-                "outcome": one.outcome,
-                "runs": one.runs,
-                "actions": sorted(action for action, _ in one.callers),
-                "never": list(one.never),
+                "test": record.test,
+                "outcome": record.outcome,
+                "runs": record.runs,
+                "actions": sorted(action for action, _ in record.callers),
+                "never": list(record.unseen),
             }
-            for one in receipt.code
+            for record in receipt.evidence
         ],
-        "rows": [{"topic": row.topic, "good": row.is_good, "says": row.said} for row in rows_of(receipt)],
+        "rows": [{"topic": row.topic, "good": row.is_clean, "says": row.summary} for row in receipt_rows(receipt)],
         "doubts": [
             {
-                "topic": topic_of(doubt),
-                "kind": receipt_findings.KINDS[type(doubt)],
-                "says": receipt_findings.in_words(doubt),
-                "help": receipt_findings.cure(doubt),
+                "topic": finding_topic(finding),
+                "kind": receipt_findings.STORED_KINDS[type(finding)],
+                "says": receipt_findings.describe_finding(finding),
+                "help": receipt_findings.finding_hint(finding),
             }
-            for doubt in receipt.doubts
+            for finding in receipt.findings
         ],
-        "not_said": list(map(receipt_caveats.in_words, receipt.unsaid)),
+        "not_said": list(map(receipt_caveats.describe_caveat, receipt.caveats)),
         "files": dict(receipt.files),
         "exit_code": int(receipt.exit_code),
         "reproduce": reproduce,

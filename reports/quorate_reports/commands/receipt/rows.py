@@ -1,4 +1,4 @@
-"""A receipt in words: a row for each thing that it speaks of, with what is known of it and what speaks against it."""
+"""The rows of a receipt, shared by all output formats: a summary, findings and hints for each topic."""
 
 from __future__ import annotations
 
@@ -7,113 +7,113 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from quorate.analyses.mutation.mutants import Mutant
-from quorate.analyses.receipt.code_evidence import TestedCode
-from quorate.analyses.receipt.results import Receipt, Teeth
-from quorate.data.errors import listed
+from quorate.analyses.receipt.code_evidence import ConformanceEvidence
+from quorate.analyses.receipt.results import MutationSummary, Receipt
+from quorate.data.errors import join_names
 from quorate.data.reasons import receipt_findings as doubts
-from quorate.data.reasons.receipt_findings import Doubt, NotAllTried, NoticesNothing, TrueByDefinition
+from quorate.data.reasons.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding, TrueByDefinition
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
-from quorate_reports.commands.prove.text import are_all_for_any, for_any, names_for_any
+from quorate_reports.commands.prove.text import format_scope, generalized_names, is_fully_parameterized
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import assuming, count
+from quorate_reports.text.wording import format_assumptions, pluralize
 
-Topic: TypeAlias = Literal["design", "teeth", "code"]
-OF_TEETH = (TrueByDefinition, NoticesNothing, NotAllTried)
-LONGEST = 60
-"""The most letters of a line of a model that a row shows."""
+ReceiptTopic: TypeAlias = Literal["design", "teeth", "code"]
+MUTATION_FINDINGS = (TrueByDefinition, KillsNoMutants, MutationTimedOut)
+MAX_SNIPPET_LENGTH = 60
+"""The maximum number of characters of model source that a row quotes."""
 
 
 @dataclass(frozen=True)
-class Row:
-    """What is known of a topic, the doubts about it, and what to do about each."""
+class ReceiptRow:
+    """The formatted summary, findings and hints for one topic of a receipt."""
 
-    topic: Topic
-    said: str
-    doubts: tuple[str, ...] = ()
-    cures: tuple[str, ...] = ()
+    topic: ReceiptTopic
+    summary: str
+    findings: tuple[str, ...] = ()
+    hints: tuple[str, ...] = ()
 
     @property
-    def is_good(self) -> bool:
-        """True if nothing speaks against it."""
-        return not self.doubts
+    def is_clean(self) -> bool:
+        return not self.findings
 
 
-def rows_of(receipt: Receipt) -> list[Row]:
-    """The rows of a receipt, without those of which nothing is known."""
+def receipt_rows(receipt: Receipt) -> list[ReceiptRow]:
+    """Return the rows of a receipt, omitting topics that have neither a summary nor a finding."""
     return [
         row
         for row in (
-            _row(receipt, "design", _design(receipt)),
-            _row(receipt, "teeth", "" if receipt.teeth is None else _teeth(receipt.teeth)),
-            _row(receipt, "code", _code(receipt.code)),
+            _build_row(receipt, "design", _summarize_check(receipt)),
+            _build_row(receipt, "teeth", "" if receipt.mutation is None else _summarize_mutation(receipt.mutation)),
+            _build_row(receipt, "code", _summarize_tests(receipt.evidence)),
         )
-        if row.said or row.doubts
+        if row.summary or row.findings
     ]
 
 
-def topic_of(doubt: Doubt) -> Topic:
-    """The row that a doubt belongs to."""
-    if isinstance(doubt, doubts.OfCode):
+def finding_topic(finding: ReceiptFinding) -> ReceiptTopic:
+    if isinstance(finding, doubts.ConformanceFinding):
         return "code"
-    return "teeth" if isinstance(doubt, OF_TEETH) else "design"
+    return "teeth" if isinstance(finding, MUTATION_FINDINGS) else "design"
 
 
-def _row(receipt: Receipt, topic: Topic, said: str) -> Row:
-    own = [doubt for doubt in receipt.doubts if topic_of(doubt) == topic]
-    cures = dict.fromkeys(cure for doubt in own if (cure := doubts.cure(doubt)) is not None)
-    return Row(topic, printable(said), tuple(printable(doubts.in_words(doubt)) for doubt in own), tuple(cures))
+def _build_row(receipt: Receipt, topic: ReceiptTopic, summary: str) -> ReceiptRow:
+    findings = [f for f in receipt.findings if finding_topic(f) == topic]
+    hints = dict.fromkeys(hint for f in findings if (hint := doubts.finding_hint(f)) is not None)
+    return ReceiptRow(
+        topic, printable(summary), tuple(printable(doubts.describe_finding(f)) for f in findings), tuple(hints)
+    )
 
 
-def _design(receipt: Receipt) -> str:
+def _summarize_check(receipt: Receipt) -> str:
     result = receipt.check
     if not isinstance(result.verdict, Holds | HoldsWithinBounds):
         return ""
-    where = " within its bounds" if isinstance(result.verdict, HoldsWithinBounds) else ""
-    proved = "" if receipt.proof is None else _proved(receipt.proof)
-    return f"holds in {count(result.states.distinct, 'state')}{where}{proved}"
+    scope = " within its bounds" if isinstance(result.verdict, HoldsWithinBounds) else ""
+    proved = "" if receipt.proof is None else _summarize_proof(receipt.proof)
+    return f"holds in {pluralize(result.states.distinct, 'state')}{scope}{proved}"
 
 
-def _proved(proof: ProofResult) -> str:
-    """What a proof adds to a search of all states."""
-    some = names_for_any(proof)
+def _summarize_proof(proof: ProofResult) -> str:
+    """Return a clause that states what was proved for all parameter values, or "" if nothing was."""
+    names = generalized_names(proof)
     proofs = [item.proof for item in proof.properties if item.proof is not None and item.proof.for_any]
-    bounds = list(dict.fromkeys(bound for one in proofs for bound in one.bounds))
-    scope = for_any(proof) + assuming(proofs) + (f" (bounds: {listed(bounds)})" if bounds else "")
-    if isinstance(proof.verdict, Proved) and are_all_for_any(proof):
+    bounds = list(dict.fromkeys(bound for item in proofs for bound in item.bounds))
+    scope = format_scope(proof) + format_assumptions(proofs) + (f" (bounds: {join_names(bounds)})" if bounds else "")
+    if isinstance(proof.verdict, Proved) and is_fully_parameterized(proof):
         return f", and is proved {scope}"
-    return f"; {listed(some)} {'is' if len(some) == 1 else 'are'} proved {scope}" if some else ""
+    return f"; {join_names(names)} {'is' if len(names) == 1 else 'are'} proved {scope}" if names else ""
 
 
-def _teeth(teeth: Teeth) -> str:
-    if not teeth.tried:
+def _summarize_mutation(stats: MutationSummary) -> str:
+    if not stats.tried:
         return "there is no step whose text could be wrong"
-    share = f"{100 * teeth.noticed / teeth.tried:.0f} % of {count(teeth.tried, 'small mistake')} would be noticed"
-    return share if teeth.missed is None else f"{share}; not this one: {in_short(teeth.missed.mutant)}"
+    score = f"{100 * stats.killed / stats.tried:.0f} % of {pluralize(stats.tried, 'small mistake')} would be noticed"
+    return score if stats.survivor is None else f"{score}; not this one: {describe_mutant(stats.survivor.mutant)}"
 
 
-def _code(tests: Sequence[TestedCode]) -> str:
-    judging = [one for one in tests if one.runs]
-    if not judging:
+def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
+    monitored = [test for test in tests if test.runs]
+    if not monitored:
         return ""
-    seen = {action for one in judging for action, _ in one.callers}
-    hidden = {action for one in judging for action in one.hidden} - seen
-    never = {action for one in judging for action in one.never} - seen
-    kinds = f"{len(seen)} of {len(seen) + len(never)} kinds of steps were seen"
-    if not never:
-        kinds = f"all {len(seen)} kinds of steps were seen" if len(seen) > 1 else "its one kind of step was seen"
-    whole = f"{count(sum(one.runs for one in judging), 'schedule')}; {kinds}"
-    return f"{whole}, and {listed(sorted(hidden))} may happen at any time" if hidden else whole
+    seen = {action for test in monitored for action, _ in test.callers}
+    hidden = {action for test in monitored for action in test.hidden} - seen
+    unobserved = {action for test in monitored for action in test.unseen} - seen
+    coverage = f"{len(seen)} of {len(seen) + len(unobserved)} kinds of steps were seen"
+    if not unobserved:
+        coverage = f"all {len(seen)} kinds of steps were seen" if len(seen) > 1 else "its one kind of step was seen"
+    summary = f"{pluralize(sum(test.runs for test in monitored), 'schedule')}; {coverage}"
+    return f"{summary}, and {join_names(sorted(hidden))} may happen at any time" if hidden else summary
 
 
-def in_short(mutant: Mutant) -> str:
-    """A small mistake in a few words: `stop() without require(self.runs)`."""
-    lines = [(" ".join(" ".join(part).split()) for part in change) for change in mutant.changes()]
-    was, now = (next(iter(parts), "") for parts in zip(*lines, strict=True))
-    if now == "pass":
-        return f"{mutant.method}() without {_short(was)}"
-    return f"{mutant.method}() with {_short(now)}"
+def describe_mutant(mutant: Mutant) -> str:
+    """Describe a mutant in a few words, such as `stop() without require(self.runs)`."""
+    lines = [(" ".join(" ".join(part).split()) for part in hunk) for hunk in mutant.hunks()]
+    old, new = (next(iter(parts), "") for parts in zip(*lines, strict=True))
+    if new == "pass":
+        return f"{mutant.method}() without {_truncate(old)}"
+    return f"{mutant.method}() with {_truncate(new)}"
 
 
-def _short(text: str) -> str:
-    return text if len(text) <= LONGEST else f"{text[: LONGEST - 1]}…"
+def _truncate(text: str) -> str:
+    return text if len(text) <= MAX_SNIPPET_LENGTH else f"{text[: MAX_SNIPPET_LENGTH - 1]}…"

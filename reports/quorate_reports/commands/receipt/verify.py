@@ -1,4 +1,4 @@
-"""`quorate receipt --verify`: is a receipt still true? The files must be as they were, and the answers come again."""
+"""`quorate receipt --verify`: check that a saved receipt's files are unchanged and that its results reproduce."""
 
 from __future__ import annotations
 
@@ -8,74 +8,75 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.receipt.file_digests import digest
-from quorate.data.errors import Exit, UsageError, listed
-from quorate.host.input import text_of
-from quorate.language.loading.finder import shipped_names
-from quorate_reports.cli.save_trace import DEFAULT_FOLDER
+from quorate.analyses.receipt.file_digests import file_sha256
+from quorate.data.errors import Exit, UsageError, join_names
+from quorate.host.input import read_input_text
+from quorate.language.loading.finder import installed_model_names
+from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
 from quorate_reports.text.console import BAD, GOOD, TextPage
 from quorate_reports.text.values import printable
 
-KEYS = {"clean": bool, "design": dict, "doubts": list, "files": dict, "model": str, "reproduce": str}
-"""What is read of a receipt, and what it must be."""
+REQUIRED_FIELDS = {"clean": bool, "design": dict, "doubts": list, "files": dict, "model": str, "reproduce": str}
+"""The fields that verification reads from a receipt, with their JSON types."""
 
 
-def last_receipt(name: str) -> Path:
-    """The receipt that was saved last. Raises UsageError if there is none."""
-    found = sorted(Path(DEFAULT_FOLDER).glob(f"*/{name}"), key=lambda path: path.stat().st_mtime)
-    if not found:
-        raise UsageError(f"there is no receipt in {DEFAULT_FOLDER}", hint="quorate receipt MODEL makes one")
-    return found[-1]
+def find_latest_receipt(filename: str) -> Path:
+    """Return the path of the most recently saved receipt. Raise UsageError if there is none."""
+    paths = sorted(Path(DEFAULT_OUT_FOLDER).glob(f"*/{filename}"), key=lambda path: path.stat().st_mtime)
+    if not paths:
+        raise UsageError(f"there is no receipt in {DEFAULT_OUT_FOLDER}", hint="quorate receipt MODEL makes one")
+    return paths[-1]
 
 
 def read_receipt(path: Path) -> Mapping[str, Any]:
-    """The receipt in a file. Raises UsageError for what is none."""
+    """Load a receipt from a JSON file. Raise UsageError if the file is not a receipt."""
     try:
-        data = json.loads(text_of(path))
+        data = json.loads(read_input_text(path))
     except (ValueError, RecursionError):
         data = None
-    if not isinstance(data, dict) or not all(isinstance(data.get(key), kind) for key, kind in KEYS.items()):
+    if not isinstance(data, dict) or not all(isinstance(data.get(key), kind) for key, kind in REQUIRED_FIELDS.items()):
         hint = "give it what `quorate receipt MODEL` saves, or writes with --format json"
         raise UsageError(f"{path} is no receipt", hint=hint)
     return data
 
 
-def arguments(data: Mapping[str, Any]) -> list[str]:
-    """The words behind `quorate receipt` that made a receipt."""
+def stored_arguments(data: Mapping[str, Any]) -> list[str]:
+    """Return the arguments after `quorate receipt` in the command that produced a receipt."""
     return shlex.split(data["reproduce"])[2:]
 
 
-def refuse_outside(places: Iterable[str]) -> None:
-    """Raise UsageError for a file that would be run, and is not in this folder: a receipt may come from a stranger."""
-    here = Path.cwd()
-    for place in places:
-        if place not in shipped_names() and not (here / place).resolve().is_relative_to(here):
+def reject_outside_paths(paths: Iterable[str]) -> None:
+    """Raise UsageError for a path outside the working directory, other than a bundled model's name. Verification
+    executes these files, and the receipt may be untrusted."""
+    cwd = Path.cwd()
+    for path in paths:
+        if path not in installed_model_names() and not (cwd / path).resolve().is_relative_to(cwd):
             hint = "go to the folder that the receipt was made in"
-            raise UsageError(f"the receipt is about {place}, which is not in this folder, and is not run", hint=hint)
+            raise UsageError(f"the receipt is about {path}, which is not in this folder, and is not run", hint=hint)
 
 
-def verified(known: Mapping[str, Any], again: Callable[[], Mapping[str, Any]]) -> list[str]:
-    """What is no longer true of a receipt. It is made `again` only if its files are as they were."""
-    changed = [name for name, before in known["files"].items() if digest(Path(name)) != before]
+def find_mismatches(saved: Mapping[str, Any], rebuild: Callable[[], Mapping[str, Any]]) -> list[str]:
+    """Return the ways in which a saved receipt is no longer valid. Call `rebuild` only if its files are unchanged."""
+    changed = [name for name, digest in saved["files"].items() if file_sha256(Path(name)) != digest]
     if changed:
-        return [f"{listed(changed)} {'has' if len(changed) == 1 else 'have'} changed"]
-    now, wrong = again(), []
-    if known["clean"] != now["clean"]:
-        wrong.append(f"it says that there are {'no ' * known['clean']}doubts")
-        wrong += [doubt["says"] for doubt in now["doubts"]]
-    if known["design"].get("states") != now["design"]["states"]:
-        wrong.append(f"there are {now['design']['states']:,} states")
-    missing = sorted(now["files"].keys() - known["files"].keys())
-    return [*wrong, *([f"it does not mention {listed(missing)}"] if missing else [])]
+        return [f"{join_names(changed)} {'has' if len(changed) == 1 else 'have'} changed"]
+    current, mismatches = rebuild(), []
+    if saved["clean"] != current["clean"]:
+        mismatches.append(f"it says that there are {'no ' * saved['clean']}doubts")
+        mismatches += [finding["says"] for finding in current["doubts"]]
+    if saved["design"].get("states") != current["design"]["states"]:
+        mismatches.append(f"there are {current['design']['states']:,} states")
+    missing = sorted(current["files"].keys() - saved["files"].keys())
+    return [*mismatches, *([f"it does not mention {join_names(missing)}"] if missing else [])]
 
 
-def write_verified(page: TextPage, path: Path, known: Mapping[str, Any], wrong: list[str], *, is_json: bool) -> int:
-    """Say whether a receipt is true; the exit code."""
+def write_verdict(page: TextPage, path: Path, saved: Mapping[str, Any], problems: list[str], *, is_json: bool) -> int:
+    """Report whether a receipt is still valid, and return the exit code."""
     if is_json:
-        page.verbatim(json.dumps({"receipt": str(path), "true": not wrong, "wrong": wrong}, indent=2))
-    elif wrong:
-        page.line(("✗ ", BAD), f"{path} is not true: {printable('; '.join(wrong))}")
+        page.verbatim(json.dumps({"receipt": str(path), "true": not problems, "wrong": problems}, indent=2))
+    elif problems:
+        page.line(("✗ ", BAD), f"{path} is not true: {printable('; '.join(problems))}")
     else:
-        what = "nothing speaks against it" if known["clean"] else f"{len(known['doubts'])} doubts"
-        page.line(("✓ ", GOOD), f"{path} is still true of {printable(known['model'])}: {what}")
-    return int(Exit.VACUOUS if wrong else Exit.HOLDS)
+        status = "nothing speaks against it" if saved["clean"] else f"{len(saved['doubts'])} doubts"
+        page.line(("✓ ", GOOD), f"{path} is still true of {printable(saved['model'])}: {status}")
+    return int(Exit.VACUOUS if problems else Exit.HOLDS)

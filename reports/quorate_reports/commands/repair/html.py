@@ -1,4 +1,4 @@
-"""The answer of `mend` as HTML: a page by itself, and what a notebook shows."""
+"""HTML reports for `mend`: a standalone page and a notebook cell."""
 
 from __future__ import annotations
 
@@ -6,45 +6,42 @@ from dataclasses import dataclass
 from html import escape
 
 from quorate.analyses.repair.results import Mend, MendResult
-from quorate_reports.commands.repair.text import cost_of, headline, notes
-from quorate_reports.html.jinja_env import render
-from quorate_reports.text.values import printable, show
+from quorate_reports.commands.repair.text import describe_tradeoff, repair_headline, repair_notes
+from quorate_reports.html.jinja_env import render_page
+from quorate_reports.text.values import format_value, printable
 
 
 @dataclass(frozen=True)
-class MendView:
-    """A change as the page shows it."""
-
+class RepairView:
     place: str
     cost: str
     diff: str
 
 
-def _view(change: Mend) -> MendView:
+def _repair_view(change: Mend) -> RepairView:
     diff = "\n".join(printable(line) for file in change.files for line in file.diff().split("\n"))
-    return MendView("; ".join(f"{place.method}, line {place.line}" for place in change.places), cost_of(change), diff)
+    return RepairView("; ".join(f"{p.method}, line {p.line}" for p in change.places), describe_tradeoff(change), diff)
 
 
-def mend_html(result: MendResult, *, reproduce: str) -> str:
-    """The changes as a page that needs nothing beside itself."""
-    return render(
+def render_repair_page(result: MendResult, *, reproduce: str) -> str:
+    """Render the repairs as a self-contained HTML page."""
+    return render_page(
         "mend.html",
         script="report.js",
-        title=f"{printable(result.model)}: {headline(result)}",
+        title=f"{printable(result.model)}: {repair_headline(result)}",
         model=printable(result.model),
-        parameters=[(printable(name), show(given)) for name, given in result.parameters.items()],
-        headline=headline(result),
-        notes=notes(result),
-        changes=[_view(change) for change in result.changes],
+        parameters=[(printable(name), format_value(value)) for name, value in result.parameters.items()],
+        headline=repair_headline(result),
+        notes=repair_notes(result),
+        changes=[_repair_view(change) for change in result.changes],
         reproduce=printable(reproduce),
     )
 
 
-def mend_cell(result: MendResult) -> str:
-    """The changes as a cell of a notebook shows them."""
-    views = map(_view, result.changes)
+def render_repair_cell(result: MendResult) -> str:
+    views = map(_repair_view, result.changes)
     changes = "".join(
         f"<li><b>{escape(view.place)}</b>: {escape(view.cost)}<pre>{escape(view.diff)}</pre></li>" for view in views
     )
-    said = "".join(f"<p>{escape(note)}</p>" for note in notes(result))
-    return f"<p>{escape(headline(result))}</p>{said}<ol>{changes}</ol>"
+    paragraphs = "".join(f"<p>{escape(note)}</p>" for note in repair_notes(result))
+    return f"<p>{escape(repair_headline(result))}</p>{paragraphs}<ol>{changes}</ol>"

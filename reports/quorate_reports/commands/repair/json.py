@@ -1,4 +1,4 @@
-"""The answer of `mend` as JSON, and the changes in it as they are read again."""
+"""The JSON report of `mend`, and the loading of a saved repair for `--apply`."""
 
 from __future__ import annotations
 
@@ -7,16 +7,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit
-from quorate.host.files import relative
+from quorate.host.files import relative_path
 from quorate.language.source.edits import FileText, TextEdit
-from quorate_reports.commands.repair.code_advice import in_code
+from quorate_reports.commands.repair.code_advice import describe_code_change
 
 if TYPE_CHECKING:
     from quorate.analyses.repair.results import FileChange, Mend, MendResult
 
 
-def mend_to_data(result: MendResult, code: Exit, reproduce: str) -> dict[str, Any]:
-    """The answer as plain data."""
+def repair_result_to_data(result: MendResult, code: Exit, reproduce: str) -> dict[str, Any]:
     return {
         "model": result.model,
         "parameters": dict(result.parameters),
@@ -24,16 +23,16 @@ def mend_to_data(result: MendResult, code: Exit, reproduce: str) -> dict[str, An
         "tried": result.tried,
         "shared": list(result.shared),
         "stopped": result.stopped or None,
-        "changes": [_change_to_data(change) for change in result.changes],
+        "changes": [_repair_to_data(change) for change in result.changes],
         "exit_code": int(code),
         "reproduce": reproduce,
     }
 
 
-def _change_to_data(change: Mend) -> dict[str, Any]:
+def _repair_to_data(change: Mend) -> dict[str, Any]:
     return {
-        "places": [vars(place) for place in change.places],
-        "in_code": in_code(change),
+        "places": [vars(location) for location in change.places],
+        "in_code": describe_code_change(change),
         "states": change.states,
         "is_whole": change.is_whole,
         "kinds_of_runs": change.runs,
@@ -46,27 +45,27 @@ def _change_to_data(change: Mend) -> dict[str, Any]:
 
 def _file_to_data(file: FileChange) -> dict[str, Any]:
     return {
-        "file": relative(file.path),
+        "file": relative_path(file.path),
         "digest": FileText(file.path).digest,
         "diff": file.diff(),
         "edits": [vars(edit) for edit in file.edits],
     }
 
 
-def known_change(report: Path, reproduce: str, number: int) -> list[FileChange] | None:
-    """A change in a report of the same command, if the files are still what they were."""
+def load_saved_repair(report: Path, reproduce: str, number: int) -> list[FileChange] | None:
+    """Load repair `number` from a saved report. Return None if it is missing or the command or files have changed."""
     from quorate.analyses.repair.results import FileChange
 
     try:
         data = json.loads(report.read_text(encoding="utf-8"))
         if data["reproduce"] != reproduce:
             return None
-        found = []
+        changes = []
         for file in data["changes"][number - 1]["files"]:
             path = Path(file["file"])
             if FileText(path).digest != file["digest"]:
                 return None
-            found.append(FileChange(path, tuple(TextEdit(**edit) for edit in file["edits"])))
-        return found
+            changes.append(FileChange(path, tuple(TextEdit(**edit) for edit in file["edits"])))
+        return changes
     except (OSError, ValueError, TypeError, KeyError, IndexError):
         return None

@@ -1,22 +1,22 @@
-"""The answer of `mend` as text."""
+"""The text report of `mend`."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from quorate.data.errors import listed
-from quorate_reports.text.console import BAD, GOOD, QUIET, TextPage
-from quorate_reports.text.styled import Part
+from quorate.data.errors import join_names
+from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
+from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import pluralize
 
 if TYPE_CHECKING:
     from quorate.analyses.repair.results import Mend, MendResult
 
-MOST_NAMED = 2
-"""The kinds of runs that are named of those that a change loses."""
-EVERY = "every good run stays possible"
-COSTS = {
+MAX_LISTED_LOSSES = 2
+"""The number of lost action orderings or values that are listed for a repair."""
+LOSSLESS_TEXT = "every good run stays possible"
+TRADEOFF_TEXTS = {
     "happens": "it relies on this step being taken at last, where it stays possible",
     "keeps order": "messages have to arrive in the order in which they were sent",
     "is sent again": "a message that is lost has to be sent again until it arrives",
@@ -26,67 +26,65 @@ COSTS = {
     "misses": "who comes second changes no row, and has to see that",
     "fails": "who comes second gets an error, and has to try again",
 }
-"""What a change asks of the world."""
+"""The explanation of each requirement that a repair can place on the real system."""
 
 
-def headline(result: MendResult) -> str:
-    """The answer in a line."""
+def repair_headline(result: MendResult) -> str:
     changes = result.changes
     if not result.broken:
         return "no failure was found that could be mended"
     if not changes:
         return "no small change was found that keeps every promise"
-    return f"{count(len(changes), 'small change')} {'keeps' if len(changes) == 1 else 'keep'} every promise"
+    return f"{pluralize(len(changes), 'small change')} {'keeps' if len(changes) == 1 else 'keep'} every promise"
 
 
-def notes(result: MendResult) -> list[str]:
-    """What else is to be known: why the search stopped, and where to look if nothing was found."""
-    said = [f"{result.stopped} after {count(result.tried, 'change')}"] if result.stopped else []
+def repair_notes(result: MendResult) -> list[str]:
+    """Return notes on why the search stopped and, if it found no repair, which actions need a redesign."""
+    notes = [f"{result.stopped} after {pluralize(result.tried, 'change')}"] if result.stopped else []
     if not result.changes:
-        said += (
+        notes += (
             []
             if result.stopped
-            else [f"{count(result.tried, 'change')} {'was' if result.tried == 1 else 'were'} tried"]
+            else [f"{pluralize(result.tried, 'change')} {'was' if result.tried == 1 else 'were'} tried"]
         )
         if result.shared:
-            said.append(f"every failure needs {listed(result.shared)}: the design has to change there")
-    return said
+            notes.append(f"every failure needs {join_names(result.shared)}: the design has to change there")
+    return notes
 
 
-def write_mend(page: TextPage, result: MendResult) -> None:
-    """The changes, each with what it costs."""
-    page.line((headline(result), GOOD if result.changes else BAD), ":" if result.changes else "")
-    for note in notes(result):
-        page.line((note, QUIET))
+def write_repairs(page: TextPage, result: MendResult) -> None:
+    page.line((repair_headline(result), GOOD if result.changes else BAD), ":" if result.changes else "")
+    for note in repair_notes(result):
+        page.line((note, DIM))
     if not result.changes:
         return
     page.blank()
-    rows = [([printable(str(place)) for place in change.places], cost_of(change)) for change in result.changes]
-    width = max(len(place) for places, _ in rows for place in places)
-    beside = width + max(len(cost) for _, cost in rows) + 5 <= page.width
-    for number, (places, cost) in enumerate(rows, 1):
-        style = GOOD if cost == EVERY else QUIET
-        said: list[Part] = ["  ", (cost, style)] if beside else []
-        page.line(f"{number}  {places[0]:{width if beside else 0}}", *said, hang=3)
-        for place in places[1:]:
-            page.line(place, indent=3)
-        if not beside:
+    rows = [([printable(str(edit)) for edit in change.places], describe_tradeoff(change)) for change in result.changes]
+    width = max(len(edit) for locations, _ in rows for edit in locations)
+    is_inline = width + max(len(cost) for _, cost in rows) + 5 <= page.width
+    for number, (locations, cost) in enumerate(rows, 1):
+        style = GOOD if cost == LOSSLESS_TEXT else DIM
+        suffix: list[Segment] = ["  ", (cost, style)] if is_inline else []
+        page.line(f"{number}  {locations[0]:{width if is_inline else 0}}", *suffix, hang=3)
+        for edit in locations[1:]:
+            page.line(edit, indent=3)
+        if not is_inline:
             page.line((cost, style), indent=3, hang=0)
 
 
-def cost_of(change: Mend) -> str:
-    """What a change costs, in the words of the model."""
+def describe_tradeoff(change: Mend) -> str:
+    """Describe what a repair requires of the real system, or which good behavior it loses."""
     if change.cost:
-        return COSTS[change.cost]
+        return TRADEOFF_TEXTS[change.cost]
     if change.lost:
-        named = ", ".join(f"no {later} after {first}" for first, later in change.lost[:MOST_NAMED])
-        more = ", …" if len(change.lost) > MOST_NAMED else ""
+        examples = ", ".join(f"no {later} after {first}" for first, later in change.lost[:MAX_LISTED_LOSSES])
+        ellipsis = ", …" if len(change.lost) > MAX_LISTED_LOSSES else ""
         verb = "is" if len(change.lost) == 1 else "are"
-        return f"{len(change.lost)} of {count(change.runs, 'kind')} of runs {verb} lost: {named}{more}"
+        return f"{len(change.lost)} of {pluralize(change.runs, 'kind')} of runs {verb} lost: {examples}{ellipsis}"
     if change.never:
         values: dict[str, list[str]] = {}
-        for name, value in change.never[:MOST_NAMED]:
+        for name, value in change.never[:MAX_LISTED_LOSSES]:
             values.setdefault(name, []).append(value)
-        never = [f"{name} is never {' or '.join(some)}" for name, some in values.items()]
-        return f"{', '.join(never)} any more"
-    return EVERY if change.is_whole else "every kind of run stays possible, but not every run"
+        clauses = [f"{name} is never {' or '.join(lost)}" for name, lost in values.items()]
+        return f"{', '.join(clauses)} any more"
+    return LOSSLESS_TEXT if change.is_whole else "every kind of run stays possible, but not every run"

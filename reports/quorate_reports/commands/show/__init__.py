@@ -1,1 +1,1 @@
-"""The command `show`."""
+"""The `show` command: displays and exports saved traces and state graphs. Read `command` first."""

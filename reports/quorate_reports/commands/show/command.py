@@ -1,26 +1,25 @@
-"""The command `show`: a saved trace, or the states of a model, as text, as data or as a picture."""
+"""The `show` command: dispatches to the trace viewer or the state graph, depending on its argument."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
 from quorate.data.errors import UsageError
-from quorate_reports.commands.show.options import GRAPH, TRACE, ShowOptions, is_trace, refuse_others
+from quorate_reports.commands.show.options import GRAPH, TRACE, ShowOptions, is_trace_file, reject_option_group
 from quorate_reports.text.console import TextPage
 
 
 def run(options: ShowOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Show it; the exit code."""
     if options.at is not None and options.why is None:
         raise UsageError("--at is for --why", hint="--why 'take(w1)' --at 3")
-    if options.subject is None or is_trace(options.subject) or options.why is not None:
+    if options.subject is None or is_trace_file(options.subject) or options.why is not None:
         from quorate_reports.commands.show.trace_command import show_trace
 
-        refuse_others(options, GRAPH)
+        reject_option_group(options, GRAPH)
         if options.parameters:
             raise UsageError("a trace has its parameters", hint="leave out -p")
         return show_trace(options, page, errors)
     from quorate_reports.commands.show.graph_command import GraphCommand
 
-    refuse_others(options, TRACE)
+    reject_option_group(options, TRACE)
     return GraphCommand(options, page, errors, interrupted).run()

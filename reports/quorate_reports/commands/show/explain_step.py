@@ -1,48 +1,48 @@
-"""Whether a step can be taken in a state, and if not why: as text, and as JSON objects."""
+"""Output of `show --why`: explains why a step is enabled or disabled in a state, as text and as JSON."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from quorate.execution.explain_step import Attempt
-from quorate_reports.text.console import BAD, GOOD, NEW, QUIET, TextPage
-from quorate_reports.text.trace import change_parts, write_place, write_values
-from quorate_reports.text.values import changes, printable
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
+from quorate_reports.text.trace import change_segments, write_fault_values, write_source_excerpt
+from quorate_reports.text.values import diff_states, printable
 
-DETAIL = 4
-MOST = 8
+DETAIL_INDENT = 4
+MAX_ATTEMPTS_SHOWN = 8
 
 
-def write_attempts(page: TextPage, found: list[tuple[Attempt, dict[str, Any]]]) -> None:
-    """The steps with what comes of each: the first few, those that can be taken before the others."""
-    ordered = sorted(found, key=lambda item: item[0].state is None)
-    for attempt, data in ordered[:MOST]:
+def write_attempts(page: TextPage, attempts: list[tuple[Attempt, dict[str, Any]]]) -> None:
+    """Write the outcomes of the first few attempted steps, listing the successful ones first."""
+    ordered = sorted(attempts, key=lambda item: item[0].state is None)
+    for attempt, before in ordered[:MAX_ATTEMPTS_SHOWN]:
         if attempt.state is not None:
-            page.line((str(attempt), NEW), "  ", ("can be taken", GOOD))
-            after = {name: value for name, value in attempt.state.to_data().items() if name in data}
-            for change in changes(data, after):
-                page.line(*change_parts(change), indent=DETAIL)
+            page.line((str(attempt), BOLD), "  ", ("can be taken", GOOD))
+            after = {name: value for name, value in attempt.state.to_data().items() if name in before}
+            for change in diff_states(before, after):
+                page.line(*change_segments(change), indent=DETAIL_INDENT)
         elif attempt.fault is not None:
-            page.line((str(attempt), NEW), "  ", (f"fails: {printable(attempt.fault.message)}", BAD))
-            write_place(page, attempt.fault.span, indent=DETAIL)
-            write_values(page, attempt.fault.values)
+            page.line((str(attempt), BOLD), "  ", (f"fails: {printable(attempt.fault.message)}", BAD))
+            write_source_excerpt(page, attempt.fault.span, indent=DETAIL_INDENT)
+            write_fault_values(page, attempt.fault.values)
         else:
-            what = "is cut by a bound" if attempt.cut else "is not enabled"
-            page.line((str(attempt), NEW), "  ", (what, BAD))
+            status = "is cut by a bound" if attempt.cut else "is not enabled"
+            page.line((str(attempt), BOLD), "  ", (status, BAD))
             if attempt.blocked is not None:
-                page.line(printable(attempt.blocked.line()), indent=DETAIL)
-            write_place(page, attempt.span, indent=DETAIL)
+                page.line(printable(attempt.blocked.line()), indent=DETAIL_INDENT)
+            write_source_excerpt(page, attempt.span, indent=DETAIL_INDENT)
 
-    if len(found) > MOST:
-        page.line((f"and {len(found) - MOST} more; give more arguments to choose among them", QUIET))
-
-
-def attempts_to_data(found: list[tuple[Attempt, dict[str, Any]]]) -> list[dict[str, Any]]:
-    """The same as JSON. `outcome` is "taken", "blocked", "cut" or "fails"; `state` is where it leads."""
-    return [_to_data(attempt) for attempt, _ in found]
+    if len(attempts) > MAX_ATTEMPTS_SHOWN:
+        page.line((f"and {len(attempts) - MAX_ATTEMPTS_SHOWN} more; give more arguments to choose among them", DIM))
 
 
-def _to_data(attempt: Attempt) -> dict[str, Any]:
+def attempts_to_data(attempts: list[tuple[Attempt, dict[str, Any]]]) -> list[dict[str, Any]]:
+    """Convert attempts for JSON. `outcome` is "taken", "blocked", "cut" or "fails"; `state` is the successor."""
+    return [_attempt_to_data(attempt) for attempt, _ in attempts]
+
+
+def _attempt_to_data(attempt: Attempt) -> dict[str, Any]:
     fault = attempt.fault
     span = attempt.span if fault is None else fault.span
     outcome = "taken" if attempt.state is not None else "fails" if fault is not None else "blocked"

@@ -1,4 +1,4 @@
-"""The options of `show`, and what it does whatever is shown."""
+"""The options of the `show` command, and helpers common to showing traces and state graphs."""
 
 from __future__ import annotations
 
@@ -7,34 +7,34 @@ from pathlib import Path
 from typing import TypeVar
 
 from quorate.data.errors import UsageError
-from quorate.host.input import content_of, is_piped
+from quorate.host.input import is_piped, read_input_bytes
 from quorate.language.loading.finder import split_spec
-from quorate_reports.cli.faults import Faults
-from quorate_reports.cli.options import OUTPUT, argument, faults, number, option, parameters
-from quorate_reports.cli.save_trace import write_file
+from quorate_reports.cli.faults import FaultBudgets
+from quorate_reports.cli.options import OUTPUT, argument, faults_option, int_range, option, parameters_option
+from quorate_reports.cli.save_trace import write_atomically
 from quorate_reports.text.console import OutputError
 
 TRACE, GRAPH = "a trace", "the states of a model"
-"""The groups of options that only one of the two has."""
+"""Help headings of the options that apply only to traces, or only to state graphs."""
 Known = TypeVar("Known", bound=str)
-"""The formats of what is shown, as a `Literal`."""
-FORMATS = ("text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
+"""A `Literal` type of supported output formats."""
+SHOW_FORMATS = ("text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
 
 
 @dataclass(frozen=True)
 class ShowOptions:
-    """Show the last failure, a trace that was saved, or the states of a model.
+    """Show the latest counterexample, a saved trace, or the state graph of a model.
 
-    A trace is run again first: with --model in that model, or in its own if that comes with Quorate. What no longer
-    happens is said in the first line.
+    A trace is replayed first: in the model given by --model, or in its own model if that ships with Quorate. If the
+    trace no longer reproduces, the first line says so.
 
-    Exit code: 0; with --model that of the failure if it still happens, 20 if nobody knows; 2 usage, or a graph that is
-    too large; 150 the model does not load, 151 bad parameter or step.
+    Exit code: 0; with --model, the violation's code if it still reproduces and 20 if that is undecided; 2 usage, or a
+    graph that is too large; 150 load error, 151 bad parameter or step.
     """
 
-    subject: str | None = argument("TRACE or MODEL", "Without it: the last trace in quorate-out.", needed=False)
+    subject: str | None = argument("TRACE or MODEL", "Without it: the last trace in quorate-out.", required=False)
     out: Path | None = option(
-        "-o --out", "Write it there, in the format that its name ends in.", metavar="FILE", kind=Path, again=False
+        "-o --out", "Write it there, in the format that its name ends in.", metavar="FILE", type=Path, rerun=False
     )
     why: str | None = option(
         "--why", "Say why a step can or cannot be taken, such as 'take(w1)' or 'take'.", metavar="STEP"
@@ -43,18 +43,18 @@ class ShowOptions:
         "--at",
         "With --why: after step N; 0 is the start.  [default: the last]",
         metavar="N",
-        kind=number(0, 999_999_999),
+        type=int_range(0, 999_999_999),
     )
     model: str | None = option("--model", "Run it again in this model, as that is now.", metavar="MODEL", group=TRACE)
-    parameters: tuple[str, ...] = parameters()
-    faults: Faults | None = faults()
+    parameters: tuple[str, ...] = parameters_option()
+    faults: FaultBudgets | None = faults_option()
     format: str | None = option(
         "--format",
-        f"{', '.join(FORMATS[:-1])}; or schema: that of json.",
+        f"{', '.join(SHOW_FORMATS[:-1])}; or schema: that of json.",
         metavar="FORMAT",
-        choices=FORMATS,
+        choices=SHOW_FORMATS,
         group=OUTPUT,
-        again=False,
+        rerun=False,
     )
     shape: str | None = option(
         "--as", "Text as a list of steps or a sequence diagram.", choices=("list", "sequence"), group=TRACE
@@ -73,10 +73,10 @@ class ShowOptions:
         "--group-by", "Merge states in which this is the same, such as m.role.", default=(), metavar="EXPR", group=GRAPH
     )
     around: Path | None = option(
-        "--around", "Only the states near those of a saved trace.", metavar="TRACE", kind=Path, group=GRAPH
+        "--around", "Only the states near those of a saved trace.", metavar="TRACE", type=Path, group=GRAPH
     )
     radius: int | None = option(
-        "--radius", "How many steps from the trace.  [default: 1]", metavar="N", kind=number(0, 99), group=GRAPH
+        "--radius", "How many steps from the trace.  [default: 1]", metavar="N", type=int_range(0, 99), group=GRAPH
     )
     max_nodes: str | None = option(
         "--max-nodes", "The most nodes of a picture.  [default: 200]", metavar="N", group=GRAPH
@@ -86,43 +86,42 @@ class ShowOptions:
     )
 
 
-def is_trace(subject: str) -> bool:
-    """True if the subject of `show` is a trace, and not a model."""
-    place, _ = split_spec(subject)
-    if is_piped(Path(place)):
-        return content_of(Path(place)).lstrip(b"\xef\xbb\xbf \r\n\t").startswith(b"{")
-    return place.endswith(".json") or (not place.endswith(".py") and Path(subject).is_file())
+def is_trace_file(subject: str) -> bool:
+    location, _ = split_spec(subject)
+    if is_piped(Path(location)):
+        return read_input_bytes(Path(location)).lstrip(b"\xef\xbb\xbf \r\n\t").startswith(b"{")
+    return location.endswith(".json") or (not location.endswith(".py") and Path(subject).is_file())
 
 
-def refuse_others(options: ShowOptions, group: str) -> None:
-    """Raise UsageError for an option that is only for what is not shown."""
+def reject_option_group(options: ShowOptions, group: str) -> None:
+    """Raise UsageError if any option in `group` was given."""
     for field in fields(options):
         if field.metadata.get("group") == group and getattr(options, field.name) != field.default is not MISSING:
             raise UsageError(f"{field.metadata['flags'][0]} is for {group}", hint="`quorate show --help` says more")
 
 
-def format_of(options: ShowOptions, known: tuple[Known, ...]) -> Known:
-    """The format that was named, or the one that the file's name ends in. Raises UsageError for none of those known."""
-    out, found = options.out, options.format
-    if found is None:
+def resolve_format(options: ShowOptions, supported: tuple[Known, ...]) -> Known:
+    """Return `--format`, or infer the format from the suffix of `--out`. Raises UsageError if it is unsupported."""
+    out, requested = options.out, options.format
+    if requested is None:
         suffixes = {".txt": "text", ".gv": "dot", ".mmd": "mermaid", ".itf.json": "itf"}
-        suffixes |= {f".{kind}": kind for kind in known}
+        suffixes |= {f".{fmt}": fmt for fmt in supported}
         name = "" if out is None else out.name.lower()
-        found = next((kind for suffix, kind in suffixes.items() if name.endswith(suffix)), None if out else "text")
-    if found is None:
-        raise UsageError(f"the name of {out} does not say its format", hint=f"add --format: {', '.join(known)}")
-    form = next((one for one in known if one == found), None)
-    if form is None:
-        raise UsageError(f"this cannot be shown as {found}", hint=f"there is {', '.join(known)}")
-    if form == "png" and out is None:
+        requested = next((fmt for suffix, fmt in suffixes.items() if name.endswith(suffix)), None if out else "text")
+    if requested is None:
+        raise UsageError(f"the name of {out} does not say its format", hint=f"add --format: {', '.join(supported)}")
+    matched = next((fmt for fmt in supported if fmt == requested), None)
+    if matched is None:
+        raise UsageError(f"this cannot be shown as {requested}", hint=f"there is {', '.join(supported)}")
+    if matched == "png" and out is None:
         raise UsageError("a PNG goes into a file", hint="name it: --out picture.png")
-    return form
+    return matched
 
 
-def write_out(path: Path, content: bytes) -> None:
-    """Write a file, and the folders that it needs. Raises OutputError."""
+def write_output_file(path: Path, content: bytes) -> None:
+    """Write a file atomically, creating its parent folders. Raises OutputError."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_file(path, content)
+        write_atomically(path, content)
     except OSError as error:
         raise OutputError(f"{path} cannot be written: {error.strerror or error}") from None

@@ -1,4 +1,4 @@
-"""A saved trace that was run again, as JSON objects."""
+"""JSON output for the replay of a saved trace."""
 
 from __future__ import annotations
 
@@ -6,36 +6,36 @@ from collections.abc import Sequence
 from typing import Any
 
 from quorate.execution.rerun_outcome import Blocked, Divergence, Rerun, Still
-from quorate_reports.formats.check_json import place_to_data
+from quorate_reports.formats.check_json import location_to_data
 
 
-def rerun_to_data(again: Rerun, unknown: Sequence[str]) -> dict[str, Any]:
-    """What came of the trace: `outcome` is "still", "blocked", "gone" or "undecided".
+def replay_to_data(replay: Rerun, lost_parameters: Sequence[str]) -> dict[str, Any]:
+    """Convert a replay's result for JSON; `outcome` is "still", "blocked", "gone" or "undecided".
 
-    `unknown` are the parameters of the trace that the model no longer has.
+    `lost_parameters` are the trace's parameters that the model no longer declares.
     """
-    outcome = again.outcome
+    outcome = replay.outcome
     return {
         "outcome": outcome.name,
-        "exit_code": int(again.exit_code),
+        "exit_code": int(replay.exit_code),
         "reason": None if isinstance(outcome, Still) else outcome.reason,
-        "blocked": _blocked(outcome) if isinstance(outcome, Blocked) else None,
-        "gained": list(again.gained),
-        "lost": list(again.lost),
-        "lost_parameters": list(unknown),
-        "divergence": _divergence(again.divergence),
+        "blocked": _blocked_to_data(outcome) if isinstance(outcome, Blocked) else None,
+        "gained": list(replay.gained),
+        "lost": list(replay.lost),
+        "lost_parameters": list(lost_parameters),
+        "divergence": _divergence_to_data(replay.divergence),
     }
 
 
-def _blocked(blocked: Blocked) -> dict[str, Any]:
+def _blocked_to_data(blocked: Blocked) -> dict[str, Any]:
     return {
         "step": blocked.number,
         "action": blocked.action,
         "arguments": dict(blocked.arguments),
         "cut": blocked.cut,
-        "place": place_to_data(blocked.span),
+        "place": location_to_data(blocked.span),
     }
 
 
-def _divergence(divergence: Divergence | None) -> dict[str, Any] | None:
+def _divergence_to_data(divergence: Divergence | None) -> dict[str, Any] | None:
     return None if divergence is None else {"step": divergence.number, "variables": list(divergence.variables)}

@@ -1,4 +1,4 @@
-"""A saved trace that was run again, as text: does it still happen, and what has changed in the model?"""
+"""Text output for the replay of a saved trace: its outcome, and the changes in the model since it was saved."""
 
 from __future__ import annotations
 
@@ -7,64 +7,65 @@ from typing import assert_never
 
 from quorate.execution.rerun_outcome import Blocked, Gone, Rerun, Still, Undecided
 from quorate_reports.text.console import BAD, GOOD, WARN, TextPage
-from quorate_reports.text.styled import Part
-from quorate_reports.text.trace import change_parts, write_place
-from quorate_reports.text.values import changes, printable, show_call
-from quorate_reports.text.wording import GOOD_KINDS, failing
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.trace import change_segments, write_source_excerpt
+from quorate_reports.text.values import diff_states, format_call, printable
+from quorate_reports.text.wording import WITNESS_KINDS, failure_label
 
-DETAIL = 4
+DETAIL_INDENT = 4
 
 
-def write_rerun(page: TextPage, again: Rerun, unknown: Sequence[str]) -> None:
-    """What came of a trace, and how the model differs from the one that it was saved of. `unknown` are the parameters
-    of the trace that the model no longer has."""
-    outcome = again.outcome
-    what = failing(again.recorded)
+def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) -> None:
+    """Write the outcome of a replay, and how the model differs from the one that produced the trace."""
+    outcome = replay.outcome
+    label = failure_label(replay.recorded)
     match outcome:
         case Still(trace) if trace.kind == "difference":
             other = printable(trace.property or "the other version")
             page.line(("the run is still possible", WARN), f"; `quorate diff` says whether {other} takes it now")
         case Still(trace):
-            good = trace.kind in GOOD_KINDS
-            same = failing(trace) == what
-            page.line((f"{what} still happens" if same else f"{what}: now {failing(trace)}", GOOD if good else BAD))
+            good = trace.kind in WITNESS_KINDS
+            same = failure_label(trace) == label
+            page.line(
+                (f"{label} still happens" if same else f"{label}: now {failure_label(trace)}", GOOD if good else BAD)
+            )
         case Blocked():
-            step = show_call(outcome.action, outcome.arguments)
-            page.line((f"{what} no longer happens: blocked at step {outcome.number}", _style(again)))
+            step = format_call(outcome.action, outcome.arguments)
+            page.line((f"{label} no longer happens: blocked at step {outcome.number}", _outcome_style(replay)))
             page.line(f"{step} is {'cut by a bound' if outcome.cut else 'not possible'}", indent=2)
-            page.line(printable(outcome.reason), indent=DETAIL)
-            write_place(page, outcome.span, indent=DETAIL)
+            page.line(printable(outcome.reason), indent=DETAIL_INDENT)
+            write_source_excerpt(page, outcome.span, indent=DETAIL_INDENT)
         case Gone(trace, reason):
-            page.line((f"{what} no longer happens: the trace runs to its end", _style(again)))
+            page.line((f"{label} no longer happens: the trace runs to its end", _outcome_style(replay)))
             page.line(printable(reason), indent=2)
         case Undecided(reason):
-            page.line((f"{what}: not known whether it still happens", WARN))
+            page.line((f"{label}: not known whether it still happens", WARN))
             page.line(printable(reason), indent=2)
         case _:
             assert_never(outcome)
-    _write_differences(page, again, unknown)
+    _write_differences(page, replay, lost_parameters)
 
 
-def _style(again: Rerun) -> str:
-    return WARN if again.exit_code else GOOD
+def _outcome_style(replay: Rerun) -> str:
+    return WARN if replay.exit_code else GOOD
 
 
-def _write_differences(page: TextPage, again: Rerun, unknown: Sequence[str]) -> None:
-    found: Sequence[tuple[str, tuple[str, ...]]] = (
-        ("gained the variables", again.gained),
-        ("lost the variables", again.lost),
-        ("lost the parameters", tuple(unknown)),
+def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) -> None:
+    differences: Sequence[tuple[str, tuple[str, ...]]] = (
+        ("gained the variables", replay.gained),
+        ("lost the variables", replay.lost),
+        ("lost the parameters", tuple(lost_parameters)),
     )
-    notes: list[Part] = [
-        (f"the model has {what} {', '.join(map(printable, names))}", WARN) for what, names in found if names
+    notes: list[Segment] = [
+        (f"the model has {phrase} {', '.join(map(printable, names))}", WARN) for phrase, names in differences if names
     ]
     for note in notes:
         page.line(note)
-    if again.divergence is not None and not isinstance(again.outcome, Undecided):
-        number = again.divergence.number
-        where = f"step {number} leads to" if number else "the start is"
-        page.line((f"{where} another state than in the file:", WARN))
-        old, new = again.recorded.steps[number].state, again.outcome.trace.steps[number].state
-        both = again.divergence.variables
-        for change in changes({name: old[name] for name in both}, {name: new[name] for name in both}):
-            page.line(*change_parts(change), indent=DETAIL)
+    if replay.divergence is not None and not isinstance(replay.outcome, Undecided):
+        number = replay.divergence.number
+        subject = f"step {number} leads to" if number else "the start is"
+        page.line((f"{subject} another state than in the file:", WARN))
+        old, new = replay.recorded.steps[number].state, replay.outcome.trace.steps[number].state
+        variables = replay.divergence.variables
+        for change in diff_states({name: old[name] for name in variables}, {name: new[name] for name in variables}):
+            page.line(*change_segments(change), indent=DETAIL_INDENT)

@@ -1,1 +1,1 @@
-"""The command `simulate`."""
+"""The `simulate` command, which checks a model by random walks. It is implemented in `command.py`."""

@@ -1,1 +1,4 @@
-"""The command `test`: suites, their baseline, and the plugin for pytest."""
+"""The `test` command and its pytest plugin: run suites of checks and compare them with a baseline.
+
+Start with `command`; `config` reads suites and `runner` executes them.
+"""

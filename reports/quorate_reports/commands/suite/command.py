@@ -1,4 +1,4 @@
-"""The command `test`: run a suite, compare with its baseline, report."""
+"""The `test` command: run suites, compare the results with their baselines, and write a report."""
 
 from __future__ import annotations
 
@@ -12,26 +12,41 @@ from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Exit, NothingCheckedError, UsageError
 from quorate.host.processes import default_workers
-from quorate_reports.cli.options import arguments, command_line, folder, max_time, option, quiet, report_format
+from quorate_reports.cli.options import (
+    folder_option,
+    max_time_option,
+    option,
+    quiet_option,
+    report_format,
+    shell_command,
+    variadic_argument,
+)
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.cli.save_trace import refuse_unwritable, write_file
-from quorate_reports.commands.suite.baseline import baseline_text, differences, read_baseline
+from quorate_reports.cli.save_trace import require_writable, write_atomically
+from quorate_reports.commands.suite.baseline import compare_with_baseline, format_baseline, read_baseline
 from quorate_reports.commands.suite.config import Suite, SuiteEntry, find_suite, read_suite
-from quorate_reports.commands.suite.progress import LiveTable
-from quorate_reports.commands.suite.report import SuiteReport, github, junit, markdown, report_to_data, summary
+from quorate_reports.commands.suite.progress import SuiteProgressTable
+from quorate_reports.commands.suite.report import (
+    SuiteReport,
+    format_junit,
+    format_markdown,
+    format_summary,
+    github_annotations,
+    report_to_data,
+)
 from quorate_reports.commands.suite.runner import (
     BaselineCounts,
-    Outcome,
-    points,
-    refuse_unknown_highlights,
+    EntryOutcome,
+    expand_sweeps,
     run_entries,
+    validate_highlights,
 )
 from quorate_reports.commands.suite.shipped import resolve_suite
-from quorate_reports.commands.suite.text import TextReport
+from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.text.console import WARN, TextPage
-from quorate_reports.text.wording import count
+from quorate_reports.text.wording import pluralize
 
-BIG = "big"
+BIG_SIZE = "big"
 Baseline: TypeAlias = Mapping[str, BaselineCounts]
 SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 
@@ -40,29 +55,29 @@ SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
 class TestOptions:
     """Run suites of checks, and compare the results with the expected verdicts and with the baseline.
 
-    The name of a shipped protocol stands for its suite: quorate test raft paxos gossip
+    The name of a shipped protocol selects its suite: quorate test raft paxos gossip
 
-    Exit code: 0 all is as expected; otherwise that of the worst finding: 12 safety, 13 liveness, 20 inconclusive, ...;
-    10 an expected violation was not found, or the baseline differs or is stale.
+    Exit code: 0 if all is as expected; otherwise the worst finding: 12 safety, 13 liveness, 20 inconclusive, ...;
+    10 if an expected violation was not found, or the baseline differs or is stale.
     """
 
-    suites: tuple[str, ...] = arguments(
+    suites: tuple[str, ...] = variadic_argument(
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
     update: bool = option("--update", "Write the baseline, quorate.lock, anew.", default=False)
     all: bool = option("--all", "Run the big checks too.", default=False)
     only: tuple[str, ...] = option("--only", "Run those named like 'raft*'; repeatable.", default=(), metavar="PATTERN")
     workers: str | None = option(
-        "--workers", "Checks at a time.  [default: one per processor]", metavar="N", again=False
+        "--workers", "Checks at a time.  [default: one per processor]", metavar="N", rerun=False
     )
-    max_time: str | None = max_time("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
-    folder: Path | None = folder()
+    max_time: str | None = max_time_option("Stop each search or proof after TIME (90, 90s, 5m, 1h).")
+    folder: Path | None = folder_option()
     format: SuiteFormat = report_format(SuiteFormat)
-    quiet: bool = quiet()
+    quiet: bool = quiet_option()
 
 
 class TestCommand:
-    """Runs a suite as asked for. The report goes to `page`, progress and complaints to `errors`."""
+    """One invocation of `quorate test`. The report goes to `page`; progress and warnings go to `errors`."""
 
     def __init__(
         self, options: TestOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None = None
@@ -72,37 +87,37 @@ class TestCommand:
 
     def run(self) -> int:
         """Run the suites, and return the exit code of the worst finding."""
-        began, options = time.perf_counter(), self.options
+        start, options = time.perf_counter(), self.options
         workers = parse_count(options.workers, "--workers") if options.workers else default_workers()
-        seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else None
-        suites = self._suites()
-        everything = [entry for suite in suites for entry in suite.entries]
-        chosen = [entry for entry in everything if self._is_chosen(entry)]
+        time_limit = parse_seconds(options.max_time, "--max-time") if options.max_time else None
+        suites = self._load_suites()
+        entries = [entry for suite in suites for entry in suite.entries]
+        selected = [entry for entry in entries if self._is_selected(entry)]
         name = " ".join(suite.name for suite in suites)
-        if not chosen:
+        if not selected:
             hint = "--only takes patterns such as 'raft*'; big checks run with --all"
             raise NothingCheckedError(f"{name} has no check to run", hint=hint)
-        left_out = sum(entry.size == BIG for entry in everything) if not options.all and not options.only else 0
-        if seconds is not None:
-            chosen = [replace(entry, limits={"max_time": seconds, **entry.limits}) for entry in chosen]
-        baselines = {suite.path: self._baseline(suite) for suite in suites if suite.protocol is None}
+        skipped = sum(entry.size == BIG_SIZE for entry in entries) if not options.all and not options.only else 0
+        if time_limit is not None:
+            selected = [replace(entry, limits={"max_time": time_limit, **entry.limits}) for entry in selected]
+        baselines = {suite.path: self._load_baseline(suite) for suite in suites if suite.protocol is None}
         compared = {} if options.update else baselines
-        outcomes = self._outcomes(chosen, compared, min(workers, len(chosen)))
-        keys = {_key(entry) for entry in everything}
+        outcomes = self._run_checks(selected, compared, min(workers, len(selected)))
+        keys = {_entry_key(entry) for entry in entries}
         stale = tuple(check for path, baseline in compared.items() for check in baseline if (path, check) not in keys)
-        searched = [_key(outcome.entry) for outcome in outcomes if outcome.facts is not None]
+        searched = [_entry_key(outcome.entry) for outcome in outcomes if outcome.counts is not None]
         new = tuple(check for path, check in searched if compared.get(path) and check not in compared[path])
-        reproduce = command_line("test", replace(options, update=False))
-        report = SuiteReport(name, outcomes, stale, new, left_out, time.perf_counter() - began, reproduce)
-        self._write(report, suites)
+        reproduce = shell_command("test", replace(options, update=False))
+        report = SuiteReport(name, outcomes, stale, new, skipped, time.perf_counter() - start, reproduce)
+        self._write_report(report, suites)
         for suite in suites if options.update else ():
-            self._update(suite, baselines[suite.path], outcomes)
+            self._update_baseline(suite, baselines[suite.path], outcomes)
         return int(report.exit_code)
 
-    def _suites(self) -> list[Suite]:
-        """Read the suites, each once, with their parameter sweeps expanded."""
-        named = [resolve_suite(argument) for argument in self.options.suites] or [read_suite(find_suite(None))]
-        suites = list({suite.protocol or suite.path.resolve(): suite for suite in named}.values())
+    def _load_suites(self) -> list[Suite]:
+        """Read the requested suites, drop duplicates and expand parameter sweeps."""
+        requested = [resolve_suite(argument) for argument in self.options.suites] or [read_suite(find_suite(None))]
+        suites = list({suite.protocol or suite.path.resolve(): suite for suite in requested}.values())
         for suite in suites:
             if not suite.entries:
                 raise NothingCheckedError(
@@ -112,14 +127,14 @@ class TestCommand:
                 hint = f"quorate new mine --like {suite.protocol} writes a copy with a baseline"
                 raise UsageError(f"the shipped suite {suite.protocol} has no baseline to update", hint=hint)
             if self.options.update:
-                refuse_unwritable(suite.lock.parent, "--update in")
-        suites = [replace(suite, entries=tuple(points(suite.entries))) for suite in suites]
+                require_writable(suite.lock.parent, "--update in")
+        suites = [replace(suite, entries=tuple(expand_sweeps(suite.entries))) for suite in suites]
         for suite in suites:
-            refuse_unknown_highlights(suite.entries)
+            validate_highlights(suite.entries)
         return suites
 
-    def _baseline(self, suite: Suite) -> Baseline:
-        """Read the baseline of a suite. With --update a damaged one is replaced, and a note says so."""
+    def _load_baseline(self, suite: Suite) -> Baseline:
+        """Read a suite's baseline. With --update, a damaged one is treated as empty and a note is printed."""
         try:
             return read_baseline(suite.lock)
         except UsageError as error:
@@ -128,70 +143,70 @@ class TestCommand:
             self.errors.line(("note: ", WARN), f"{error.message}; all of it is written anew")
             return {}
 
-    def _is_chosen(self, entry: SuiteEntry) -> bool:
+    def _is_selected(self, entry: SuiteEntry) -> bool:
         if self.options.only:
             return any(fnmatch.fnmatchcase(entry.name, pattern) for pattern in self.options.only)
-        return self.options.all or entry.size != BIG
+        return self.options.all or entry.size != BIG_SIZE
 
-    def _outcomes(
-        self, chosen: Sequence[SuiteEntry], baselines: Mapping[Path, Baseline], workers: int
-    ) -> tuple[Outcome, ...]:
-        """Run the checks while showing progress; return their outcomes in the order of the suites."""
-        table = None if self.options.quiet else LiveTable(self.errors, len(chosen))
-        found: dict[tuple[Path, str], Outcome] = {}
+    def _run_checks(
+        self, entries: Sequence[SuiteEntry], baselines: Mapping[Path, Baseline], workers: int
+    ) -> tuple[EntryOutcome, ...]:
+        """Run the checks with a progress display, and return their outcomes in suite order."""
+        table = None if self.options.quiet else SuiteProgressTable(self.errors, len(entries))
+        outcomes: dict[tuple[Path, str], EntryOutcome] = {}
         try:
-            for outcome in run_entries(chosen, workers, self.interrupted, *([table.told] if table else [])):
+            for outcome in run_entries(entries, workers, self.interrupted, *([table.on_progress] if table else [])):
                 if outcome.problems and outcome.exit_code == Exit.INCONCLUSIVE and self.interrupted():
                     outcome = replace(outcome, is_interrupted=True)
-                known = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
-                if outcome.facts is not None and known is not None:
-                    outcome = replace(outcome, differences=differences(known, outcome.facts))
-                found[_key(outcome.entry)] = outcome
+                recorded = baselines.get(outcome.entry.suite, {}).get(outcome.entry.name)
+                if outcome.counts is not None and recorded is not None:
+                    outcome = replace(outcome, differences=compare_with_baseline(recorded, outcome.counts))
+                outcomes[_entry_key(outcome.entry)] = outcome
                 if table is not None and not outcome.is_interrupted:
-                    table.ended(outcome)
+                    table.on_finished(outcome)
         finally:
             if table is not None:
                 table.clear()
-        return tuple(found[_key(entry)] for entry in chosen)
+        return tuple(outcomes[_entry_key(entry)] for entry in entries)
 
-    def _write(self, report: SuiteReport, suites: Sequence[Suite]) -> None:
+    def _write_report(self, report: SuiteReport, suites: Sequence[Suite]) -> None:
         match self.options.format:
             case "json":
                 self.page.verbatim(json.dumps(report_to_data(report), indent=2))
             case "junit":
-                self.page.verbatim(junit(report))
+                self.page.verbatim(format_junit(report))
             case "github":
-                for line in github(report):
+                for line in github_annotations(report):
                     self.page.verbatim(line)
-                self.page.verbatim(summary(report))
+                self.page.verbatim(format_summary(report))
             case "markdown":
-                self.page.verbatim(markdown(report))
+                self.page.verbatim(format_markdown(report))
             case "text":
-                own = [suite for suite in suites if suite.protocol is None and not self.options.update]
-                writer = TextReport(self.page, self.errors, self.options.folder, self.options.quiet)
-                writer.write(report, suites, missing=[suite for suite in own if not suite.lock.exists()])
+                local = [suite for suite in suites if suite.protocol is None and not self.options.update]
+                writer = SuiteTextWriter(self.page, self.errors, self.options.folder, self.options.quiet)
+                writer.write(report, suites, missing=[suite for suite in local if not suite.lock.exists()])
             case _:
                 assert_never(self.options.format)
 
-    def _update(self, suite: Suite, baseline: Baseline, outcomes: Sequence[Outcome]) -> None:
-        """Rewrite the baseline. A check that failed or did not run keeps its record; one that is gone loses it."""
+    def _update_baseline(self, suite: Suite, baseline: Baseline, outcomes: Sequence[EntryOutcome]) -> None:
+        """Rewrite the baseline. Failed and skipped checks keep their old records; removed checks are dropped."""
         names = {entry.name for entry in suite.entries}
-        found = {name: facts for name, facts in baseline.items() if name in names}
-        for one in (one for one in outcomes if one.entry.suite == suite.path and not one.is_interrupted):
-            if one.facts is not None and not (one.problems and one.entry.name in found):
-                found[one.entry.name] = one.facts
+        updated = {name: counts for name, counts in baseline.items() if name in names}
+        for item in (item for item in outcomes if item.entry.suite == suite.path and not item.is_interrupted):
+            if item.counts is not None and not (item.problems and item.entry.name in updated):
+                updated[item.entry.name] = item.counts
         try:
-            write_file(suite.lock, baseline_text(found).encode())
+            write_atomically(suite.lock, format_baseline(updated).encode())
         except OSError as error:
             raise UsageError(f"{suite.lock} cannot be written: {error.strerror}") from None
         if self.options.format == "text":
-            self.page.line(f"wrote {suite.lock}: {count(len(found), 'check')}")
+            self.page.line(f"wrote {suite.lock}: {pluralize(len(updated), 'check')}")
 
 
-def _key(entry: SuiteEntry) -> tuple[Path, str]:
+def _entry_key(entry: SuiteEntry) -> tuple[Path, str]:
     return entry.suite, entry.name
 
 
 def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
-    """Run the suite; the exit code."""
+    """Run `quorate test` and return its exit code."""
     return TestCommand(options, page, errors, interrupted).run()

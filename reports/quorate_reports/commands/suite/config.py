@@ -1,4 +1,4 @@
-"""The text of a suite: which checks it has, and what each must find."""
+"""Parsing of suite files (`quorate.toml`), which list checks and their expected results."""
 
 from __future__ import annotations
 
@@ -10,35 +10,32 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Literal
 
-from quorate.data.errors import UsageError, nearest
-from quorate.data.lenient_parsing import plain_letter
+from quorate.data.errors import UsageError, did_you_mean
+from quorate.data.lenient_parsing import ascii_hint
 from quorate.host import shell
-from quorate.host.files import portable
-from quorate.host.input import is_piped, text_of
+from quorate.host.files import portable_path
+from quorate.host.input import is_piped, read_input_text
 from quorate.language.loading.finder import split_spec
-from quorate_reports.cli.faults import Faults
+from quorate_reports.cli.faults import FaultBudgets
 from quorate_reports.commands.suite import legacy_config
-from quorate_reports.commands.suite.config_schema import LIMITS, PINS, listed, refuse_unused, value_of
+from quorate_reports.commands.suite.config_schema import LIMITS, PIN_KEYS, as_list, parse_value, reject_ignored_keys
 
-SUITE = "quorate.toml"
-"""The name of a suite that is not named."""
-SUITES = ("check", "include", "highlight")
-"""What a suite may say."""
-TRACES = "traces"
-"""The folder beside a suite whose traces must not happen any more."""
+SUITE_FILENAME = "quorate.toml"
+TOP_LEVEL_KEYS = ("check", "include", "highlight")
+TRACES_FOLDER = "traces"
+"""The folder next to a suite file whose saved traces are replayed as regression tests."""
 
 
 @dataclass(frozen=True)
 class SuiteEntry:
-    """One check of a suite: what is asked, as on the command line, and what is expected (None: anything good).
+    """One check of a suite, with its expected result. A `verdict` of None accepts any passing verdict.
 
-    With the engine "sequence" nothing is explored: the verdict on the `sequence` of steps is "allowed" or "forbidden".
-    With "replay" the `model` is the file of a trace, which must not happen any more.
-    `violates` is the property that is to be violated, `pins` are the counts. An entry whose `size` is "big" runs on
-    request only. `folder` is where the model's file is looked for. `known` are the files of models that the suite
-    names: no other is run for a trace. `told_apart` is what its name has beside what is asked,
-    where another check of the suite asks the same. `highlight` names the properties that get a row of their own in
-    the report (all, if it is empty). `suite` is the file of the outermost suite, which owns the baseline.
+    The "sequence" engine decides whether the steps in `sequence` are "allowed" or "forbidden". With "replay", `model`
+    is a trace file that must no longer reproduce, and only models in `allowed_files` may be loaded for it. `violates`
+    names the property that must fail, and `pins` holds the exact counts expected. A check of `size` "big" runs only on
+    request. `folder` is the base for model paths. `name_suffix` distinguishes otherwise identical checks. `highlight`
+    lists the properties that get their own report row (all, if empty). `suite` is the outermost suite file, which owns
+    the baseline.
     """
 
     model: str
@@ -46,7 +43,7 @@ class SuiteEntry:
     properties: tuple[str, ...] = ()
     engine: Literal["check", "prove", "sequence", "replay"] = "check"
     sequence: str = ""
-    faults: Faults | None = None
+    faults: FaultBudgets | None = None
     deadlock: bool = False
     limits: Mapping[str, float] = field(default_factory=dict)
     verdict: str | None = None
@@ -54,101 +51,101 @@ class SuiteEntry:
     pins: Mapping[str, int] = field(default_factory=dict)
     size: str = ""
     folder: Path = Path()
-    known: frozenset[Path] = frozenset()
-    told_apart: str = ""
+    allowed_files: frozenset[Path] = frozenset()
+    name_suffix: str = ""
     highlight: tuple[str, ...] = ()
     suite: Path = Path()
     with_digest: bool = True
-    """Whether to compute the digest of the set of states, which only a baseline needs."""
+    """True to compute the digest of the state set, which only a baseline needs."""
 
     @property
     def name(self) -> str:
-        """What is checked, as it would stand on the command line after `quorate check`. No two checks of a suite have
-        the same, once `tell_apart` has seen them. Baselines store it, so it is the same on every system."""
+        """The check's arguments to `quorate check`, unique within a suite after `disambiguate_names`.
+
+        Baselines store the name, so it is the same on every platform.
+        """
         if self.engine == "sequence":
-            return f"{self.verdict} in {self._words([], self.model, 'posix')}: {self.sequence}{self.told_apart}"
-        return self._words(["prove"] if self.engine == "prove" else [], self.model, "posix") + self.told_apart
+            return f"{self.verdict} in {self._command_line([], self.model, 'posix')}: {self.sequence}{self.name_suffix}"
+        return self._command_line(["prove"] if self.engine == "prove" else [], self.model, "posix") + self.name_suffix
 
     @property
     def command(self) -> str:
-        """The command that does it again."""
-        words = self._words(
-            ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._from_here
+        command = self._command_line(
+            ["quorate", {"prove": "prove", "replay": "show"}.get(self.engine, "check")], self._relative_spec
         )
-        words += self.limit_options
-        return f"{words} --along {shell.quote(self.sequence)}" if self.engine == "sequence" else words
+        command += self.limit_options
+        return f"{command} --along {shell.quote(self.sequence)}" if self.engine == "sequence" else command
 
-    def compared_with(self, revision: str) -> str | None:
-        """The command that says what has changed in the model since a revision; None for one that no file holds."""
+    def diff_command(self, revision: str) -> str | None:
+        """Return the `quorate diff` command against `revision`, or None unless this checks a model file."""
         if self.engine != "check" or not split_spec(self.spec)[0].endswith(".py"):
             return None
-        plain = replace(self, properties=(), deadlock=False)
-        return plain._words(["quorate", "diff", f"{revision}:{self.spec}"], self.spec)
+        bare = replace(self, properties=(), deadlock=False)
+        return bare._command_line(["quorate", "diff", f"{revision}:{self.spec}"], self.spec)
 
     @property
     def limit_options(self) -> str:
-        """Its limits, as options of the command line."""
         return "".join(f" --{name.replace('_', '-')} {value:.15g}" for name, value in sorted(self.limits.items()))
 
-    def _words(self, words: list[str], model: str, syntax: shell.Shell | None = None) -> str:
-        words = [*words, portable(model), *(["--faults", str(self.faults)] if self.faults else [])]
-        words += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
-        words += [part for name in self.properties for part in ("--only", name)]
-        return shell.join([*words, *(["--deadlock"] if self.deadlock else [])], syntax)
+    def _command_line(self, args: list[str], model: str, syntax: shell.Shell | None = None) -> str:
+        args = [*args, portable_path(model), *(["--faults", str(self.faults)] if self.faults else [])]
+        args += [part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}")]
+        args += [part for name in self.properties for part in ("--only", name)]
+        return shell.join_command([*args, *(["--deadlock"] if self.deadlock else [])], syntax)
 
     @property
-    def _from_here(self) -> str:
-        """The model as one names it in the current folder."""
-        place, name = split_spec(self.spec)
-        path, here = Path(place), Path.cwd()
-        near = str(path.relative_to(here)) if path.is_absolute() and path.is_relative_to(here) else place
-        return f"{near}:{name}" if name else near
+    def _relative_spec(self) -> str:
+        """The model spec, with its path relative to the working directory where possible."""
+        file, name = split_spec(self.spec)
+        path, cwd = Path(file), Path.cwd()
+        relative = str(path.relative_to(cwd)) if path.is_absolute() and path.is_relative_to(cwd) else file
+        return f"{relative}:{name}" if name else relative
 
     @property
     def spec(self) -> str:
-        """The model, its file found from anywhere."""
-        return spec_from(self.folder, self.model)
+        """The model spec, with its path resolved against the suite's folder."""
+        return resolve_spec(self.folder, self.model)
 
 
-def spec_from(folder: Path, model: str) -> str:
-    """A model named as on the command line, a file as seen from a folder."""
-    place, name = split_spec(model)
-    path = folder / place
-    if "/" in portable(place) and (path / "__init__.py").is_file():
+def resolve_spec(folder: Path, model: str) -> str:
+    """Resolve the file or package path in a model spec against `folder`. Other specs are returned unchanged."""
+    target, name = split_spec(model)
+    path = folder / target
+    if "/" in portable_path(target) and (path / "__init__.py").is_file():
         path /= "__init__.py"
-    elif not place.endswith(".py"):
+    elif not target.endswith(".py"):
         return model
     return f"{path}:{name}" if name else str(path)
 
 
-def tell_apart(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
-    """The same entries, each with a name of its own.
+def disambiguate_names(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
+    """Return the entries with unique names.
 
-    Where several ask the same, their names also have their limits; then the folder, as seen from the one that all are
-    below; and at last a number. All others keep their names, by which a baseline knows them.
+    Colliding names are extended by their limits, then by their folder relative to the common root, then by a number.
+    Other names stay unchanged, because baselines use them as keys.
     """
     folders = {str(entry.folder.resolve()) for entry in entries}
-    top = Path(os.path.commonpath(folders)) if folders else Path()
-    ways: tuple[Callable[[SuiteEntry, int], str], ...] = (
+    root = Path(os.path.commonpath(folders)) if folders else Path()
+    suffixers: tuple[Callable[[SuiteEntry, int], str], ...] = (
         lambda entry, number: entry.limit_options,
-        lambda entry, number: f" in {portable(entry.folder.resolve().relative_to(top))}",
+        lambda entry, number: f" in {portable_path(entry.folder.resolve().relative_to(root))}",
         lambda entry, number: f" ({number})" if number > 1 else "",
     )
-    found = list(entries)
-    for way in ways:
-        alike: dict[str, list[int]] = {}
-        for place, entry in enumerate(found):
-            alike.setdefault(entry.name, []).append(place)
-        for places in alike.values():
-            for number, place in enumerate(places if len(places) > 1 else (), start=1):
-                entry = found[place]
-                found[place] = replace(entry, told_apart=entry.told_apart + way(entry, number))
-    return found
+    result = list(entries)
+    for suffixer in suffixers:
+        by_name: dict[str, list[int]] = {}
+        for index, entry in enumerate(result):
+            by_name.setdefault(entry.name, []).append(index)
+        for indices in by_name.values():
+            for number, index in enumerate(indices if len(indices) > 1 else (), start=1):
+                entry = result[index]
+                result[index] = replace(entry, name_suffix=entry.name_suffix + suffixer(entry, number))
+    return result
 
 
 @dataclass(frozen=True)
 class Suite:
-    """The checks of a suite, and its file. `protocol` names a shipped suite, which has no baseline."""
+    """A suite file and its checks. `protocol` is set for a shipped suite, which has no baseline."""
 
     path: Path
     entries: tuple[SuiteEntry, ...]
@@ -156,28 +153,27 @@ class Suite:
 
     @property
     def name(self) -> str:
-        """The suite as the command line names it."""
         return self.protocol or str(self.path)
 
     @property
     def lock(self) -> Path:
-        """Where its baseline is kept: `quorate.lock` beside it, or, for a suite of another name, that name's."""
+        """The baseline file next to the suite: `quorate.lock`, or `NAME.lock` for a suite named `NAME.toml`."""
         if is_piped(self.path):
             return Path("stdin.lock")
-        stem = "quorate" if self.path.name in (SUITE, "pyproject.toml") else self.path.stem
+        stem = "quorate" if self.path.name in (SUITE_FILENAME, "pyproject.toml") else self.path.stem
         return self.path.with_name(f"{stem}.lock")
 
 
 def find_suite(path: Path | None) -> Path:
-    """The file of the suite: the one named, or `quorate.toml` here, or `pyproject.toml` if that has a suite.
+    """Return the suite file at `path`, or else `quorate.toml` or a `pyproject.toml` with a suite in this folder.
 
     Raises UsageError if there is none.
     """
     if path is not None:
-        return path / SUITE if path.is_dir() else path
-    here = Path(SUITE)
-    if here.is_file():
-        return here
+        return path / SUITE_FILENAME if path.is_dir() else path
+    default = Path(SUITE_FILENAME)
+    if default.is_file():
+        return default
     project = Path("pyproject.toml")
     if project.is_file() and "quorate" in read_toml(project).get("tool", {}):
         return project
@@ -186,98 +182,102 @@ def find_suite(path: Path | None) -> Path:
 
 
 def read_suite(path: Path) -> Suite:
-    """The suite in a file, with those that it includes, and the traces in the folder `traces` beside it.
+    """Read a suite with its includes, and add a replay check for each file in the adjacent `traces` folder.
 
-    Raises UsageError, naming what is wrong and where.
+    Raises UsageError with the location of any invalid entry.
     """
-    entries = tuple(_entries(path, ()))
-    known = frozenset(file_of(entry.spec) for entry in entries)
-    kept = sorted((_folder(path) / TRACES).glob("*.json"))
+    entries = tuple(_read_entries(path, ()))
+    model_files = frozenset(model_file(entry.spec) for entry in entries)
+    trace_files = sorted((_base_folder(path) / TRACES_FOLDER).glob("*.json"))
     traces = [
-        SuiteEntry(str(Path(TRACES) / one.name), engine="replay", folder=_folder(path), known=known) for one in kept
+        SuiteEntry(
+            str(Path(TRACES_FOLDER) / file.name), engine="replay", folder=_base_folder(path), allowed_files=model_files
+        )
+        for file in trace_files
     ]
     return Suite(path, tuple(replace(entry, suite=path) for entry in (*entries, *traces)))
 
 
-def _folder(path: Path) -> Path:
-    """The folder that the files of a suite are looked for in; one through a pipe names them from here."""
+def _base_folder(path: Path) -> Path:
+    """Return the folder that a suite's paths are relative to: its own, or the working directory if it is piped."""
     return Path() if is_piped(path) else path.parent
 
 
-def file_of(spec: str) -> Path:
-    """The file that a model named by one stands in."""
+def model_file(spec: str) -> Path:
     return Path(split_spec(spec)[0]).resolve()
 
 
 def read_toml(path: Path) -> dict[str, Any]:
-    """What a TOML file holds. Raises UsageError if it cannot be read, or is none."""
-    text = text_of(path)
+    """Parse a TOML file. Raises UsageError if it is unreadable or malformed."""
+    source = read_input_text(path)
     try:
-        return tomllib.loads(text)
+        return tomllib.loads(source)
     except tomllib.TOMLDecodeError as error:
-        raise UsageError(f"{path} is no TOML: {error}", hint=_cure(error, text)) from None
+        raise UsageError(f"{path} is no TOML: {error}", hint=_non_ascii_hint(error, source)) from None
     except RecursionError:
         raise UsageError(f"{path} is nested too deeply") from None
 
 
-def _cure(error: tomllib.TOMLDecodeError, text: str) -> str | None:
-    """What to do about letters in the wrong line that look right to a reader."""
-    place = re.search(r"at line ([0-9]+)", str(error))
-    line = "" if place is None else text.splitlines()[int(place[1]) - 1].strip()
-    pasted = next(filter(None, map(plain_letter, line)), None)
-    if pasted is not None:
-        return f"{pasted}: {line}"
+def _non_ascii_hint(error: tomllib.TOMLDecodeError, source: str) -> str | None:
+    """Return a hint if the offending line contains lookalike characters or other non-ASCII text."""
+    match = re.search(r"at line ([0-9]+)", str(error))
+    line = "" if match is None else source.splitlines()[int(match[1]) - 1].strip()
+    lookalike = next(filter(None, map(ascii_hint, line)), None)
+    if lookalike is not None:
+        return f"{lookalike}: {line}"
     return None if line.isascii() else f'names with other letters than a to z need quotes, as in "höhe" = 3: {line}'
 
 
-def _entries(path: Path, including: tuple[Path, ...]) -> Iterator[SuiteEntry]:
-    if path.resolve() in including:
+def _read_entries(path: Path, ancestors: tuple[Path, ...]) -> Iterator[SuiteEntry]:
+    if path.resolve() in ancestors:
         raise UsageError(f"{path} includes itself")
     data = read_toml(path)
     if path.name == "pyproject.toml":
-        # a [[check]] copied from a suite stands beside [tool.quorate], not in it
+        # A [[check]] pasted from a suite file ends up at the top level, outside [tool.quorate].
         copied = {key: data[key] for key in ("check", "include") if key in data}
         data = copied | data.get("tool", {}).get("quorate", {})
-    unknown = [key for key in data if key not in SUITES]
+    unknown = [key for key in data if key not in TOP_LEVEL_KEYS]
     if unknown:
-        known = nearest(unknown[0], SUITES) or "a suite has `include`, `highlight` and [[check]]"
-        raise UsageError(f"{path}: {unknown[0]} means nothing in a suite", hint=known)
-    for name in read_list(path, listed(data.get("include", [])), str, "include is a list of file names"):
-        yield from _entries(_folder(path) / name, (*including, path.resolve()))
-    checks = read_list(path, listed(data.get("check", [])), dict, "check is written [[check]]")
-    highlight = read_list(path, listed(data.get("highlight", [])), str, "highlight is a list of property names")
-    for number, given in enumerate(checks, start=1):
-        yield replace(_entry(given, f"{path}, check {number}", _folder(path)), highlight=tuple(highlight))
+        hint = did_you_mean(unknown[0], TOP_LEVEL_KEYS) or "a suite has `include`, `highlight` and [[check]]"
+        raise UsageError(f"{path}: {unknown[0]} means nothing in a suite", hint=hint)
+    for name in require_list(path, as_list(data.get("include", [])), str, "include is a list of file names"):
+        yield from _read_entries(_base_folder(path) / name, (*ancestors, path.resolve()))
+    checks = require_list(path, as_list(data.get("check", [])), dict, "check is written [[check]]")
+    highlight = require_list(path, as_list(data.get("highlight", [])), str, "highlight is a list of property names")
+    for number, table in enumerate(checks, start=1):
+        yield replace(_parse_entry(table, f"{path}, check {number}", _base_folder(path)), highlight=tuple(highlight))
 
 
-def read_list(path: Path, given: Any, kind: type, cure: str) -> list[Any]:
-    """A value that must be a list of things of one kind. Raises UsageError with the cure if it is not."""
-    if not isinstance(given, list) or not all(isinstance(item, kind) for item in given):
-        raise UsageError(f"{path}: {cure}")
-    return given
+def require_list(path: Path, value: Any, item_type: type, message: str) -> list[Any]:
+    """Return `value` if it is a list of `item_type`. Otherwise raise UsageError with `message`."""
+    if not isinstance(value, list) or not all(isinstance(item, item_type) for item in value):
+        raise UsageError(f"{path}: {message}")
+    return value
 
 
-def _entry(given: Mapping[str, Any], where: str, folder: Path) -> SuiteEntry:
-    said = {key: value_of(key, value, where) for key, value in legacy_config.with_steps(given).items()}
-    if not said.get("model"):
-        raise UsageError(f"{where}: it names no model", hint='write model = "raft", or model = "my_raft.py:Raft"')
-    asked = [key for key in ("allow", "forbid", "verdict", "engine") if key in said]
-    if asked[:1] in (["allow"], ["forbid"]) and len(asked) > 1:
-        raise UsageError(f"{where}: {asked[0]} and {asked[1]} do not go together", hint="make two checks of it")
-    refuse_unused(said, asked[0] if asked[:1] in (["allow"], ["forbid"]) else said.get("engine", "check"), where)
-    sequence = said.get(asked[0], "") if asked[:1] in (["allow"], ["forbid"]) else None
+def _parse_entry(table: Mapping[str, Any], location: str, folder: Path) -> SuiteEntry:
+    settings = {key: parse_value(key, value, location) for key, value in legacy_config.upgrade_check(table).items()}
+    if not settings.get("model"):
+        raise UsageError(f"{location}: it names no model", hint='write model = "raft", or model = "my_raft.py:Raft"')
+    modes = [key for key in ("allow", "forbid", "verdict", "engine") if key in settings]
+    if modes[:1] in (["allow"], ["forbid"]) and len(modes) > 1:
+        raise UsageError(f"{location}: {modes[0]} and {modes[1]} do not go together", hint="make two checks of it")
+    reject_ignored_keys(
+        settings, modes[0] if modes[:1] in (["allow"], ["forbid"]) else settings.get("engine", "check"), location
+    )
+    sequence = settings.get(modes[0], "") if modes[:1] in (["allow"], ["forbid"]) else None
     return SuiteEntry(
-        model=said["model"],
-        parameters=said.get("parameters", {}),
-        properties=said.get("properties", ()),
-        engine=said.get("engine", "check") if sequence is None else "sequence",
+        model=settings["model"],
+        parameters=settings.get("parameters", {}),
+        properties=settings.get("properties", ()),
+        engine=settings.get("engine", "check") if sequence is None else "sequence",
         sequence=sequence or "",
-        faults=said.get("faults"),
-        deadlock=said.get("deadlock", False),
-        limits={name: said[name] for name in LIMITS if name in said},
-        verdict=said.get("verdict") if sequence is None else {"allow": "allowed", "forbid": "forbidden"}[asked[0]],
-        violates=said.get("property"),
-        pins={name: said[name] for name in PINS if name in said},
-        size=said.get("size", ""),
+        faults=settings.get("faults"),
+        deadlock=settings.get("deadlock", False),
+        limits={name: settings[name] for name in LIMITS if name in settings},
+        verdict=settings.get("verdict") if sequence is None else {"allow": "allowed", "forbid": "forbidden"}[modes[0]],
+        violates=settings.get("property"),
+        pins={name: settings[name] for name in PIN_KEYS if name in settings},
+        size=settings.get("size", ""),
         folder=folder,
     )

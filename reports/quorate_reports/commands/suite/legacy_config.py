@@ -1,6 +1,6 @@
-"""Suites and baselines as the first release had them, with the keys of today.
+"""Migration of suites and baselines from the format of the first release.
 
-A counterexample was counted by its states, `trace`, where there are `steps` now; `--only` was called `--invariant`.
+That format counted a counterexample's states (`trace`) instead of its `steps`, and called `--only` `--invariant`.
 """
 
 from __future__ import annotations
@@ -10,23 +10,23 @@ from collections.abc import Mapping
 from typing import Any
 
 VERSION = 2
-"""The number in the baselines of that release."""
+"""The baseline format version of the first release."""
 
 
-def with_steps(given: Mapping[str, Any]) -> Mapping[str, Any]:
-    """A check with the `steps` of its counterexample in place of its states."""
-    states = given.get("trace")
+def upgrade_check(check: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Replace a check's legacy `trace` key, a number of states, with the equivalent `steps`."""
+    states = check.get("trace")
     if not isinstance(states, int) or isinstance(states, bool):
-        return given
-    return {("steps" if key == "trace" else key): (states - 1 if key == "trace" else one) for key, one in given.items()}
+        return check
+    return {("steps" if key == "trace" else key): (states - 1 if key == "trace" else val) for key, val in check.items()}
 
 
-def in_todays_keys(entry: Mapping[str, Any]) -> Mapping[str, Any]:
-    """What a baseline of version 2 has of a check.
+def upgrade_baseline_entry(entry: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Convert a check from a version 2 baseline to the current format.
 
-    Its digest is left out, since it cannot be compared: it was one of packed states, and not of their values.
+    The digest is dropped: it hashed packed states instead of their values, so it is not comparable.
     """
-    words = ["--only" if word == "--invariant" else word for word in shlex.split(entry["name"])]
-    # the new states that an action found depend on the order of the search
+    args = ["--only" if arg == "--invariant" else arg for arg in shlex.split(entry["name"])]
+    # Drop each action's count of new states, which depends on the search order.
     actions = {name: (enabled, generated) for name, (enabled, generated, _) in entry["actions"].items()}
-    return {**with_steps(entry), "name": shlex.join(words), "actions": actions, "digest": ""}
+    return {**upgrade_check(entry), "name": shlex.join(args), "actions": actions, "digest": ""}

@@ -1,4 +1,4 @@
-"""The fixture `quorate` of earlier releases. Today a test calls `quorate.check` and `quorate.prove` themselves."""
+"""The legacy `quorate` pytest fixture. New tests call `quorate.check` and `quorate.prove` directly."""
 
 from __future__ import annotations
 
@@ -11,25 +11,25 @@ from quorate.language.model import Model
 
 
 @dataclass(frozen=True)
-class EarlierCheck:
-    """The result of a check, with what a test wants to say of it."""
+class LegacyCheckAssertions:
+    """The result of a check, with chainable assertion methods."""
 
     result: CheckResult
 
-    def holds(self) -> EarlierCheck:
-        """Every property holds, perhaps within bounds. Raises AssertionError, with the trace."""
+    def holds(self) -> LegacyCheckAssertions:
+        """Assert that every property holds, possibly only within bounds. A failure includes the counterexample."""
         __tracebackhide__ = True
         self.result.assert_holds()
         return self
 
-    def holds_without_bounds(self) -> EarlierCheck:
-        """Every property holds in all states. Raises AssertionError."""
+    def holds_without_bounds(self) -> LegacyCheckAssertions:
+        """Assert that every property holds in all reachable states, with no step pruned by a bound."""
         __tracebackhide__ = True
         self.result.assert_holds(complete=True)
         return self
 
-    def violates(self, property: str | None = None) -> EarlierCheck:
-        """The property is violated, or any if none is named. Raises AssertionError."""
+    def violates(self, property: str | None = None) -> LegacyCheckAssertions:
+        """Assert that `property` is violated, or that some property is if it is None."""
         __tracebackhide__ = True
         if property is not None:
             self.result.assert_violates(property)
@@ -39,25 +39,25 @@ class EarlierCheck:
 
 
 @dataclass(frozen=True)
-class EarlierProof:
-    """The result of a proof, with what a test wants to say of it."""
+class LegacyProofAssertions:
+    """The result of a proof, with a chainable assertion method."""
 
     result: ProofResult
 
-    def proved(self) -> EarlierProof:
-        """Every invariant is proved. Raises AssertionError, with what is missing."""
+    def proved(self) -> LegacyProofAssertions:
+        """Assert that every invariant is proved. A failure lists what remains unproved."""
         __tracebackhide__ = True
         self.result.assert_proved()
         return self
 
 
-class EarlierFixture:
-    """Checks and proofs that are asked about in a test. It has the options of `quorate.check` and `prove`."""
+class LegacyFixture:
+    """The value of the `quorate` fixture, whose methods return results with assertion methods."""
 
-    def check(self, model: Model | type[Model], **options: Any) -> EarlierCheck:
-        """Check a model."""
-        return EarlierCheck(quorate.check(model, **options))
+    def check(self, model: Model | type[Model], **options: Any) -> LegacyCheckAssertions:
+        """Check `model`, passing `options` to `quorate.check`."""
+        return LegacyCheckAssertions(quorate.check(model, **options))
 
-    def prove(self, model: Model | type[Model], **options: Any) -> EarlierProof:
-        """Prove the invariants of a model."""
-        return EarlierProof(quorate.prove(model, **options))
+    def prove(self, model: Model | type[Model], **options: Any) -> LegacyProofAssertions:
+        """Prove the invariants of `model`, passing `options` to `quorate.prove`."""
+        return LegacyProofAssertions(quorate.prove(model, **options))

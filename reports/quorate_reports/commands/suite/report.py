@@ -1,4 +1,4 @@
-"""What a run of a suite comes to: outcomes, what is stale, and the exit code; as JSON, JUnit, GitHub or Markdown."""
+"""The result of a suite run, its exit code, and its JSON, JUnit, GitHub and Markdown formats."""
 
 from __future__ import annotations
 
@@ -9,23 +9,26 @@ from typing import Any
 from xml.sax.saxutils import escape, quoteattr
 
 from quorate.data.errors import Exit
-from quorate.data.reasons.advice import Stale, in_words
-from quorate.host.files import portable
+from quorate.data.reasons.advice import StaleBaselineEntry, describe_note
+from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
-from quorate_reports.commands.suite.runner import Outcome
-from quorate_reports.formats.github import command
+from quorate_reports.commands.suite.runner import EntryOutcome
+from quorate_reports.formats.github import annotation
 from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import count, duration
+from quorate_reports.text.wording import format_duration, pluralize
 
 
 @dataclass(frozen=True)
 class SuiteReport:
-    """Outcomes in the order of the suite. `stale` are the checks of the baseline that the suite has no longer, `new`
-    those of the suite that a baseline lacks; `left_out` counts the big ones that did not run."""
+    """The outcomes of a run, in suite order.
+
+    `stale` names checks found only in the baseline, `new` those missing from it, and `left_out` counts skipped big
+    checks.
+    """
 
     suite: str
-    outcomes: tuple[Outcome, ...]
+    outcomes: tuple[EntryOutcome, ...]
     stale: tuple[str, ...]
     new: tuple[str, ...]
     left_out: int
@@ -34,36 +37,34 @@ class SuiteReport:
 
     @property
     def exit_code(self) -> Exit:
-        """The code of the worst finding: of a check that is not as expected its own, if that is none of success;
-        otherwise, and where only the baseline differs, 10: an assumption failed."""
-        codes = {code_of(outcome) for outcome in self.outcomes} | ({Exit.VACUOUS} if self.stale else set())
+        """The most severe exit code among the outcomes. A stale baseline entry contributes 10."""
+        codes = {outcome_exit_code(outcome) for outcome in self.outcomes} | ({Exit.VACUOUS} if self.stale else set())
         return Exit.of_all(codes)
 
 
-def code_of(outcome: Outcome) -> Exit:
-    """The exit code that one outcome calls for."""
-    if outcome.is_good:
+def outcome_exit_code(outcome: EntryOutcome) -> Exit:
+    """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
+    if outcome.is_as_expected:
         return Exit.HOLDS
     entry, trace = outcome.entry, outcome.counterexample
-    another = trace is not None and entry.violates not in (None, trace.property or trace.kind)
-    surprising = outcome.problems and (outcome.verdict != entry.verdict or another)
-    return outcome.exit_code if surprising and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
+    wrong_property = trace is not None and entry.violates not in (None, trace.property or trace.kind)
+    is_unexpected = outcome.problems and (outcome.verdict != entry.verdict or wrong_property)
+    return outcome.exit_code if is_unexpected and outcome.exit_code != Exit.HOLDS else Exit.VACUOUS
 
 
-def findings(outcome: Outcome) -> tuple[str, ...]:
-    """List the problems of an outcome, then its differences from the baseline. A new violation makes those moot."""
+def list_findings(outcome: EntryOutcome) -> tuple[str, ...]:
+    """List an outcome's problems, then its baseline differences unless there is an unexpected counterexample."""
     if outcome.problems and outcome.counterexample is not None:
         return outcome.problems
     return (*outcome.problems, *(f"baseline: {difference}" for difference in outcome.differences))
 
 
 def report_to_data(report: SuiteReport) -> dict[str, Any]:
-    """The report as JSON objects."""
     return {
         "suite": report.suite,
         "exit_code": int(report.exit_code),
         "seconds": report.seconds,
-        "checks": [_outcome(outcome) for outcome in report.outcomes],
+        "checks": [_outcome_to_data(outcome) for outcome in report.outcomes],
         "stale": list(report.stale),
         "new": list(report.new),
         "left_out": report.left_out,
@@ -71,22 +72,22 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
     }
 
 
-def _outcome(outcome: Outcome) -> dict[str, Any]:
-    facts = outcome.facts
+def _outcome_to_data(outcome: EntryOutcome) -> dict[str, Any]:
+    counts = outcome.counts
     states: Mapping[str, int] | None = None
-    if facts is not None:
-        states = {name: getattr(facts, name) for name in ("generated", "distinct", "depth", "terminal", "cut")}
+    if counts is not None:
+        states = {name: getattr(counts, name) for name in ("generated", "distinct", "depth", "terminal", "cut")}
     return {
         "name": outcome.entry.name,
         "model": outcome.entry.model,
         "parameters": dict(outcome.entry.parameters),
         "expected": outcome.entry.verdict,
         "verdict": outcome.verdict,
-        "property": None if facts is None else facts.property,
-        "exit_code": int(code_of(outcome)),
+        "property": None if counts is None else counts.property,
+        "exit_code": int(outcome_exit_code(outcome)),
         "seconds": outcome.seconds,
         "states": states,
-        "digest": None if facts is None else facts.digest or None,
+        "digest": None if counts is None else counts.digest or None,
         "problems": list(outcome.problems),
         "differences": list(outcome.differences),
         "error": outcome.error,
@@ -94,89 +95,90 @@ def _outcome(outcome: Outcome) -> dict[str, Any]:
     }
 
 
-def junit(report: SuiteReport) -> str:
-    """JUnit XML: a test case for each check."""
-    bad = sum(not outcome.is_good for outcome in report.outcomes) + len(report.stale)
+def format_junit(report: SuiteReport) -> str:
+    failures = sum(not outcome.is_as_expected for outcome in report.outcomes) + len(report.stale)
     tests = len(report.outcomes) + len(report.stale)
-    head = f'tests="{tests}" failures="{bad}" errors="0" time="{report.seconds:.3f}"'
-    lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {head}>"]
-    lines.append(f"  <testsuite name={quoteattr(_xml(report.suite))} {head}>")
+    totals = f'tests="{tests}" failures="{failures}" errors="0" time="{report.seconds:.3f}"'
+    lines = ['<?xml version="1.0" encoding="UTF-8"?>', f"<testsuites {totals}>"]
+    lines.append(f"  <testsuite name={quoteattr(_xml_safe(report.suite))} {totals}>")
     for outcome in report.outcomes:
-        case = f"classname={quoteattr(_xml(_dotted(outcome.entry.model)))} name={quoteattr(_xml(outcome.entry.name))}"
+        case = f"classname={quoteattr(_xml_safe(_junit_classname(outcome.entry.model)))} name={quoteattr(_xml_safe(outcome.entry.name))}"
         lines.append(f'    <testcase {case} time="{outcome.seconds:.3f}">')
-        if not outcome.is_good:
-            text = "\n".join(filter(None, [*findings(outcome), outcome.error]))
-            message = quoteattr(_xml(findings(outcome)[0]))
-            lines.append(f"      <failure message={message}>{escape(_xml(text))}</failure>")
+        if not outcome.is_as_expected:
+            details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
+            message = quoteattr(_xml_safe(list_findings(outcome)[0]))
+            lines.append(f"      <failure message={message}>{escape(_xml_safe(details))}</failure>")
         lines.append("    </testcase>")
     for name in report.stale:
-        lines.append(f'    <testcase classname="baseline" name={quoteattr(_xml(name))}>')
-        lines.append(f"      <failure message={quoteattr(_xml(_stale(name)))}/>")
+        lines.append(f'    <testcase classname="baseline" name={quoteattr(_xml_safe(name))}>')
+        lines.append(f"      <failure message={quoteattr(_xml_safe(_stale_message(name)))}/>")
         lines.append("    </testcase>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
 
-def _stale(name: str) -> str:
-    return in_words(Stale(name, "the baseline"))
+def _stale_message(name: str) -> str:
+    return describe_note(StaleBaselineEntry(name, "the baseline"))
 
 
-def _dotted(model: str) -> str:
-    """A model as the name of a class: Jenkins takes what stands before the last dot for its package."""
-    place, name = split_spec(model)
-    parts = [*Path(place).with_suffix("" if place.endswith((".py", ".json")) else Path(place).suffix).parts, name]
-    return ".".join(part for part in parts if portable(part).strip("./"))
+def _junit_classname(model: str) -> str:
+    """Convert a model spec to a dotted name. Jenkins treats the part before the last dot as the package."""
+    target, name = split_spec(model)
+    parts = [*Path(target).with_suffix("" if target.endswith((".py", ".json")) else Path(target).suffix).parts, name]
+    return ".".join(part for part in parts if portable_path(part).strip("./"))
 
 
-def _xml(text: str) -> str:
-    """Text without the characters that XML has no way to write."""
+def _xml_safe(text: str) -> str:
+    """Escape the unprintable characters that XML cannot represent, but keep line breaks."""
     return "\n".join(printable(line) for line in text.split("\n"))
 
 
-def github(report: SuiteReport) -> Iterator[str]:
-    """Annotations of a GitHub workflow, a line each."""
+def github_annotations(report: SuiteReport) -> Iterator[str]:
+    """Yield a GitHub Actions error annotation for each failed or stale check."""
     for outcome in report.outcomes:
-        if not outcome.is_good:
-            text = "\n".join(filter(None, [*findings(outcome), outcome.error]))
-            yield command("error", text, title=outcome.entry.name)
+        if not outcome.is_as_expected:
+            details = "\n".join(filter(None, [*list_findings(outcome), outcome.error]))
+            yield annotation("error", details, title=outcome.entry.name)
     for name in report.stale:
-        yield command("error", _stale(name), title=name)
+        yield annotation("error", _stale_message(name), title=name)
 
 
-def markdown(report: SuiteReport) -> str:
-    """A table for a pull request, what is wrong first."""
-    ordered = sorted(report.outcomes, key=lambda outcome: outcome.is_good)
+def format_markdown(report: SuiteReport) -> str:
+    ordered = sorted(report.outcomes, key=lambda outcome: outcome.is_as_expected)
     rows = [
         (
-            "✓" if outcome.is_good else "✗",
+            "✓" if outcome.is_as_expected else "✗",
             f"`{outcome.entry.name}`",
             outcome.verdict,
-            "" if outcome.facts is None else f"{outcome.facts.distinct:,}",
-            duration(outcome.seconds),
-            "<br>".join(findings(outcome)),
+            "" if outcome.counts is None else f"{outcome.counts.distinct:,}",
+            format_duration(outcome.seconds),
+            "<br>".join(list_findings(outcome)),
         )
         for outcome in ordered
     ]
-    rows += [("✗", f"`{name}`", "stale", "", "", _stale(name)) for name in report.stale]
-    lines = [f"**{summary(report)}**", ""]
+    rows += [("✗", f"`{name}`", "stale", "", "", _stale_message(name)) for name in report.stale]
+    lines = [f"**{format_summary(report)}**", ""]
     lines += ["| | check | verdict | states | time | finding |", "|---|---|---|---:|---:|---|"]
-    lines += ["| " + " | ".join(_cell(cell) for cell in row) + " |" for row in rows]
+    lines += ["| " + " | ".join(_escape_cell(cell) for cell in row) + " |" for row in rows]
     return "\n".join([*lines, "", f"`{report.reproduce}`"])
 
 
-def _cell(text: str) -> str:
+def _escape_cell(text: str) -> str:
     return printable(text).replace("|", "\\|")
 
 
-def summary(report: SuiteReport) -> str:
-    """The run in a sentence."""
+def format_summary(report: SuiteReport) -> str:
     unfinished = sum(outcome.is_interrupted for outcome in report.outcomes)
     total = len(report.outcomes) - unfinished
-    bad = sum(not outcome.is_good for outcome in report.outcomes) - unfinished
-    parts = [f"{count(total, 'check')} as expected" if not bad else f"{bad} of {count(total, 'check')} not as expected"]
+    bad = sum(not outcome.is_as_expected for outcome in report.outcomes) - unfinished
+    parts = [
+        f"{pluralize(total, 'check')} as expected"
+        if not bad
+        else f"{bad} of {pluralize(total, 'check')} not as expected"
+    ]
     if unfinished:
-        parts.insert(0, f"interrupted with {count(unfinished, 'check')} unfinished")
+        parts.insert(0, f"interrupted with {pluralize(unfinished, 'check')} unfinished")
     if report.stale:
-        parts.append(f"{count(len(report.stale), 'check')} of the baseline stale")
+        parts.append(f"{pluralize(len(report.stale), 'check')} of the baseline stale")
     if report.left_out:
         parts.append(f"{report.left_out} big left out")
-    return "; ".join([*parts, duration(report.seconds)])
+    return "; ".join([*parts, format_duration(report.seconds)])

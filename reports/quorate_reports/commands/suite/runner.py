@@ -1,4 +1,4 @@
-"""Running the checks of a suite, several at a time, each in a process of its own."""
+"""Execution of a suite's checks, sequentially or in parallel worker processes."""
 
 from __future__ import annotations
 
@@ -8,27 +8,29 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeAlias
 
-from quorate.data.errors import NOTHING, Exit, QuorateError, UsageError, nearest
+from quorate.data.errors import NOTHING_CHECKED, Exit, QuorateError, UsageError, did_you_mean
 from quorate.data.results import CheckResult, Progress, ProofResult, PropertyResult
-from quorate.data.trace import TEMPORAL, Trace
+from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, exit_code
-from quorate.language.params import Constant, constant_data
+from quorate.language.params import Constant, constant_to_data
 from quorate.language.properties.base import violates
-from quorate_reports.cli.faults import find_faulty
-from quorate_reports.cli.parameter_sweeps import parse_points, split_any
-from quorate_reports.commands.suite.config import SuiteEntry, file_of, spec_from, tell_apart
-from quorate_reports.commands.suite.config_schema import word_of
+from quorate_reports.cli.faults import load_with_faults
+from quorate_reports.cli.parameter_sweeps import parse_parameters, split_unbounded
+from quorate_reports.commands.suite.config import SuiteEntry, disambiguate_names, model_file, resolve_spec
+from quorate_reports.commands.suite.config_schema import format_parameter
 
-Tell: TypeAlias = Callable[[str, Progress | None], None]
-"""Is told the name of each check that begins, and a few times a second how far it is."""
+SuiteProgressCallback: TypeAlias = Callable[[str, Progress | None], None]
+"""A callback that receives a check's name with None at its start, then with its progress a few times per second."""
 
 
 @dataclass(frozen=True)
 class BaselineCounts:
-    """The counts of a check, as a baseline keeps them. `actions` has for each the states it was enabled in and the
-    steps it generated; `properties` the verdict on each; `coverage` what is strange about the
-    conditions of the text that have something strange about them, as "never false". The counts of a search that
-    `stopped_early` depend on where it stopped, and are not compared; that flag is not stored."""
+    """The results of one check as a baseline records them.
+
+    `actions` maps each action to its counts of enabling states and generated steps, `properties` maps each property to
+    its verdict, and `coverage` maps each suspicious condition to a warning such as "never false". If the search
+    `stopped_early` (a flag that is not stored), its counts depend on where it stopped and are not compared.
+    """
 
     verdict: str
     property: str | None
@@ -47,15 +49,18 @@ class BaselineCounts:
 
 
 @dataclass(frozen=True)
-class Outcome:
-    """The outcome of one entry. `problems` says where it is not what was expected, `differences` where not what the
-    baseline has; `facts` is None for a proof, and where the check failed with an `error`."""
+class EntryOutcome:
+    """The result of running one suite entry.
+
+    `problems` lists deviations from the expected result, and `differences` lists deviations from the baseline. `counts`
+    is None unless the entry ran a plain check without an `error`.
+    """
 
     entry: SuiteEntry
     verdict: str
     exit_code: Exit
     seconds: float
-    facts: BaselineCounts | None = None
+    counts: BaselineCounts | None = None
     counterexample: Trace | None = None
     error: str | None = None
     problems: tuple[str, ...] = ()
@@ -64,46 +69,44 @@ class Outcome:
     is_interrupted: bool = False
 
     @property
-    def is_good(self) -> bool:
-        """True if it is as expected, and as the baseline has it."""
+    def is_as_expected(self) -> bool:
         return not self.problems and not self.differences
 
 
-def points(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
-    """The entries with each sweep taken apart, each under a name of its own. One whose model does not load stays as it
-    is: it fails when it runs."""
-    found = []
+def expand_sweeps(entries: Sequence[SuiteEntry]) -> list[SuiteEntry]:
+    """Expand sweeps into uniquely named entries. An entry whose model fails to load is kept, and fails when run."""
+    expanded = []
     for entry in entries:
         if entry.engine == "replay":
-            found.append(entry)
+            expanded.append(entry)
             continue
         try:
-            unbounded, swept = _parameters(entry, find_faulty(entry.spec, entry.faults))
+            unbounded, points = _parameter_points(entry, load_with_faults(entry.spec, entry.faults))
         except QuorateError:
-            found.append(entry)
+            expanded.append(entry)
             continue
-        for point in swept:
-            words = {name: _word(value) for name, value in point.items()}
-            found.append(replace(entry, parameters=words | dict.fromkeys(unbounded, "any")))
-    return tell_apart(found)
+        for point in points:
+            values = {name: _format_constant(value) for name, value in point.items()}
+            expanded.append(replace(entry, parameters=values | dict.fromkeys(unbounded, "any")))
+    return disambiguate_names(expanded)
 
 
-def refuse_unknown_highlights(entries: Sequence[SuiteEntry]) -> None:
+def validate_highlights(entries: Sequence[SuiteEntry]) -> None:
     """Raise UsageError if a suite highlights a property that none of its models has."""
-    unknown = list(dict.fromkeys(name for entry in entries for name in entry.highlight))
-    known: set[str] = set()
+    highlighted = list(dict.fromkeys(name for entry in entries for name in entry.highlight))
+    defined: set[str] = set()
     for entry in (entry for entry in entries if entry.highlight):
         try:
-            model = find_faulty(entry.spec, entry.faults)
-            known |= {prop.name for prop in model(**_parameters(entry, model)[1][0]).model_properties()}
+            model = load_with_faults(entry.spec, entry.faults)
+            defined |= {prop.name for prop in model(**_parameter_points(entry, model)[1][0]).model_properties()}
         except QuorateError:
-            # the check itself reports this
+            # Running the check will report this error.
             return
-        if known.issuperset(unknown):
+        if defined.issuperset(highlighted):
             return
-    for name in unknown:
-        if name not in known:
-            hint = nearest(name, known) or "remove it from `highlight`"
+    for name in highlighted:
+        if name not in defined:
+            hint = did_you_mean(name, defined) or "remove it from `highlight`"
             raise UsageError(f"{entries[0].suite} highlights {name}, which none of its models has", hint=hint)
 
 
@@ -113,41 +116,43 @@ def run_entry(
     memory: int | None = None,
     on_progress: Callable[[Progress], None] | None = None,
     threads: int | None = None,
-) -> Outcome:
-    """Run one check, and compare it with what is expected. `interrupted` says whether to stop; `memory` is in bytes;
-    `threads` are those of the search, as `quorate.check` has them."""
-    began = time.perf_counter()
+) -> EntryOutcome:
+    """Run one check and compare its result with the expectation.
+
+    `interrupted` is polled to stop early, `memory` is a limit in bytes, and `threads` is passed to `quorate.check`.
+    """
+    start = time.perf_counter()
     try:
         if entry.engine == "replay":
-            return replace(_replayed(entry), seconds=time.perf_counter() - began)
-        model = find_faulty(entry.spec, entry.faults)
-        unbounded, (point,) = _parameters(entry, model)
+            return replace(_replay_trace(entry), seconds=time.perf_counter() - start)
+        model = load_with_faults(entry.spec, entry.faults)
+        unbounded, (point,) = _parameter_points(entry, model)
         limits = {"max_memory": memory, "threads": threads, **entry.limits}
         match entry.engine:
             case "check":
-                outcome = _checked(entry, model(**point), interrupted, limits, on_progress)
+                outcome = _run_check(entry, model(**point), interrupted, limits, on_progress)
             case "prove":
-                outcome = _proved(entry, model(**point), unbounded, interrupted)
+                outcome = _run_proof(entry, model(**point), unbounded, interrupted)
             case _:
-                outcome = _followed(entry, model(**point), interrupted, limits, on_progress)
+                outcome = _run_sequence(entry, model(**point), interrupted, limits, on_progress)
     except QuorateError as error:
         lines = [diagnostic.render() for diagnostic in getattr(error, "diagnostics", ())] or [error.message]
-        text = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
-        outcome = Outcome(entry, "error", error.exit_code, 0.0, error=text, problems=(error.message,))
-    return replace(outcome, seconds=time.perf_counter() - began)
+        details = "\n".join([*lines, *([f"help: {error.hint}"] if error.hint else [])])
+        outcome = EntryOutcome(entry, "error", error.exit_code, 0.0, error=details, problems=(error.message,))
+    return replace(outcome, seconds=time.perf_counter() - start)
 
 
-def _checked(
+def _run_check(
     entry: SuiteEntry,
     model: Any,
     interrupted: Callable[[], bool] | None,
     limits: Mapping[str, Any],
     on_progress: Callable[[Progress], None] | None,
-) -> Outcome:
+) -> EntryOutcome:
     from quorate import check
-    from quorate.compiler.build import build_of
+    from quorate.compiler.build import as_build
 
-    build = build_of(model, None)
+    build = as_build(model, None)
     result = check(
         build,
         properties=entry.properties or None,
@@ -164,10 +169,12 @@ def _checked(
         result = with_vacuity(
             result, vacuous_invariants(build, highlighted, suggest=False, interrupted=interrupted or (lambda: False))
         )
-    return _outcome(entry, result, facts_of(result))
+    return _build_outcome(entry, result, baseline_counts(result))
 
 
-def _proved(entry: SuiteEntry, model: Any, unbounded: Sequence[str], interrupted: Callable[[], bool] | None) -> Outcome:
+def _run_proof(
+    entry: SuiteEntry, model: Any, unbounded: Sequence[str], interrupted: Callable[[], bool] | None
+) -> EntryOutcome:
     from quorate import prove
 
     result = prove(
@@ -178,75 +185,75 @@ def _proved(entry: SuiteEntry, model: Any, unbounded: Sequence[str], interrupted
         workers=1,
         interrupted=interrupted,
     )
-    return _outcome(entry, result, None)
+    return _build_outcome(entry, result, None)
 
 
-def _outcome(entry: SuiteEntry, result: CheckResult | ProofResult, facts: BaselineCounts | None) -> Outcome:
-    return Outcome(
+def _build_outcome(entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None) -> EntryOutcome:
+    return EntryOutcome(
         entry,
         result.verdict.name,
         result.exit_code,
         0.0,
-        facts,
+        counts,
         counterexample=result.verdict.trace if isinstance(result.verdict, Violated) else None,
-        problems=_problems(entry, result, facts),
+        problems=_unmet_expectations(entry, result, counts),
         properties=tuple(result.properties),
     )
 
 
-def _followed(
+def _run_sequence(
     entry: SuiteEntry,
     model: Any,
     interrupted: Callable[[], bool] | None,
     limits: Mapping[str, Any],
     on_progress: Callable[[Progress], None] | None,
-) -> Outcome:
+) -> EntryOutcome:
     from quorate.analyses.suite.step_sequence import follow_sequence
 
-    found = follow_sequence(model, entry.sequence, interrupted=interrupted, on_progress=on_progress, **limits)
-    if found.stopped is not None:
-        why = f"{found.stopped.reason}, and step {found.steps + 1}, {found.blocked}, did not happen"
-        return Outcome(entry, found.stopped.name, Exit.INCONCLUSIVE, 0.0, problems=(why,))
-    verdict = "allowed" if found.is_possible else "forbidden"
-    if verdict == entry.verdict == "forbidden" and not found.is_forbidden:
-        why = f"{NOTHING}: step {found.steps + 1}, {found.blocked}, cannot happen, so that the last one was not tried"
-        return Outcome(entry, "vacuous", Exit.VACUOUS, 0.0, problems=(why,))
+    result = follow_sequence(model, entry.sequence, interrupted=interrupted, on_progress=on_progress, **limits)
+    if result.stopped is not None:
+        reason = f"{result.stopped.reason}, and step {result.steps + 1}, {result.blocked}, did not happen"
+        return EntryOutcome(entry, result.stopped.name, Exit.INCONCLUSIVE, 0.0, problems=(reason,))
+    verdict = "allowed" if result.is_possible else "forbidden"
+    if verdict == entry.verdict == "forbidden" and not result.is_forbidden:
+        reason = f"{NOTHING_CHECKED}: step {result.steps + 1}, {result.blocked}, cannot happen, so that the last one was not tried"
+        return EntryOutcome(entry, "vacuous", Exit.VACUOUS, 0.0, problems=(reason,))
     if verdict == entry.verdict:
-        return Outcome(entry, verdict, Exit.HOLDS, 0.0)
+        return EntryOutcome(entry, verdict, Exit.HOLDS, 0.0)
     problems = ["it can happen"]
-    if not found.is_possible:
-        problems = [f"step {found.steps + 1}, {found.blocked}, cannot happen"]
-        if found.nearest is not None and found.nearest.blocked is not None:
-            problems.append(f"{found.nearest} is blocked: {found.nearest.blocked.line()}")
-    return Outcome(entry, verdict, Exit.SAFETY, 0.0, None, found.run, problems=tuple(problems))
+    if not result.is_possible:
+        problems = [f"step {result.steps + 1}, {result.blocked}, cannot happen"]
+        if result.nearest_attempt is not None and result.nearest_attempt.blocked is not None:
+            problems.append(f"{result.nearest_attempt} is blocked: {result.nearest_attempt.blocked.line()}")
+    return EntryOutcome(entry, verdict, Exit.SAFETY, 0.0, None, result.trace, problems=tuple(problems))
 
 
-def _replayed(entry: SuiteEntry) -> Outcome:
-    """A kept trace taken again: a bug that was mended must not come back, a witness must stay one."""
+def _replay_trace(entry: SuiteEntry) -> EntryOutcome:
+    """Replay a saved trace as a regression test: a fixed bug must stay fixed, and a witness must stay valid."""
     from quorate.execution.rerun_outcome import Still
     from quorate_reports.cli.load_trace import read_trace
-    from quorate_reports.cli.rerun import rerun_saved
-    from quorate_reports.cli.trace_model_lookup import is_installed, model_for
+    from quorate_reports.cli.rerun import replay_saved_trace
+    from quorate_reports.cli.trace_model_lookup import is_shipped_model, resolve_trace_model
 
     path = entry.folder / entry.model
     trace, spec = read_trace(path), None
     source = trace.source
-    if source is not None and not is_installed(source):
-        spec = spec_from(entry.folder, str(source))
-        if file_of(spec) not in entry.known:
+    if source is not None and not is_shipped_model(source):
+        spec = resolve_spec(entry.folder, str(source))
+        if model_file(spec) not in entry.allowed_files:
             message = f"{path} is of {source}, which is not run unless the suite names it"
             raise UsageError(message, hint="add a [[check]] of that model")
-    rerun = rerun_saved(trace, *model_for(trace, spec, None, cure="quorate check MODEL")).rerun
+    rerun = replay_saved_trace(trace, *resolve_trace_model(trace, spec, None, hint="quorate check MODEL")).result
     outcome = rerun.outcome
     if rerun.exit_code == Exit.HOLDS:
-        return Outcome(entry, outcome.name, Exit.HOLDS, 0.0)
+        return EntryOutcome(entry, outcome.name, Exit.HOLDS, 0.0)
     if isinstance(outcome, Still):
-        return Outcome(entry, outcome.name, rerun.exit_code, 0.0, None, outcome.trace, None, ("it still happens",))
-    return Outcome(entry, outcome.name, rerun.exit_code, 0.0, problems=(f"{outcome.name}: {outcome.reason}",))
+        return EntryOutcome(entry, outcome.name, rerun.exit_code, 0.0, None, outcome.trace, None, ("it still happens",))
+    return EntryOutcome(entry, outcome.name, rerun.exit_code, 0.0, problems=(f"{outcome.name}: {outcome.reason}",))
 
 
-def facts_of(result: CheckResult) -> BaselineCounts:
-    """The facts of a check that was made with its digest."""
+def baseline_counts(result: CheckResult) -> BaselineCounts:
+    """Extract the values that a baseline records. The digest is empty if the check did not compute one."""
     states, trace = result.states, result.verdict.trace if isinstance(result.verdict, Violated) else None
     return BaselineCounts(
         verdict=result.verdict.name,
@@ -261,106 +268,113 @@ def facts_of(result: CheckResult) -> BaselineCounts:
         levels=result.levels,
         actions={action.name: (action.enabled, action.generated) for action in result.actions},
         properties={item.name: item.verdict.name for item in result.properties},
-        coverage=_coverage_of(result),
-        stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL),
+        coverage=_coverage_warnings(result),
+        stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 
 
-def _coverage_of(result: CheckResult) -> dict[str, str]:
-    """The conditions with something strange about them, by their text: a line that moves is no difference."""
-    found: dict[str, set[str]] = {}
+def _coverage_warnings(result: CheckResult) -> dict[str, str]:
+    """Return the coverage warnings keyed by the condition's source, so that moving a line does not change them."""
+    by_condition: dict[str, set[str]] = {}
     for point in result.coverage:
         if point.suspicion is not None:
-            found.setdefault(f"{point.kind}: {point.condition}", set()).add(point.suspicion)
-    return {condition: ", ".join(sorted(words)) for condition, words in sorted(found.items())}
+            by_condition.setdefault(f"{point.kind}: {point.condition}", set()).add(point.suspicion)
+    return {condition: ", ".join(sorted(warnings)) for condition, warnings in sorted(by_condition.items())}
 
 
-def _problems(entry: SuiteEntry, result: CheckResult | ProofResult, facts: BaselineCounts | None) -> tuple[str, ...]:
-    """The differences between a result and what the entry expects."""
-    found = []
+def _unmet_expectations(
+    entry: SuiteEntry, result: CheckResult | ProofResult, counts: BaselineCounts | None
+) -> tuple[str, ...]:
+    """Describe each way in which a result deviates from what the entry expects."""
+    problems = []
     name = result.verdict.name
     trace = result.verdict.trace if isinstance(result.verdict, Violated) else None
     violated = None if trace is None else trace.property or trace.kind
-    named = f"{name}: {violated}" if violated else name
+    summary = f"{name}: {violated}" if violated else name
     if entry.verdict is None:
         if exit_code(result.verdict) != Exit.HOLDS:
-            found.append(named)
+            problems.append(summary)
     elif entry.verdict != name:
-        found.append(f"{named} (expected: {entry.verdict})")
-    if isinstance(result.verdict, Inconclusive | Vacuous) and found:
-        # the reason speaks of "it"
+        problems.append(f"{summary} (expected: {entry.verdict})")
+    if isinstance(result.verdict, Inconclusive | Vacuous) and problems:
+        # The reason refers to the property only as "it", so name the property.
         names = [item.name for item in result.properties if item.verdict == result.verdict]
-        is_of_some = 0 < len(names) < len(result.properties) or len(names) == 1
-        found.append(f"{', '.join(names)}: {result.verdict.reason}" if is_of_some else result.verdict.reason)
-    # several promises about runs may be broken at once, and one that is made for each node is many
-    broken = [item.name for item in result.properties if isinstance(item.verdict, Violated)]
-    is_meant = violates(entry.violates or "").is_about
-    if entry.violates is not None and violated is not None and not any(map(is_meant, [violated, *broken])):
-        cure = nearest(entry.violates, [violated, *(item.name for item in result.properties)])
-        found.append(f"{entry.violates} was to be violated, and {violated} is{f'; {cure}' if cure else ''}")
-    if found and facts is not None and facts.stopped_early:
-        return tuple(found)
-    for pin, wanted in entry.pins.items():
-        counted = getattr(facts, pin, None)
-        if counted is not None and counted != wanted:
-            found.append(f"{pin} is {counted:,}, where {wanted:,} was expected")
-    return tuple(found)
+        needs_names = 0 < len(names) < len(result.properties) or len(names) == 1
+        problems.append(f"{', '.join(names)}: {result.verdict.reason}" if needs_names else result.verdict.reason)
+    # Several temporal properties can fail at once, and a per-node property has several instances.
+    violated_names = [item.name for item in result.properties if isinstance(item.verdict, Violated)]
+    is_expected = violates(entry.violates or "").matches
+    if entry.violates is not None and violated is not None and not any(map(is_expected, [violated, *violated_names])):
+        hint = did_you_mean(entry.violates, [violated, *(item.name for item in result.properties)])
+        problems.append(f"{entry.violates} was to be violated, and {violated} is{f'; {hint}' if hint else ''}")
+    if problems and counts is not None and counts.stopped_early:
+        return tuple(problems)
+    for pin, expected in entry.pins.items():
+        actual = getattr(counts, pin, None)
+        if actual is not None and actual != expected:
+            problems.append(f"{pin} is {actual:,}, where {expected:,} was expected")
+    return tuple(problems)
 
 
-def _parameters(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], tuple[Mapping[str, Constant], ...]]:
+def _parameter_points(entry: SuiteEntry, model: Any) -> tuple[tuple[str, ...], tuple[Mapping[str, Constant], ...]]:
     """Return the parameters that a proof leaves unbounded, and each combination of values of the others."""
     options = [f"{name}={value}" for name, value in entry.parameters.items()]
-    unbounded, given = split_any(model, options) if entry.engine == "prove" else ((), options)
-    return unbounded, parse_points(model, given).points
+    unbounded, fixed = split_unbounded(model, options) if entry.engine == "prove" else ((), options)
+    return unbounded, parse_parameters(model, fixed).points
 
 
-def _word(value: Constant) -> str:
-    return word_of(constant_data(value))
+def _format_constant(value: Constant) -> str:
+    return format_parameter(constant_to_data(value))
 
 
-def _not_run(entry: SuiteEntry) -> Outcome:
-    return Outcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))
+def _not_run_outcome(entry: SuiteEntry) -> EntryOutcome:
+    return EntryOutcome(entry, "not run", Exit.INCONCLUSIVE, 0.0, problems=("interrupted",))
 
 
-# -- several at a time
+# -- parallel execution
 
 
-def _work(
-    memory: int | None, entry: SuiteEntry, interrupted: Callable[[], bool], tell: Callable[[Any], None]
-) -> Outcome:
-    tell(None)
-    # as many checks run as there are processors
-    return run_entry(entry, interrupted, memory, tell, threads=1)
+def _run_in_worker(
+    memory: int | None, entry: SuiteEntry, interrupted: Callable[[], bool], on_progress: Callable[[Any], None]
+) -> EntryOutcome:
+    on_progress(None)
+    # One thread each, because the checks already run in parallel.
+    return run_entry(entry, interrupted, memory, on_progress, threads=1)
 
 
-def _silent(name: str, progress: Progress | None) -> None:
-    """Tells nobody."""
+def _ignore_progress(name: str, progress: Progress | None) -> None:
+    """Do nothing."""
 
 
 def run_entries(
-    entries: Sequence[SuiteEntry], workers: int, interrupted: Callable[[], bool], tell: Tell = _silent
-) -> Iterator[Outcome]:
-    """The outcomes of entries, as they come. Once `interrupted`, those that run end inconclusive, and no more begin.
+    entries: Sequence[SuiteEntry],
+    workers: int,
+    interrupted: Callable[[], bool],
+    notify: SuiteProgressCallback = _ignore_progress,
+) -> Iterator[EntryOutcome]:
+    """Yield outcomes as checks finish. Once `interrupted`, running checks end as inconclusive and no more start.
 
-    Raises UsageError when a process was ended from outside, as by a system that is out of memory.
+    Raises UsageError if a worker process is killed, for example because the system ran out of memory.
     """
     if workers == 1:
         for entry in entries:
             if interrupted():
-                yield _not_run(entry)
+                yield _not_run_outcome(entry)
                 continue
-            tell(entry.name, None)
-            yield run_entry(entry, interrupted, on_progress=partial(tell, entry.name))
+            notify(entry.name, None)
+            yield run_entry(entry, interrupted, on_progress=partial(notify, entry.name))
         return
     from quorate.host.pool import WorkerDied, run_jobs
-    from quorate.search.limits import memory_to_use
+    from quorate.search.limits import default_memory_limit
 
-    whole = memory_to_use()
-    memory = None if whole is None else whole // workers
-    jobs = run_jobs(partial(_work, memory), entries, workers, interrupted, lambda entry, news: tell(entry.name, news))
+    total_memory = default_memory_limit()
+    memory = None if total_memory is None else total_memory // workers
+    jobs = run_jobs(
+        partial(_run_in_worker, memory), entries, workers, interrupted, lambda entry, status: notify(entry.name, status)
+    )
     try:
         for entry, outcome in jobs:
-            yield _not_run(entry) if outcome is None else outcome
+            yield _not_run_outcome(entry) if outcome is None else outcome
     except WorkerDied as error:
         hint = "perhaps memory ran out: run fewer at a time with --workers 1, or set max_memory"
         raise UsageError(f"the process that checked {error.job.name} was ended", hint=hint) from None

@@ -1,4 +1,4 @@
-"""The two tables of `quorate test`: the results by property, and the broken variants."""
+"""The two tables of `quorate test`: results by property, and variants with an expected violation."""
 
 from __future__ import annotations
 
@@ -9,122 +9,122 @@ from typing import TypeAlias
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, Vacuous
-from quorate_reports.commands.suite.runner import Outcome
-from quorate_reports.text.columns import columns_of
-from quorate_reports.text.console import BAD, GOOD, QUIET, WARN, TextPage
-from quorate_reports.text.styled import Part
+from quorate_reports.commands.suite.runner import EntryOutcome
+from quorate_reports.text.columns import text_width
+from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import assuming, duration, style_of, z3_word
+from quorate_reports.text.wording import format_assumptions, format_duration, format_z3_result, verdict_style
 
-Row: TypeAlias = Sequence[Part]
-Group: TypeAlias = tuple[Row, Sequence[Row]]
-"""A heading that spans all columns (or none, if it is empty), and the rows below it."""
-BOUNDED, VACUOUS = "holds*", "cannot fail"
+TableRow: TypeAlias = Sequence[Segment]
+RowGroup: TypeAlias = tuple[TableRow, Sequence[TableRow]]
+"""A full-width heading, omitted if empty, and the rows below it."""
+BOUNDED_LABEL, VACUOUS_LABEL = "holds*", "cannot fail"
 LEGEND = {
-    BOUNDED: "holds*: in every reachable state within the bounds of that configuration",
-    VACUOUS: "cannot fail: true of every type-correct state in that configuration",
+    BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
+    VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
 }
 
 
-def write_results(page: TextPage, outcomes: Sequence[Outcome]) -> None:
-    """Write a heading for each configuration, and below it a row for each of its properties."""
-    groups = [(_heading(outcome), _rows(outcome, outcomes)) for outcome in outcomes]
+def write_results(page: TextPage, outcomes: Sequence[EntryOutcome]) -> None:
+    """Write a heading for each configuration, followed by a row for each of its properties."""
+    groups = [(_check_heading(outcome), _check_rows(outcome, outcomes)) for outcome in outcomes]
     z3 = "z3" if any(row[4] for _, rows in groups for row in rows) else ""
-    _write_table(page, ["  property", "states", "depth", "verdict", z3, "time"], groups, right={1, 2, 5})
-    verdicts = {_plain(row[3]) for _, rows in groups for row in rows}
+    _write_table(page, ["  property", "states", "depth", "verdict", z3, "time"], groups, right_aligned={1, 2, 5})
+    verdicts = {_unstyled_text(row[3]) for _, rows in groups for row in rows}
     for verdict, meaning in LEGEND.items():
         if verdict in verdicts:
-            page.line((meaning, QUIET))
+            page.line((meaning, DIM))
 
 
 def write_variants(page: TextPage, variants: Sequence[tuple[str, Trace, Path | None]]) -> None:
     """Write a row for each expected violation, given its label, its counterexample and the saved diagram."""
-    rows: list[Row] = [
-        [printable(label), printable(trace.property or trace.kind), _length(trace), str(diagram or "")]
+    rows: list[TableRow] = [
+        [printable(label), printable(trace.property or trace.kind), _format_trace_length(trace), str(diagram or "")]
         for label, trace, diagram in variants
     ]
-    _write_table(page, ["broken variant", "violates", "steps", "diagram"], [((), rows)], right={2})
+    _write_table(page, ["broken variant", "violates", "steps", "diagram"], [((), rows)], right_aligned={2})
 
 
-def _heading(outcome: Outcome) -> Row:
-    return ("✓ ", GOOD) if outcome.is_good else ("✗ ", BAD), printable(outcome.entry.name)
+def _check_heading(outcome: EntryOutcome) -> TableRow:
+    return ("✓ ", GOOD) if outcome.is_as_expected else ("✗ ", BAD), printable(outcome.entry.name)
 
 
-def _rows(outcome: Outcome, outcomes: Sequence[Outcome]) -> list[Row]:
-    """Build the rows of one check. Its counts and its time are in the first."""
-    facts = outcome.facts
+def _check_rows(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> list[TableRow]:
+    """Build the rows of one check. Only the first row shows the counts and the duration."""
+    stats = outcome.counts
     cells = list(_property_cells(outcome, outcomes)) or [("", outcome.verdict, "")]
-    counts = ("", "") if facts is None else (f"{facts.distinct:,}", f"{facts.depth:,}")
+    counts = ("", "") if stats is None else (f"{stats.distinct:,}", f"{stats.depth:,}")
     (name, verdict, z3), *others = cells
-    first: Row = [f"  {name}", *counts, verdict, z3, duration(outcome.seconds)]
+    first: TableRow = [f"  {name}", *counts, verdict, z3, format_duration(outcome.seconds)]
     return [first, *([f"  {name}", "", "", verdict, z3, ""] for name, verdict, z3 in others)]
 
 
-def _property_cells(outcome: Outcome, outcomes: Sequence[Outcome]) -> Iterator[tuple[str, Part, Part]]:
-    """Yield name, verdict and z3 result. Properties that the suite does not highlight share a row per verdict."""
+def _property_cells(outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Iterator[tuple[str, Segment, Segment]]:
+    """Yield the name, verdict and z3 cells of each row. Properties that are not highlighted share a row per verdict."""
     highlight = outcome.entry.highlight
-    folded: dict[Part, list[PropertyResult]] = {}
+    folded: dict[Segment, list[PropertyResult]] = {}
     for item in outcome.properties:
-        if not highlight or item.name in highlight or style_of(item.verdict) == BAD:
-            yield printable(item.name), _verdict(item), _z3(item, outcome, outcomes)
+        if not highlight or item.name in highlight or verdict_style(item.verdict) == BAD:
+            yield printable(item.name), _verdict_cell(item), _proof_cell(item, outcome, outcomes)
         else:
-            folded.setdefault(_verdict(item), []).append(item)
+            folded.setdefault(_verdict_cell(item), []).append(item)
     for verdict, items in folded.items():
         if len(items) == 1:
-            yield printable(items[0].name), verdict, _z3(items[0], outcome, outcomes)
+            yield printable(items[0].name), verdict, _proof_cell(items[0], outcome, outcomes)
         else:
             others = "other properties" if any(item.name in highlight for item in outcome.properties) else "properties"
             kind = "reachability checks" if all(item.kind == "reachable" for item in items) else others
             yield f"{len(items)} {kind}", verdict, ""
 
 
-def _verdict(item: PropertyResult) -> Part:
-    verdict, style = item.verdict, style_of(item.verdict)
+def _verdict_cell(item: PropertyResult) -> Segment:
+    verdict, style = item.verdict, verdict_style(item.verdict)
     if item.cannot_fail is not None:
-        return VACUOUS, QUIET
+        return VACUOUS_LABEL, DIM
     if item.kind == "reachable" and isinstance(verdict, Holds | HoldsWithinBounds):
         return "reached", style
     if item.kind == "reachable" and isinstance(verdict, Vacuous):
         return "not reached", WARN
-    return (BOUNDED if isinstance(verdict, HoldsWithinBounds) else verdict.name), style
+    return (BOUNDED_LABEL if isinstance(verdict, HoldsWithinBounds) else verdict.name), style
 
 
-def _z3(item: PropertyResult, outcome: Outcome, outcomes: Sequence[Outcome]) -> Part:
+def _proof_cell(item: PropertyResult, outcome: EntryOutcome, outcomes: Sequence[EntryOutcome]) -> Segment:
     """Describe the property's own proof, or name the model on which its suite proves a highlighted property."""
     entry = outcome.entry
     if item.proof is not None:
         is_weaker = isinstance(item.verdict, Proved) and "any" in entry.parameters.values() and not item.proof.for_any
-        return "at fixed sizes only" if is_weaker else z3_word(item.proof)
+        return "at fixed sizes only" if is_weaker else format_z3_result(item.proof)
     proved = [
-        f"{printable(other.entry.model)}{assuming([one.proof], briefly=True)}"
+        f"{printable(other.entry.model)}{format_assumptions([prop.proof], brief=True)}"
         for other in outcomes
-        if other.is_good and other.entry.suite == entry.suite and item.name in entry.highlight
-        for one in other.properties
-        if one.name == item.name and isinstance(one.verdict, Proved)
+        if other.is_as_expected and other.entry.suite == entry.suite and item.name in entry.highlight
+        for prop in other.properties
+        if prop.name == item.name and isinstance(prop.verdict, Proved)
     ]
-    return f"proved on {proved[0]}" if proved and style_of(item.verdict) == GOOD else ""
+    return f"proved on {proved[0]}" if proved and verdict_style(item.verdict) == GOOD else ""
 
 
-def _length(trace: Trace) -> str:
+def _format_trace_length(trace: Trace) -> str:
     steps = len(trace.steps) - 1
     return f"{steps}" if trace.loop is None else f"{steps}, lasso"
 
 
-def _write_table(page: TextPage, header: Sequence[str], groups: Sequence[Group], *, right: set[int]) -> None:
+def _write_table(page: TextPage, header: Sequence[str], groups: Sequence[RowGroup], *, right_aligned: set[int]) -> None:
     """Write aligned columns. Lines are never wrapped, so that configurations and paths can be copied."""
-    titles: Row = [(title, QUIET) for title in header]
-    every_row = [titles, *(row for _, rows in groups for row in rows)]
-    widths = [max(columns_of(_plain(cell)) for cell in column) for column in zip(*every_row, strict=True)]
+    titles: TableRow = [(title, DIM) for title in header]
+    all_rows = [titles, *(row for _, rows in groups for row in rows)]
+    widths = [max(text_width(_unstyled_text(cell)) for cell in column) for column in zip(*all_rows, strict=True)]
     for heading, rows in [((), [titles]), *groups]:
         if heading:
             page.line(*heading, wraps=False)
         for row in rows:
-            parts: list[Part] = []
+            parts: list[Segment] = []
             for column, cell in enumerate(row):
-                gap = " " * (widths[column] - columns_of(_plain(cell)))
-                parts += [gap, cell, "  "] if column in right else [cell, gap, "  "]
+                gap = " " * (widths[column] - text_width(_unstyled_text(cell)))
+                parts += [gap, cell, "  "] if column in right_aligned else [cell, gap, "  "]
             page.line(*parts, wraps=False)
 
 
-def _plain(part: Part) -> str:
+def _unstyled_text(part: Segment) -> str:
     return part if isinstance(part, str) else part[0]

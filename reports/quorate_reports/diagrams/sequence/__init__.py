@@ -1,1 +1,2 @@
-"""Sequence diagrams: first as data, then drawn as SVG, text or Mermaid."""
+"""Sequence diagrams of traces, with a lifeline per node and an arrow per message. Read `diagram` first: it builds the
+data that `svg`, `text` and `mermaid` render."""

@@ -1,6 +1,4 @@
-"""The sequence diagram of a trace, before it is drawn: lanes for nodes and shared variables, a row for each step, an
-arrow for each message.
-"""
+"""The data model of a sequence diagram: a lane per node or shared variable, a row per step, an arrow per message."""
 
 from __future__ import annotations
 
@@ -11,110 +9,109 @@ from typing import Literal
 
 from quorate.data.trace import Data, StepData, Trace
 from quorate_reports.diagrams.sequence.message_matching import (
-    IN_NETWORK,
-    Fate,
-    Flight,
+    NETWORK_FAULTS,
+    DeliveryStatus,
+    MessageEdge,
     failing_step,
-    flights,
     is_message,
+    match_messages,
 )
-from quorate_reports.diagrams.sequence.tracked_variables import FollowedVariable, following, messages_in
+from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, messages_in, select_tracked_variables
 from quorate_reports.text.values import (
     Change,
-    Labelled,
-    in_full,
+    LabeledValue,
+    format_call,
+    format_short_call,
+    format_step,
+    format_value,
+    multiset_difference,
     printable,
-    show,
-    show_brief_call,
-    show_call,
-    show_step,
-    without,
+    variable_rows,
 )
-from quorate_reports.text.view import View
-from quorate_reports.text.wording import GOOD_KINDS, claim, has_false_condition, subject
+from quorate_reports.text.view import StateView
+from quorate_reports.text.wording import WITNESS_KINDS, format_model_call, has_false_condition, trace_headline
 
-OTHERS = "others"
-MOST_LANES = 8
-"""Of more nodes than these only those are shown that have a part in the trace."""
-NOTE = 60
-"""The characters of a line of the first state; what is longer becomes several lines."""
+OTHERS_LANE = "others"
+MAX_NODE_LANES = 8
+"""With more nodes than this, only the nodes that take part in the trace get a lane."""
+STATE_LINE_CHARS = 60
+"""A variable whose formatted value is longer than this is split into several lines."""
 
-Mood = Literal["plain", "here", "bad", "good"]
-"""What a row shows: nothing by itself, where one is on a walk, or what the diagram is about."""
+Highlight = Literal["plain", "here", "bad", "good"]
+"""The emphasis of a row: none, the current step of an interactive walk, a violation or a witness."""
 
-HEALED = ""
-"""Stands for the node of what ends a partition, which has none."""
+HEAL_KEY = ""
+"""The placeholder node name for steps that heal a partition, which run on no node."""
 
 
 @dataclass(frozen=True)
 class Lane:
-    """A node, or a shared `variable`, or, with neither, all that happens on no node."""
+    """The lifeline of a node, of a shared `variable` or, if it is neither, of all steps that run on no node."""
 
     name: str
     is_node: bool
-    variable: FollowedVariable | None = None
+    variable: TrackedVariable | None = None
 
 
 @dataclass(frozen=True)
 class DiagramRow:
-    """A step and the state it leads to. `label` is its number, or "start"; `fails` says that it leads nowhere.
+    """One step of a sequence diagram and its resulting state.
 
-    `lane` is the index of the lane it happens on; None for the start, and for what the network does. `call` is the step
-    with its arguments, `brief` without those that the diagram shows by itself: its node, its partners, its message.
-    `partners` are lanes that take part without a message, `writes` those of the variables that it changes. `failure` is
-    as in `StepData`; of a partition `side` has the lanes of one side. `sent` are the messages that it sends, in full.
-    `state` has lines for each variable that is told in full. `is_guess` is as in `StepData`.
+    `label` is the step number or "start". `lane` is a lane index, or None for the start and for network steps. `call`
+    has all arguments, while `short_call` omits the node, partners and message, which are drawn. `fails` means that the
+    step has no successor state. `partners` are lanes that take part without a message, `writes` are the lanes of
+    changed variables, and `partition_side` is one side of a partition. `sent` holds the formatted outgoing messages and
+    `state` the variables that are shown in full. `failure` and `is_guess` are as in `StepData`.
     """
 
     label: str
     lane: int | None
     action: str
     call: str
-    brief: str
-    mood: Mood
+    short_call: str
+    highlight: Highlight
     fails: bool = False
     changes: tuple[Change, ...] = ()
-    state: tuple[tuple[str, tuple[Labelled, ...]], ...] = ()
+    state: tuple[tuple[str, tuple[LabeledValue, ...]], ...] = ()
     partners: tuple[int, ...] = ()
     writes: tuple[int, ...] = ()
     failure: str | None = None
-    side: tuple[int, ...] = ()
+    partition_side: tuple[int, ...] = ()
     sent: tuple[str, ...] = ()
     is_guess: bool = False
 
 
 @dataclass(frozen=True)
-class Arrow:
-    """A message between two rows, by their indices; `fate`, and where `start` and `end` are None, as in `Flight`.
+class MessageArrow:
+    """A message between the rows `start` and `end`, which, like `status`, are as in `MessageEdge`.
 
-    `source` and `target` are lanes: the target of a message that was not received is the one it was for. None where
-    that is not known. `tag` is the kind of message, `fields` are those that the lanes do not say, and `full` has all.
+    `source` and `target` are lane indices, or None if unknown; an unreceived message targets its addressee. `tag` is
+    the message type, `fields` omits the fields that the lanes already show, and `full_text` is the entire message.
     """
 
-    fate: Fate
+    status: DeliveryStatus
     start: int | None
     source: int | None
     end: int | None
     target: int | None
     tag: str
     fields: str
-    full: str
+    full_text: str
 
     @property
     def label(self) -> str:
-        """The message without what the lanes say: `Vote(term=1)`."""
+        """The message without its sender and receiver fields: `Vote(term=1)`."""
         return f"{self.tag}({self.fields})" if self.fields else self.tag
 
     @property
-    def is_late(self) -> bool:
-        """True if something else happens between its two ends."""
+    def is_delayed(self) -> bool:
+        """True if other steps occur between the send and the receive."""
         return self.end is not None and self.end - (self.start or 0) > 1
 
 
 @dataclass(frozen=True)
-class Stretch:
-    """Rows in which a lane is "down" (crashed) or "apart" (on the other side of a partition): from `start` up to
-    `end`, or to the end of the diagram."""
+class Outage:
+    """The rows in which a lane is crashed ("down") or partitioned ("apart"). `end` is None if it never recovers."""
 
     lane: int
     kind: Literal["down", "apart"]
@@ -123,250 +120,249 @@ class Stretch:
 
 
 @dataclass(frozen=True)
-class Diagram:
-    """A sequence diagram. `claim` is what it shows, `doc` what the author says of that, `reasons` say why it is so: the
-    first of them is a condition that `is_false`, or the message of a step that fails. `subject` is the model.
+class SequenceDiagram:
+    """The content of a sequence diagram, independent of layout and output format.
 
-    `columns` are the variables beside the lanes, `flag` is one that the nodes' lanes show. `loop` is the index of the
-    row whose state comes again and again, after the last row if `returns`; else the run stops there. `idle` nodes have
-    no part in the trace, and no lane. `begins_anywhere` says that the start is not the only one that there is.
+    `trace_headline` is the headline, `doc` the property's docstring and `model_call` the model with its parameters. `reasons`
+    explain the outcome; the first is a false condition (if `is_false`) or the message of a failed step. `columns` are
+    the variables shown next to the lanes, and `flag` is a per-node boolean drawn on the lanes. A lasso's repeated state
+    is at row `loop`: the last row leads back to it if `returns`, otherwise the execution stops there. `idle_nodes`
+    counts the nodes without a lane. `shows_initial_state` is set if the start is not implied by the model.
     """
 
     claim: str
     doc: str
-    subject: str
+    model_call: str
     lanes: tuple[Lane, ...]
     rows: tuple[DiagramRow, ...]
-    arrows: tuple[Arrow, ...]
-    stretches: tuple[Stretch, ...]
+    arrows: tuple[MessageArrow, ...]
+    outages: tuple[Outage, ...]
     reasons: tuple[str, ...]
     is_good: bool
     is_false: bool
-    columns: tuple[FollowedVariable, ...] = ()
-    flag: tuple[FollowedVariable, ...] = ()
-    begins_anywhere: bool = False
+    columns: tuple[TrackedVariable, ...] = ()
+    flag: tuple[TrackedVariable, ...] = ()
+    shows_initial_state: bool = False
     loop: int | None = None
     returns: bool = False
-    idle: int = 0
+    idle_nodes: int = 0
 
     @property
-    def nodes(self) -> int:
-        """How many lanes there are before those of variables."""
+    def node_lane_count(self) -> int:
+        """The number of lanes that precede the variable lanes."""
         return sum(lane.variable is None for lane in self.lanes)
 
     @cached_property
-    def landing(self) -> dict[int, Arrow]:
-        """The arrows that end at a row, by its number."""
+    def incoming(self) -> dict[int, MessageArrow]:
+        """The arrow that ends at each row, by row index."""
         return {arrow.end: arrow for arrow in self.arrows if arrow.end is not None}
 
     @cached_property
-    def waiting(self) -> dict[int | None, list[Arrow]]:
-        """The messages that nobody receives, by the number of the row that sends them."""
-        found = dict[int | None, list[Arrow]]()
+    def undelivered(self) -> dict[int | None, list[MessageArrow]]:
+        """The messages that are never received, by the index of the row that sends them."""
+        by_row = dict[int | None, list[MessageArrow]]()
         for arrow in self.arrows:
             if arrow.end is None:
-                found.setdefault(arrow.start, []).append(arrow)
-        return found
+                by_row.setdefault(arrow.start, []).append(arrow)
+        return by_row
 
-    def wired(self, number: int) -> tuple[int, ...]:
-        """The lanes that a line joins to the step of a row; a message from the right has the way for itself."""
-        row, arrow = self.rows[number], self.landing.get(number)
-        taken = arrow is not None and arrow.fate != "kept" and (arrow.source or 0) >= (row.lane or 0)
-        return (*row.partners, *(lane for lane in row.writes if lane != row.lane and not taken))
+    def linked_lanes(self, index: int) -> tuple[int, ...]:
+        """Return the lanes linked to a row's step. A message arriving from the right hides the links to variables."""
+        row, arrow = self.rows[index], self.incoming.get(index)
+        is_blocked = arrow is not None and arrow.status != "kept" and (arrow.source or 0) >= (row.lane or 0)
+        return (*row.partners, *(lane for lane in row.writes if lane != row.lane and not is_blocked))
 
 
-def sequence(trace: Trace, view: View | None = None) -> Diagram:
-    """The sequence diagram of a trace; with a view of it, that much of its states."""
-    return _DiagramBuilder(trace, view or View.whole(trace)).diagram()
+def build_diagram(trace: Trace, view: StateView | None = None) -> SequenceDiagram:
+    """Build the sequence diagram of a trace, showing only the variables in `view` if it is given."""
+    return _DiagramBuilder(trace, view or StateView.default(trace)).build()
 
 
 class _DiagramBuilder:
-    """Makes the parts of a diagram."""
-
-    def __init__(self, trace: Trace, view: View) -> None:
+    def __init__(self, trace: Trace, view: StateView) -> None:
         self.trace, self.view = trace, view
         failing = failing_step(trace)
         self.steps = trace.steps if failing is None else (*trace.steps, failing)
-        self.positions = {name: number for number, name in enumerate(self._shown())}
-        self.followed = following(trace, view)
-        self.lanes = self._lanes()
+        self.node_lanes = {name: index for index, name in enumerate(self._visible_nodes())}
+        self.tracked = select_tracked_variables(trace, view)
+        self.lanes = self._build_lanes()
 
-    def diagram(self) -> Diagram:
+    def build(self) -> SequenceDiagram:
         trace = self.trace
         fault = [] if trace.fault is None else [printable(trace.fault.message)]
-        return Diagram(
-            claim=claim(trace),
+        return SequenceDiagram(
+            claim=trace_headline(trace),
             doc=printable(" ".join(trace.doc.partition("\n\n")[0].split())),
-            subject=subject(trace),
+            model_call=format_model_call(trace),
             lanes=tuple(self.lanes),
-            rows=tuple(self._row(number, step) for number, step in enumerate(self.steps)),
-            arrows=tuple(self._arrow(flight) for flight in flights(trace)),
-            stretches=tuple(self._stretches()),
+            rows=tuple(self._build_row(number, step) for number, step in enumerate(self.steps)),
+            arrows=tuple(self._build_arrow(edge) for edge in match_messages(trace)),
+            outages=tuple(self._find_outages()),
             reasons=tuple(fault or map(printable, trace.reasons)),
-            is_good=trace.kind in GOOD_KINDS,
+            is_good=trace.kind in WITNESS_KINDS,
             is_false=has_false_condition(trace),
-            columns=self.followed.columns,
-            flag=self.followed.flag,
-            begins_anywhere=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
+            columns=self.tracked.columns,
+            flag=self.tracked.flag,
+            shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
             loop=trace.loop,
             returns=trace.returns(),
-            idle=len(trace.lanes) - len(self.positions),
+            idle_nodes=len(trace.lanes) - len(self.node_lanes),
         )
 
-    def _lanes(self) -> list[Lane]:
-        """The nodes, a lane for the others where a step needs it, and the shared variables."""
-        nodes = [Lane(printable(name), True) for name in self.positions]
-        variables = [Lane(one.name, False, one) for one in self.followed.lanes]
+    def _build_lanes(self) -> list[Lane]:
+        """Return the node lanes, an "others" lane if some step needs one, and the shared-variable lanes."""
+        nodes = [Lane(printable(name), True) for name in self.node_lanes]
+        variables = [Lane(tracked.name, False, tracked) for tracked in self.tracked.lanes]
         if not nodes:
             return [Lane(printable(self.trace.model), False), *variables]
-        elsewhere = [number for number, step in enumerate(self.steps) if number and self._is_elsewhere(step)]
-        homeless = [n for n in elsewhere if _has_messages(self.steps[n]) or not self._written(n, variables)]
-        return [*nodes, *([Lane(OTHERS, False)] if homeless else []), *variables]
+        nodeless = [number for number, step in enumerate(self.steps) if number and self._is_nodeless(step)]
+        unplaced = [n for n in nodeless if _has_messages(self.steps[n]) or not self._written_lanes(n, variables)]
+        return [*nodes, *([Lane(OTHERS_LANE, False)] if unplaced else []), *variables]
 
     @staticmethod
-    def _written(number: int, lanes: Sequence[Lane]) -> list[int]:
-        """The lanes of the variables that a step changes."""
-        changed = [lane.variable is not None and lane.variable.changes(number) for lane in lanes]
-        return [place for place, one in enumerate(changed) if one]
+    def _written_lanes(number: int, lanes: Sequence[Lane]) -> list[int]:
+        """Return the indices of the variable lanes that step `number` changes."""
+        changed = [lane.variable is not None and lane.variable.changes_at(number) for lane in lanes]
+        return [index for index, is_changed in enumerate(changed) if is_changed]
 
-    def _shown(self) -> list[str]:
-        """The nodes that have a lane: all, or of many those that have a part in the trace."""
-        if len(self.trace.lanes) <= MOST_LANES:
+    def _visible_nodes(self) -> list[str]:
+        """Return the nodes that get a lane: all of them or, if there are too many, those involved in the trace."""
+        if len(self.trace.lanes) <= MAX_NODE_LANES:
             return list(self.trace.lanes)
-        named = {step.node for step in self.steps}
+        involved = {step.node for step in self.steps}
         for step in self.steps:
             messages = [value["value"] for value in [*step.sent, *step.arguments.values()] if is_message(value)]
-            values = [step.arguments, *messages]
-            named |= {value for each in values for value in each.values() if isinstance(value, str)}
-        return [name for name in self.trace.lanes if name in named] or list(self.trace.lanes[:1])
+            records = [step.arguments, *messages]
+            involved |= {value for fields in records for value in fields.values() if isinstance(value, str)}
+        return [name for name in self.trace.lanes if name in involved] or list(self.trace.lanes[:1])
 
-    def _is_elsewhere(self, step: StepData) -> bool:
-        return step.node not in self.trace.lanes and not _is_in_network(step)
+    def _is_nodeless(self, step: StepData) -> bool:
+        return step.node not in self.trace.lanes and not _is_network_fault(step)
 
-    def _lane(self, number: int) -> int | None:
-        """The lane of a step; None for one of the network, and for the start."""
-        step, first = self.steps[number], len(self.positions)
-        if step.node in self.positions:
-            return self.positions[step.node]
-        if number == 0 or _is_in_network(step) or first == len(self.lanes):
+    def _step_lane(self, number: int) -> int | None:
+        """Return the lane index of step `number`, or None for the initial state and for network steps."""
+        step, first_extra = self.steps[number], len(self.node_lanes)
+        if step.node in self.node_lanes:
+            return self.node_lanes[step.node]
+        if number == 0 or _is_network_fault(step) or first_extra == len(self.lanes):
             return None
-        # on the lane of all others, or, where no step needs that, on the variable that it changes; time is nobody's
-        if self.lanes[first].variable is None and not step.is_tick:
-            return first
-        return next(iter(self._written(number, self.lanes)), None)
+        # Use the "others" lane if there is one (never for a clock tick), else the lane of a changed variable.
+        if self.lanes[first_extra].variable is None and not step.is_tick:
+            return first_extra
+        return next(iter(self._written_lanes(number, self.lanes)), None)
 
-    def _named(self, value: Data) -> int | None:
-        """The lane that a value names."""
-        return self.positions.get(value) if isinstance(value, str) else None
+    def _node_lane(self, value: Data) -> int | None:
+        """Return the lane index of the node that `value` names, or None."""
+        return self.node_lanes.get(value) if isinstance(value, str) else None
 
-    def _row(self, number: int, step: StepData) -> DiagramRow:
+    def _build_row(self, number: int, step: StepData) -> DiagramRow:
         fails = number == len(self.trace.steps)
-        state = () if fails else tuple(self._state(number))
+        state = () if fails else tuple(self._state_rows(number))
         if number == 0:
-            call = "start" if step.action is None else show_brief_call(step.action, step.arguments)
-            return DiagramRow("start", None, "", call, "", self._mood(0), state=state)
-        lane = self._lane(number)
-        others = [self._named(value) for value in step.arguments.values()] if not _has_messages(step) else []
-        side = [self._named(name) for value in step.arguments.values() for name in _members(value)]
-        drawn = [step.received, *(self.lanes[one].name for one in (lane, *others) if one is not None)]
-        told = {name: value for name, value in step.arguments.items() if value not in drawn}
+            call = "start" if step.action is None else format_short_call(step.action, step.arguments)
+            return DiagramRow("start", None, "", call, "", self._row_highlight(0), state=state)
+        lane = self._step_lane(number)
+        partners = [self._node_lane(value) for value in step.arguments.values()] if not _has_messages(step) else []
+        side = [self._node_lane(name) for value in step.arguments.values() for name in _set_elements(value)]
+        implied = [step.received, *(self.lanes[index].name for index in (lane, *partners) if index is not None)]
+        arguments = {name: value for name, value in step.arguments.items() if value not in implied}
         name = printable(step.title or step.action or "?")
         return DiagramRow(
             label=str(number),
             lane=lane,
             action=name,
-            call=show_step(step),
-            brief=show_call(step.action or "?", told) if told and not step.title else name,
-            mood=self._mood(number),
+            call=format_step(step),
+            short_call=format_call(step.action or "?", arguments) if arguments and not step.title else name,
+            highlight=self._row_highlight(number),
             fails=fails,
-            changes=() if fails or self.view.full else self._changes(number),
+            changes=() if fails or self.view.full else self._visible_changes(number),
             state=state,
-            partners=tuple(other for other in dict.fromkeys(others) if other is not None and other != lane),
-            writes=tuple(self._written(number, self.lanes)),
+            partners=tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane),
+            writes=tuple(self._written_lanes(number, self.lanes)),
             failure=step.failure,
-            side=tuple(one for one in side if one is not None) if step.failure == "partition" else (),
-            sent=() if lane is None else tuple(show(message) for message in step.sent),
+            partition_side=tuple(index for index in side if index is not None) if step.failure == "partition" else (),
+            sent=() if lane is None else tuple(format_value(message) for message in step.sent),
             is_guess=step.is_guess,
         )
 
-    def _state(self, number: int) -> Iterator[tuple[str, tuple[Labelled, ...]]]:
-        """The variables that are told in full: at the start all, later those that the view asks for."""
+    def _state_rows(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
+        """Yield the variables that are shown in full: all of them at the start, later those that the view selects."""
         for name, value in self.view.states[number].items():
-            if number == 0 or self.view.full or name in self.view.always:
-                yield name, tuple(in_full(name, value, NOTE))
+            if number == 0 or self.view.full or name in self.view.pinned:
+                yield name, tuple(variable_rows(name, value, STATE_LINE_CHARS))
 
-    def _changes(self, number: int) -> tuple[Change, ...]:
-        """What a step changes, without the contents of networks where the arrows say as much."""
+    def _visible_changes(self, number: int) -> tuple[Change, ...]:
+        """Return a step's changes, omitting changes to networks that the arrows already show."""
         before, after = self.steps[number - 1], self.steps[number]
         drawn = {
             name
             for name, value in after.state.items()
-            if name in before.state and _is_drawn(before.state[name], value, after)
+            if name in before.state and _is_shown_by_arrows(before.state[name], value, after)
         }
-        return tuple(change for change in self.view.changes(number) if change.variable not in drawn)
+        return tuple(change for change in self.view.changes_at(number) if change.variable not in drawn)
 
-    def _mood(self, number: int) -> Mood:
+    def _row_highlight(self, number: int) -> Highlight:
         if number < len(self.steps) - 1 or self.trace.returns():
             return "plain"
-        return "good" if self.trace.kind in GOOD_KINDS else "bad"
+        return "good" if self.trace.kind in WITNESS_KINDS else "bad"
 
-    def _arrow(self, flight: Flight) -> Arrow:
-        fields = flight.message["value"] if is_message(flight.message) else {}
-        source = self._lane(flight.start) if flight.start is not None else self._named(fields.get("src"))
-        taken = flight.end is not None and flight.fate != "lost"
-        target = self._lane(flight.end) if taken and flight.end else self._named(fields.get("dst"))
+    def _build_arrow(self, edge: MessageEdge) -> MessageArrow:
+        fields = edge.message["value"] if is_message(edge.message) else {}
+        source = self._step_lane(edge.start) if edge.start is not None else self._node_lane(fields.get("src"))
+        is_received = edge.end is not None and edge.status != "lost"
+        target = self._step_lane(edge.end) if is_received and edge.end else self._node_lane(fields.get("dst"))
         ends = [self.lanes[lane].name for lane in (source, target) if lane is not None and self.lanes[lane].is_node]
-        tag, told = _label(flight.message, ends)
-        return Arrow(flight.fate, flight.start, source, flight.end, target, tag, told, show(flight.message))
+        tag, text = _message_label(edge.message, ends)
+        return MessageArrow(edge.status, edge.start, source, edge.end, target, tag, text, format_value(edge.message))
 
-    def _stretches(self) -> Iterator[Stretch]:
-        for number, end in self._ends().items():
-            step, lane = self.steps[number], self._lane(number)
+    def _find_outages(self) -> Iterator[Outage]:
+        for number, end in self._recovery_steps().items():
+            step, lane = self.steps[number], self._step_lane(number)
             if step.failure == "crash" and lane is not None:
-                yield Stretch(lane, "down", number, end)
+                yield Outage(lane, "down", number, end)
             if step.failure == "partition":
                 for value in step.arguments.values():
-                    for name in _members(value):
-                        if (away := self._named(name)) is not None:
-                            yield Stretch(away, "apart", number, end)
+                    for name in _set_elements(value):
+                        if (isolated := self._node_lane(name)) is not None:
+                            yield Outage(isolated, "apart", number, end)
 
-    def _ends(self) -> dict[int, int | None]:
-        """The crashes and partitions by their numbers, each with the step that ends it, if one does."""
-        ends, last = dict[int, int | None](), dict[str | None, int]()
+    def _recovery_steps(self) -> dict[int, int | None]:
+        """Map each crash or partition step to the restart or heal step that ends it, or to None."""
+        recoveries, next_recovery = dict[int, int | None](), dict[str | None, int]()
         for number, step in reversed(list(enumerate(self.steps))):
             if step.failure in ("restart", "heal"):
-                last[step.node if step.failure == "restart" else HEALED] = number
+                next_recovery[step.node if step.failure == "restart" else HEAL_KEY] = number
             elif step.failure in ("crash", "partition"):
-                ends[number] = last.get(step.node if step.failure == "crash" else HEALED)
-        return dict(reversed(ends.items()))
+                recoveries[number] = next_recovery.get(step.node if step.failure == "crash" else HEAL_KEY)
+        return dict(reversed(recoveries.items()))
 
 
-def _is_in_network(step: StepData) -> bool:
-    return step.node is None and step.failure in IN_NETWORK
+def _is_network_fault(step: StepData) -> bool:
+    return step.node is None and step.failure in NETWORK_FAULTS
 
 
 def _has_messages(step: StepData) -> bool:
     return step.received is not None or bool(step.sent)
 
 
-def _members(value: Data) -> list[Data]:
-    """The elements of a set."""
+def _set_elements(value: Data) -> list[Data]:
+    """Return the elements of a set in data form, or [] for any other value."""
     return value["#set"] if isinstance(value, dict) and isinstance(value.get("#set"), list) else []
 
 
-def _label(message: Data, ends: list[str]) -> tuple[str, str]:
-    """The kind of a message, and its fields without those that only name the lanes it goes between."""
+def _message_label(message: Data, endpoints: list[str]) -> tuple[str, str]:
+    """Return a message's type and formatted fields, omitting fields that only name its `endpoints`."""
     if not is_message(message):
-        return show(message), ""
-    fields = {key: value for key, value in message["value"].items() if value not in ends}
-    told = [(key, value) for key, value in fields.items() if value is not None or key not in ("src", "dst")]
-    return printable(message["tag"]), ", ".join(f"{printable(key)}={show(value)}" for key, value in told)
+        return format_value(message), ""
+    fields = {key: value for key, value in message["value"].items() if value not in endpoints}
+    shown = [(key, value) for key, value in fields.items() if value is not None or key not in ("src", "dst")]
+    return printable(message["tag"]), ", ".join(f"{printable(key)}={format_value(value)}" for key, value in shown)
 
 
-def _is_drawn(old: Data, new: Data, step: StepData) -> bool:
-    """True if a variable gained only messages that were sent, and missed only the one that was received."""
+def _is_shown_by_arrows(old: Data, new: Data, step: StepData) -> bool:
+    """Return True if a variable changed only by gaining the step's sent messages and losing the received one."""
     before, after = messages_in(old), messages_in(new)
     if before is None or after is None:
         return False
-    gained, missed = without(after, before), without(before, after)
-    return not without(gained, list(step.sent)) and not without(missed, [step.received])
+    added, removed = multiset_difference(after, before), multiset_difference(before, after)
+    return not multiset_difference(added, list(step.sent)) and not multiset_difference(removed, [step.received])

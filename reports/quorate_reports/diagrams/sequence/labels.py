@@ -1,75 +1,70 @@
-"""The texts in the boxes and at the arrows of a sequence diagram, and how much room they take."""
+"""The text and pixel widths of step boxes, value chips and arrow labels in a sequence diagram."""
 
 from __future__ import annotations
 
-from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
-from quorate_reports.diagrams.text_spans import folded
-from quorate_reports.text.columns import columns_of
+from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.text_spans import wrap_label
+from quorate_reports.text.columns import text_width
 
-CHARACTER, SMALL = 7.85, 7.25
-"""The width of a character of the monospaced font at 13 and at 12 pixels; a little more than its own, for fonts that
-stand in."""
-LONGEST_ACTION, LONGEST_LABEL = 24, 20
-MOST_FIELDS = 3
-"""The lines of a message's fields."""
+CHAR_PX, SMALL_CHAR_PX = 7.85, 7.25
+"""Monospace character widths at 13 px and 12 px, slightly overestimated to allow for fallback fonts."""
+MAX_ACTION_CHARS, MAX_LABEL_CHARS = 24, 20
+MAX_FIELD_LINES = 3
 
 
-def small_width(text: str) -> float:
-    """The width of a small text."""
-    return columns_of(text) * SMALL
+def small_text_width(text: str) -> float:
+    return text_width(text) * SMALL_CHAR_PX
 
 
-def shortened(text: str, most: int) -> str:
-    """The text in at most so many columns, with an ellipsis where it was cut."""
-    if columns_of(text) <= most:
+def truncate(text: str, max_width: int) -> str:
+    """Truncate `text` to `max_width` columns, ending it with an ellipsis if it was shortened."""
+    if text_width(text) <= max_width:
         return text
-    while columns_of(text) >= most:
+    while text_width(text) >= max_width:
         text = text[:-1]
     return f"{text}…"
 
 
-def short_action(row: DiagramRow) -> str:
-    """A step as its box says it: with its arguments, if they are short."""
-    return shortened(f"✗ {short_name(row)}" if row.fails else short_name(row), LONGEST_ACTION)
+def box_text(row: DiagramRow) -> str:
+    """Return the truncated text of a step's box, prefixed with ✗ if the step fails."""
+    return truncate(f"✗ {step_label(row)}" if row.fails else step_label(row), MAX_ACTION_CHARS)
 
 
-def short_name(row: DiagramRow) -> str:
-    """A step with the arguments that nothing else shows, if they are short."""
-    return row.brief if columns_of(row.brief) <= LONGEST_ACTION else row.action
+def step_label(row: DiagramRow) -> str:
+    """Return the step's short call if it fits in a box, else only the action name."""
+    return row.short_call if text_width(row.short_call) <= MAX_ACTION_CHARS else row.action
 
 
 def box_width(row: DiagramRow) -> float:
-    """The width of the box of a step."""
-    return columns_of(short_action(row)) * CHARACTER + 18
+    return text_width(box_text(row)) * CHAR_PX + 18
 
 
-def chip(diagram: Diagram, lane: int, row: int) -> str:
-    """The text on the lane of a variable: its value where it begins or changes, after the step that happens there."""
+def chip_text(diagram: SequenceDiagram, lane: int, row: int) -> str:
+    """Return the initial or changed value to show on a variable's lane in `row`, or "" if there is none."""
     variable = diagram.lanes[lane].variable
-    if variable is None or (row and not variable.changes(row)):
+    if variable is None or (row and not variable.changes_at(row)):
         return ""
-    step = f"{short_action(diagram.rows[row])} → " if diagram.rows[row].lane == lane else ""
-    return f"{step}{variable.at(row)}"
+    step = f"{box_text(diagram.rows[row])} → " if diagram.rows[row].lane == lane else ""
+    return f"{step}{variable.value_at(row)}"
 
 
 def chip_width(text: str) -> float:
-    """The width of what is around such a text."""
-    return columns_of(text) * CHARACTER + 20
+    """Return the width in pixels of the rounded box around a chip label."""
+    return text_width(text) * CHAR_PX + 20
 
 
-def label_lines(arrow: Arrow) -> tuple[str, ...]:
-    """The label of an arrow: what kind of message it is, and its fields below; of one that never arrives one line."""
-    if arrow.end is None or arrow.fate == "lost":
-        lead = "lost: " if arrow.fate == "lost" else ""
-        return (shortened(f"{lead}{arrow.label}", LONGEST_LABEL + 6),)
-    remark = {"again": " again", "kept": " kept"}.get(arrow.fate, "")
-    tag = shortened(arrow.tag, LONGEST_LABEL - len(remark)) + remark
-    fields = folded(arrow.fields, LONGEST_LABEL) if arrow.fields and arrow.fate != "kept" else []
-    if len(fields) > MOST_FIELDS:
-        fields = [*fields[: MOST_FIELDS - 1], f"{fields[MOST_FIELDS - 1]} …"]
-    return (tag, *(shortened(text, LONGEST_LABEL) for text in fields))
+def label_lines(arrow: MessageArrow) -> tuple[str, ...]:
+    """Return the message type followed by its wrapped fields, or one line if the message is never received."""
+    if arrow.end is None or arrow.status == "lost":
+        prefix = "lost: " if arrow.status == "lost" else ""
+        return (truncate(f"{prefix}{arrow.label}", MAX_LABEL_CHARS + 6),)
+    suffix = {"again": " again", "kept": " kept"}.get(arrow.status, "")
+    tag = truncate(arrow.tag, MAX_LABEL_CHARS - len(suffix)) + suffix
+    fields = wrap_label(arrow.fields, MAX_LABEL_CHARS) if arrow.fields and arrow.status != "kept" else []
+    if len(fields) > MAX_FIELD_LINES:
+        fields = [*fields[: MAX_FIELD_LINES - 1], f"{fields[MAX_FIELD_LINES - 1]} …"]
+    return (tag, *(truncate(text, MAX_LABEL_CHARS) for text in fields))
 
 
-def label_width(arrow: Arrow) -> float:
-    """The width of the label of an arrow."""
-    return max(map(small_width, label_lines(arrow)))
+def label_width(arrow: MessageArrow) -> float:
+    return max(map(small_text_width, label_lines(arrow)))

@@ -1,111 +1,113 @@
-"""A sequence diagram as Mermaid, to paste into a pull request or a page of notes."""
+"""Mermaid output for sequence diagrams, for pasting into pull requests and Markdown documents."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 
-from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow
+from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 
-ARROWS = {"received": "->>", "again": "-->>", "kept": "-->>", "lost": "-x", "in flight": "--)"}
+ARROW_SYNTAX = {"received": "->>", "again": "-->>", "kept": "-->>", "lost": "-x", "in flight": "--)"}
 REMARKS = {"again": " (again)", "kept": " (put back, taken again)", "lost": " (lost)", "in flight": " (never received)"}
-PLAIN = " .,_()=[]{}:/+-!?*'"
-"""The characters besides letters, digits and those beyond ASCII that mean nothing to Mermaid in a text."""
-MOST = 50_000
-"""Mermaid draws no text with more characters (its `maxTextSize`), and GitHub leaves that as it is."""
-OUTSIDE = "outside"
-"""The lane that messages come from if none is known."""
+SAFE_PUNCTUATION = " .,_()=[]{}:/+-!?*'"
+"""The non-alphanumeric ASCII characters that have no special meaning in Mermaid text."""
+MAX_TEXT_SIZE = 50_000
+"""Mermaid's default `maxTextSize`, which GitHub also uses. Longer sources are not rendered."""
+UNKNOWN_SENDER = "outside"
+"""The participant that sends messages whose source lane is unknown."""
 
 
-def sequence_to_mermaid(diagram: Diagram) -> str:
-    """The Mermaid text of a sequence diagram. A message is drawn where it is received; one that arrives late says in
-    which state it was sent. Of a run that is too long for Mermaid the last steps are drawn."""
-    written = _Mermaid(diagram)
-    left_out = 0
-    while len(text := "\n".join([*written.lines(left_out), ""])) > MOST and left_out < len(diagram.rows) - 1:
-        # a step more than what is too much takes, if all are as long
-        left_out += 1 + (len(text) - MOST) * (len(diagram.rows) - left_out) // len(text)
+def sequence_to_mermaid(diagram: SequenceDiagram) -> str:
+    """Render a diagram as Mermaid source, omitting the first steps if it would exceed Mermaid's size limit.
+
+    A message is drawn at the step that receives it. A delayed message names the step that sent it.
+    """
+    writer = _MermaidWriter(diagram)
+    omitted = 0
+    while len(text := "\n".join([*writer.lines(omitted), ""])) > MAX_TEXT_SIZE and omitted < len(diagram.rows) - 1:
+        # Estimate the number of excess rows from the average row length, and drop one more.
+        omitted += 1 + (len(text) - MAX_TEXT_SIZE) * (len(diagram.rows) - omitted) // len(text)
     return text
 
 
-def escaped(text: str) -> str:
-    """A text that Mermaid takes as it is: what could mean something to Mermaid or to HTML becomes a character code."""
-    plain = "".join(c if c.isalnum() or c in PLAIN or ord(c) > 127 else f"#{ord(c)};" for c in text)
-    # at the beginning of a text it would not be part of it
-    plain = re.sub(r"(?i)(wrap):", r"\1#58;", plain)
-    # as a word of its own it would end a block
-    return re.sub(r"(?i)\bend\b", lambda found: f"#{ord(found[0][0])};{found[0][1:]}", plain)
+def escape_mermaid(text: str) -> str:
+    """Replace everything that Mermaid or HTML could interpret with character codes."""
+    escaped = "".join(c if c.isalnum() or c in SAFE_PUNCTUATION or ord(c) > 127 else f"#{ord(c)};" for c in text)
+    # Mermaid treats a leading `wrap:` or `nowrap:` as a directive.
+    escaped = re.sub(r"(?i)(wrap):", r"\1#58;", escaped)
+    # The word `end` would close a block.
+    return re.sub(r"(?i)\bend\b", lambda match: f"#{ord(match[0][0])};{match[0][1:]}", escaped)
 
 
-class _Mermaid:
-    """Writes the lines of a diagram."""
-
-    def __init__(self, diagram: Diagram) -> None:
+class _MermaidWriter:
+    def __init__(self, diagram: SequenceDiagram) -> None:
         self.diagram = diagram
-        self.first, self.last = self._name(0), self._name(len(diagram.lanes) - 1)
+        self.first_id, self.last_id = self._lane_id(0), self._lane_id(len(diagram.lanes) - 1)
 
-    def lines(self, left_out: int) -> Iterator[str]:
-        """The lines of the text, without so many steps at the beginning."""
+    def lines(self, omitted: int) -> Iterator[str]:
+        """Yield the lines of the Mermaid source, skipping the first `omitted` rows."""
         diagram = self.diagram
         yield "sequenceDiagram"
         for number, lane in enumerate(diagram.lanes):
-            yield f"    participant {self._name(number)} as {escaped(lane.name) or '#32;'}"
+            yield f"    participant {self._lane_id(number)} as {escape_mermaid(lane.name) or '#32;'}"
         if any(arrow.source is None for arrow in diagram.arrows):
-            yield f"    participant {OUTSIDE} as …"
-        opens = None if diagram.loop is None or not diagram.returns else diagram.loop + 1
-        if left_out:
-            yield f"    Note over {self._span()}: {left_out} steps are left out, for Mermaid draws no longer text"
-            opens = None if opens is None else max(opens, left_out)
+            yield f"    participant {UNKNOWN_SENDER} as …"
+        loop_start = None if diagram.loop is None or not diagram.returns else diagram.loop + 1
+        if omitted:
+            yield f"    Note over {self._all_lanes()}: {omitted} steps are left out, for Mermaid draws no longer text"
+            loop_start = None if loop_start is None else max(loop_start, omitted)
         for number, row in enumerate(diagram.rows):
-            if number < left_out:
+            if number < omitted:
                 continue
-            if number == opens:
+            if number == loop_start:
                 yield "    loop for ever"
-            for line in self._row(number, row):
-                yield f"    {'    ' if opens is not None and number >= opens else ''}{line}"
-        if opens is not None:
+            for line in self._row_lines(number, row):
+                yield f"    {'    ' if loop_start is not None and number >= loop_start else ''}{line}"
+        if loop_start is not None:
             yield "    end"
-        sign = "✓" if diagram.is_good else "✗"
-        told = "<br/>".join(escaped(text) for text in (f"{sign} {diagram.claim}", *diagram.reasons))
-        yield f"    Note over {self._span()}: {told}"
+        symbol = "✓" if diagram.is_good else "✗"
+        summary = "<br/>".join(escape_mermaid(text) for text in (f"{symbol} {diagram.claim}", *diagram.reasons))
+        yield f"    Note over {self._all_lanes()}: {summary}"
 
-    def _name(self, lane: int | None) -> str:
-        return OUTSIDE if lane is None else f"n{lane}"
+    def _lane_id(self, lane: int | None) -> str:
+        return UNKNOWN_SENDER if lane is None else f"n{lane}"
 
-    def _span(self) -> str:
-        return self.first if self.first == self.last else f"{self.first},{self.last}"
+    def _all_lanes(self) -> str:
+        return self.first_id if self.first_id == self.last_id else f"{self.first_id},{self.last_id}"
 
-    def _row(self, number: int, row: DiagramRow) -> Iterator[str]:
-        arrow = self.diagram.landing.get(number)
+    def _row_lines(self, number: int, row: DiagramRow) -> Iterator[str]:
+        arrow = self.diagram.incoming.get(number)
         if arrow is not None:
-            yield self._arrow(arrow)
-        if row.mood in ("bad", "good"):
-            yield f"rect {'rgba(197, 34, 31, 0.15)' if row.mood == 'bad' else 'rgba(19, 115, 51, 0.15)'}"
-        yield f"Note over {self._place(row)}: {self._note(row)}"
-        if row.mood in ("bad", "good"):
+            yield self._arrow_line(arrow)
+        if row.highlight in ("bad", "good"):
+            yield f"rect {'rgba(197, 34, 31, 0.15)' if row.highlight == 'bad' else 'rgba(19, 115, 51, 0.15)'}"
+        yield f"Note over {self._note_lanes(row)}: {self._note_text(row)}"
+        if row.highlight in ("bad", "good"):
             yield "end"
-        yield from map(self._arrow, self.diagram.waiting.get(number, ()))
+        yield from map(self._arrow_line, self.diagram.undelivered.get(number, ()))
 
-    def _place(self, row: DiagramRow) -> str:
-        """What a note stands over: its lane, with those that take part, or all lanes."""
+    def _note_lanes(self, row: DiagramRow) -> str:
+        """Return the participants that a row's note spans: its lane and linked lanes, or all if it has no lane."""
         if row.lane is None:
-            return self._span()
+            return self._all_lanes()
         lanes = sorted({row.lane, *row.partners, *row.writes})
-        return ",".join(dict.fromkeys([self._name(lanes[0]), self._name(lanes[-1])]))
+        return ",".join(dict.fromkeys([self._lane_id(lanes[0]), self._lane_id(lanes[-1])]))
 
-    def _note(self, row: DiagramRow) -> str:
-        """A step, numbered, and what it changes."""
+    def _note_text(self, row: DiagramRow) -> str:
+        """Format a step's number, call and changes."""
         call = row.call if row.call == row.label else f"{row.label} {row.call}"
         state = [" ".join(filter(None, line)) for _, lines in row.state for line in lines]
-        return "<br/>".join(escaped(text) for text in [call, *(change.text() for change in row.changes), *state])
+        return "<br/>".join(
+            escape_mermaid(text) for text in [call, *(change.describe() for change in row.changes), *state]
+        )
 
-    def _arrow(self, arrow: Arrow) -> str:
-        # one that nobody receives, and that is for nobody in particular, ends where it began
+    def _arrow_line(self, arrow: MessageArrow) -> str:
+        # An unreceived message without an addressee is drawn back to its sender.
         target = arrow.source if arrow.target is None else arrow.target
-        remark = REMARKS.get(arrow.fate, "")
+        suffix = REMARKS.get(arrow.status, "")
         if arrow.start is None:
-            remark += " (on its way at the beginning)"
-        elif arrow.is_late:
-            remark += f" (sent in step {arrow.start})"
-        ends = f"{self._name(arrow.source)}{ARROWS[arrow.fate]}{self._name(target)}"
-        return f"{ends}: {escaped(arrow.label + remark)}"
+            suffix += " (on its way at the beginning)"
+        elif arrow.is_delayed:
+            suffix += f" (sent in step {arrow.start})"
+        endpoints = f"{self._lane_id(arrow.source)}{ARROW_SYNTAX[arrow.status]}{self._lane_id(target)}"
+        return f"{endpoints}: {escape_mermaid(arrow.label + suffix)}"

@@ -1,4 +1,4 @@
-"""The messages of a trace on their way: which send each receive belongs to, and what became of the others."""
+"""Matching of the message receives in a trace to their sends, including lost and duplicated messages."""
 
 from __future__ import annotations
 
@@ -9,144 +9,143 @@ from typing import Literal
 
 from quorate.data.trace import Data, StepData, Trace
 
-Fate = Literal["received", "again", "kept", "lost", "in flight"]
+DeliveryStatus = Literal["received", "again", "kept", "lost", "in flight"]
 
-IN_NETWORK = ("loss", "duplication", "partition", "heal")
-"""The faults that happen to the network, and at no node."""
+NETWORK_FAULTS = ("loss", "duplication", "partition", "heal")
+"""The injected faults that affect the network rather than a node."""
 
-ANYBODY = ""
-"""Stands for whichever node has taken a message."""
+ANY_NODE = ""
+"""The cursor key for networks in which a receive by any node consumes the message."""
 
 
 @dataclass(frozen=True)
-class Flight:
-    """A message on its way from the step that sent it to the one that took it; both are indices of states.
+class MessageEdge:
+    """A message with the indices of the steps that send it (`start`) and receive it (`end`).
 
-    `start` is None for a message that was on its way at the beginning, `end` for one that nobody took. `fate` is
-    "received"; "again" for one that the same node had before, or that the network doubled; "kept" where a node puts
-    back what it received, and takes it again; "lost" where the network drops it at `end`; or "in flight".
+    `start` is None if the message was in flight initially, and `end` is None if it is never received. `status` is
+    "received", "again" (redelivered to the same node, or duplicated), "kept" (put back by its receiver and received
+    again), "lost" (dropped by the network at `end`) or "in flight".
     """
 
     message: Data
     start: int | None
     end: int | None
-    fate: Fate
+    status: DeliveryStatus
 
 
 @dataclass
-class _PendingSend:
-    """A message that was sent, and those who took it."""
+class _SendRecord:
+    """One send of a message, and the nodes that have received it."""
 
     message: Data
     start: int | None
-    by: str | None
-    is_copy: bool = False
-    is_kept: bool = False
-    takers: list[str | None] = field(default_factory=list)
+    sender: str | None
+    is_duplicate: bool = False
+    is_requeued: bool = False
+    receivers: list[str | None] = field(default_factory=list)
 
 
-def flights(trace: Trace) -> tuple[Flight, ...]:
-    """The flights of a trace: those that end in the order of their ends, then those that do not by their starts."""
-    matcher = _Matcher()
+def match_messages(trace: Trace) -> tuple[MessageEdge, ...]:
+    """Return a trace's message edges: received or lost ones by end step, then in-flight ones by send step."""
+    matcher = _MessageMatcher()
     previous = trace.steps[0]
     for number, step in enumerate(trace.steps[1:], start=1):
-        matcher.step(number, step, previous)
+        matcher.add_step(number, step, previous)
         previous = step
     failing = failing_step(trace)
     if failing is not None:
-        matcher.step(len(trace.steps), failing, previous)
-    return (*matcher.ended, *matcher.left())
+        matcher.add_step(len(trace.steps), failing, previous)
+    return (*matcher.completed, *matcher.in_flight())
 
 
 def failing_step(trace: Trace) -> StepData | None:
-    """The step that fails at the end of a trace, as one that leads nowhere: its lane and message are told from its
-    arguments."""
+    """Return the step that fails at the end of a trace, if any, with node and message inferred from its arguments."""
     step = trace.failing()
     if step is None:
         return None
     arguments = step.arguments
     received = next((value for value in arguments.values() if is_message(value)), None)
-    ends = [] if received is None else [received["value"].get("dst")]
-    node = next((value for value in [*ends, *arguments.values()] if value in trace.lanes), None)
+    addressees = [] if received is None else [received["value"].get("dst")]
+    node = next((value for value in [*addressees, *arguments.values()] if value in trace.lanes), None)
     return replace(step, node=node, received=received)
 
 
 def is_message(value: Data) -> bool:
-    """True if a value in data form is a message."""
+    """Return True if a value in data form is a tagged record, which is how messages are represented."""
     return isinstance(value, dict) and isinstance(value.get("tag"), str) and isinstance(value.get("value"), dict)
 
 
-class _Matcher:
-    """Goes through the steps, and finds for each message that is taken where it was sent."""
+class _MessageMatcher:
+    """An incremental matcher that pairs each received message with the step that sent it."""
 
     def __init__(self) -> None:
-        self.sent: dict[str, list[_PendingSend]] = {}
-        # how many of the sends of a message some node, or any, has taken for good
-        self.passed: dict[tuple[str, str | None], int] = {}
-        self.ended: list[Flight] = []
+        self.sends: dict[str, list[_SendRecord]] = {}
+        # For each message and node (or ANY_NODE), the number of leading sends that are already consumed.
+        self.cursors: dict[tuple[str, str | None], int] = {}
+        self.completed: list[MessageEdge] = []
 
-    def step(self, number: int, step: StepData, before: StepData) -> None:
-        """Account for a step, which leads to the state with this index."""
+    def add_step(self, number: int, step: StepData, previous: StepData) -> None:
+        """Record the receive and the sends of the step that leads to state `number`."""
         sent = list(step.sent)
         if step.received is not None and step.failure not in ("partition", "heal"):
-            stays = _stays(before, step.received)
+            persists = _persists_after_receive(previous, step.received)
             if step.failure == "duplication":
                 if step.received in sent:
                     sent.remove(step.received)
                 if step.node is None and step.received in sent:
                     sent.remove(step.received)
-                self._double(step.received, stays)
+                self._record_duplicate(step.received, persists)
             if step.failure != "duplication" or step.node is not None:
-                self._take(number, step, stays)
+                self._record_receive(number, step, persists)
         for message in sent:
-            kept = message == step.received
-            self._known(message).append(_PendingSend(message, number, step.node, is_kept=kept))
+            requeued = message == step.received
+            self._sends_of(message).append(_SendRecord(message, number, step.node, is_requeued=requeued))
 
-    def _known(self, message: Data) -> list[_PendingSend]:
-        return self.sent.setdefault(_key(message), [])
+    def _sends_of(self, message: Data) -> list[_SendRecord]:
+        return self.sends.setdefault(_message_key(message), [])
 
-    def _source(self, message: Data, node: str | None, stays: bool) -> _PendingSend:
-        """The send that a receive belongs to: the first whose message is still there, or is new to the node."""
-        known, asked = self._known(message), (_key(message), node if stays else ANYBODY)
-        for number in range(self.passed.get(asked, 0), len(known)):
-            self.passed[asked] = number
-            if node not in known[number].takers if stays else not known[number].takers:
-                return known[number]
-        if known and stays:
-            return known[-1]
-        known.append(_PendingSend(message, None, None))
-        return known[-1]
+    def _find_send(self, message: Data, node: str | None, persists: bool) -> _SendRecord:
+        """Return the earliest send that is unconsumed or, if the message `persists`, not yet received by `node`."""
+        sends, cursor_key = self._sends_of(message), (_message_key(message), node if persists else ANY_NODE)
+        for index in range(self.cursors.get(cursor_key, 0), len(sends)):
+            self.cursors[cursor_key] = index
+            if node not in sends[index].receivers if persists else not sends[index].receivers:
+                return sends[index]
+        if sends and persists:
+            return sends[-1]
+        sends.append(_SendRecord(message, None, None))
+        return sends[-1]
 
-    def _take(self, number: int, step: StepData, stays: bool) -> None:
-        source = self._source(step.received, step.node, stays)
-        fate: Fate = "received"
+    def _record_receive(self, number: int, step: StepData, persists: bool) -> None:
+        send = self._find_send(step.received, step.node, persists)
+        status: DeliveryStatus = "received"
         if step.failure == "loss":
-            fate = "lost"
-        elif source.is_copy or step.node in source.takers:
-            fate = "again"
-        elif source.is_kept and source.by == step.node:
-            fate = "kept"
-        source.takers.append(step.node)
-        self.ended.append(Flight(step.received, source.start, number, fate))
+            status = "lost"
+        elif send.is_duplicate or step.node in send.receivers:
+            status = "again"
+        elif send.is_requeued and send.sender == step.node:
+            status = "kept"
+        send.receivers.append(step.node)
+        self.completed.append(MessageEdge(step.received, send.start, number, status))
 
-    def _double(self, message: Data, stays: bool) -> None:
-        source = self._source(message, None, stays)
-        self._known(message).append(_PendingSend(message, source.start, source.by, is_copy=True))
+    def _record_duplicate(self, message: Data, persists: bool) -> None:
+        send = self._find_send(message, None, persists)
+        self._sends_of(message).append(_SendRecord(message, send.start, send.sender, is_duplicate=True))
 
-    def left(self) -> Iterator[Flight]:
-        """The messages that nobody took."""
-        waiting = [one for known in self.sent.values() for one in known if not one.takers and one.start is not None]
-        for one in sorted(waiting, key=lambda one: one.start or 0):
-            yield Flight(one.message, one.start, None, "in flight")
+    def in_flight(self) -> Iterator[MessageEdge]:
+        """Yield an edge for each message that was sent but never received, in send order."""
+        unread = [send for log in self.sends.values() for send in log if not send.receivers and send.start is not None]
+        for send in sorted(unread, key=lambda send: send.start or 0):
+            yield MessageEdge(send.message, send.start, None, "in flight")
 
 
-def _key(message: Data) -> str:
-    """The same text for equal messages."""
+def _message_key(message: Data) -> str:
+    """Return a canonical string that is equal for equal messages."""
     return json.dumps(message, sort_keys=True)
 
 
-def _stays(step: StepData, message: Data) -> bool:
-    """True if a message that is taken is still there: in a network that keeps the set of all messages."""
+def _persists_after_receive(step: StepData, message: Data) -> bool:
+    """Return True if the message is in a set-valued variable, as in a network that keeps all messages ever sent."""
     return any(
         isinstance(value, dict) and isinstance(value.get("#set"), list) and message in value["#set"]
         for value in step.state.values()

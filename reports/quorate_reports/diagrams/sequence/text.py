@@ -1,196 +1,194 @@
-"""A sequence diagram as text: lanes as columns, an arrow where a message arrives, what each step changes beside it."""
+"""Rendering of a sequence diagram with box-drawing characters, with each step's changes next to the lanes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from quorate.data.trace import Trace
-from quorate_reports.diagrams.sequence.diagram import Arrow, Diagram, DiagramRow, Stretch, sequence
-from quorate_reports.diagrams.text_spans import Line, Piece, change_pieces, named_pieces, wrapped
-from quorate_reports.text.console import BAD, NEW, QUIET, TextPage
-from quorate_reports.text.styled import Part
-from quorate_reports.text.trace import write_reasons, write_report
-from quorate_reports.text.view import View
+from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, Outage, SequenceDiagram, build_diagram
+from quorate_reports.diagrams.text_spans import SpanLine, TextSpan, change_spans, variable_spans, wrap_spans
+from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
+from quorate_reports.text.styled import Segment
+from quorate_reports.text.trace import write_explanation, write_framed_trace
+from quorate_reports.text.view import StateView
 
-NUMBERS = 7
-NARROWEST, WIDEST = 6, 14
-"""The columns of a lane."""
-NOTES = 34
-"""The least room for notes beside the lanes; with less they stand below."""
-INDENT = 10
-STYLES = {"plain": "", "place": "", "old": QUIET, "new": NEW, "quiet": QUIET}
+NUMBER_WIDTH = 7
+MIN_LANE_WIDTH, MAX_LANE_WIDTH = 6, 14
+MIN_NOTE_WIDTH = 34
+"""If fewer columns remain next to the lanes, notes are written below their rows."""
+NOTE_INDENT = 10
+SPAN_STYLES = {"plain": "", "place": "", "old": DIM, "new": BOLD, "quiet": DIM}
 
 
-def sequence_to_text(diagram: Diagram, *, width: int = 80) -> str:
-    """A sequence diagram as plain text of a given width."""
+def sequence_to_text(diagram: SequenceDiagram, *, width: int = 80) -> str:
+    """Render a sequence diagram as plain text for a page of `width` columns."""
     page = TextPage.in_memory(width)
     write_sequence(page, diagram)
     return page.text()
 
 
-def write_sequence(page: TextPage, diagram: Diagram) -> None:
-    """Write a sequence diagram on a page.
+def write_sequence(page: TextPage, diagram: SequenceDiagram) -> None:
+    """Write a sequence diagram to a page.
 
-    An arrow stands in the row of the step that receives the message. It begins at the lane of the sender, with the
-    number of the step that sent it where something else happened since.
+    An arrow is drawn in the row of the step that receives the message, starting at the sender's lane. If other steps
+    intervened, it is labeled with the number of the sending step.
     """
-    _TextWriter(page, diagram).write()
+    _TextDiagramWriter(page, diagram).write()
 
 
-class _TextWriter:
-    def __init__(self, page: TextPage, diagram: Diagram) -> None:
+class _TextDiagramWriter:
+    def __init__(self, page: TextPage, diagram: SequenceDiagram) -> None:
         self.page, self.diagram = page, diagram
         lanes = len(diagram.lanes)
-        room = (page.width - NUMBERS - NOTES) // lanes
-        self.is_beside = room >= NARROWEST
-        if not self.is_beside:
-            room = (page.width - NUMBERS) // lanes
+        available = (page.width - NUMBER_WIDTH - MIN_NOTE_WIDTH) // lanes
+        self.inline_notes = available >= MIN_LANE_WIDTH
+        if not self.inline_notes:
+            available = (page.width - NUMBER_WIDTH) // lanes
         longest = max(len(lane.name) for lane in diagram.lanes)
-        self.column = max(2, min(room, max(longest + 2, 9), WIDEST))
-        self.lanes = [NUMBERS + self.column * number + self.column // 2 for number in range(lanes)]
-        self.notes = NUMBERS + self.column * lanes + 2 if self.is_beside else INDENT
-        self.loop = (diagram.loop or 0) + 1 if diagram.returns else 0
-        self.stretches: list[Stretch] = []
+        self.lane_width = max(2, min(available, max(longest + 2, 9), MAX_LANE_WIDTH))
+        self.lane_xs = [NUMBER_WIDTH + self.lane_width * i + self.lane_width // 2 for i in range(lanes)]
+        self.notes_x = NUMBER_WIDTH + self.lane_width * lanes + 2 if self.inline_notes else NOTE_INDENT
+        self.loop_start = (diagram.loop or 0) + 1 if diagram.returns else 0
+        self.outages: list[Outage] = []
 
     def write(self) -> None:
-        self._heads()
-        begun = dict[int, list[Stretch]]()
-        for stretch in self.diagram.stretches:
-            begun.setdefault(stretch.start, []).append(stretch)
+        self._write_lane_names()
+        by_start = dict[int, list[Outage]]()
+        for outage in self.diagram.outages:
+            by_start.setdefault(outage.start, []).append(outage)
         for number, row in enumerate(self.diagram.rows):
-            lasting = (one for one in self.stretches if one.end is None or number < one.end)
-            self.stretches = [*lasting, *begun.get(number, ())]
-            if self.loop and number == self.loop:
+            ongoing = (outage for outage in self.outages if outage.end is None or number < outage.end)
+            self.outages = [*ongoing, *by_start.get(number, ())]
+            if self.loop_start and number == self.loop_start:
                 self.page.line(("┌ again and again", BAD))
-            self._row(number, row)
+            self._write_row(number, row)
         if len(self.diagram.rows) > 12:
-            self._heads()
+            self._write_lane_names()
         if any(row.partners or row.writes for row in self.diagram.rows):
-            self.page.line(("●: takes part in the step, or is changed by it", QUIET), indent=2)
+            self.page.line(("●: takes part in the step, or is changed by it", DIM), indent=2)
 
-    def _heads(self) -> None:
+    def _write_lane_names(self) -> None:
         line = ""
-        for lane, x in zip(self.diagram.lanes, self.lanes, strict=True):
-            name = lane.name if len(lane.name) < self.column else f"{lane.name[: self.column - 2]}…"
+        for lane, x in zip(self.diagram.lanes, self.lane_xs, strict=True):
+            name = lane.name if len(lane.name) < self.lane_width else f"{lane.name[: self.lane_width - 2]}…"
             line = f"{line:{max(0, x - len(name) // 2)}}{name}"
-        self.page.line((line, NEW), wraps=False)
+        self.page.line((line, BOLD), wraps=False)
 
     # -- rows
 
-    def _row(self, number: int, row: DiagramRow) -> None:
-        marks = [self._marks(number, row), *self._stubs(number)]
-        beside = list(self._note(number, row))
-        for place in range(max(len(marks), len(beside) if self.is_beside else 0)):
-            drawn = marks[place] if place < len(marks) else self._lives(number)
-            first = f"{row.label if place == 0 else '':>5}  "
-            loops = bool(self.loop) and number >= self.loop
-            parts: list[Part] = [("│", BAD), (first[1:], QUIET)] if loops else []
-            parts = parts or [(first, BAD if row.mood == "bad" else QUIET)]
-            parts.append("".join(drawn[NUMBERS:]))
-            if self.is_beside and place < len(beside):
-                parts += ["  ", *beside[place]]
+    def _write_row(self, number: int, row: DiagramRow) -> None:
+        lane_lines = [self._step_cells(number, row), *self._stub_lines(number)]
+        notes = list(self._note_lines(number, row))
+        for index in range(max(len(lane_lines), len(notes) if self.inline_notes else 0)):
+            cells = lane_lines[index] if index < len(lane_lines) else self._lifeline_cells(number)
+            label = f"{row.label if index == 0 else '':>5}  "
+            in_loop = bool(self.loop_start) and number >= self.loop_start
+            parts: list[Segment] = [("│", BAD), (label[1:], DIM)] if in_loop else []
+            parts = parts or [(label, BAD if row.highlight == "bad" else DIM)]
+            parts.append("".join(cells[NUMBER_WIDTH:]))
+            if self.inline_notes and index < len(notes):
+                parts += ["  ", *notes[index]]
             self.page.line(*parts, wraps=False)
-        for line in [] if self.is_beside else beside:
-            self.page.line(" " * INDENT, *line, wraps=False)
+        for line in [] if self.inline_notes else notes:
+            self.page.line(" " * NOTE_INDENT, *line, wraps=False)
 
-    def _note(self, number: int, row: DiagramRow) -> Iterator[list[Part]]:
-        """The lines beside a row."""
-        width = max(20, self.page.width - self.notes)
+    def _note_lines(self, number: int, row: DiagramRow) -> Iterator[list[Segment]]:
+        """Yield the lines of a row's note: its call, sent messages, changes and failure reasons."""
+        width = max(20, self.page.width - self.notes_x)
         call = "" if row.call == row.label else row.call
-        lines: list[tuple[Line, str]] = [(line, NEW) for line in wrapped([(call, "plain")], width) if call]
-        remarks = [remark for remark in (self._remark(number),) if remark]
-        waiting = [arrow.full for arrow in self.diagram.waiting.get(number, ())]
-        for full in row.sent:
-            is_waiting = full in waiting
-            if is_waiting:
-                waiting.remove(full)
-            remarks.append(f"sends {full}{', which nobody receives' if is_waiting else ''}")
-        pieces: list[list[Piece]] = [[(remark, "quiet")] for remark in remarks]
-        pieces += [change_pieces(change) for change in row.changes]
-        pieces += [named_pieces(line) for _, lines in row.state for line in lines]
-        lines += [(line, "") for each in pieces for line in wrapped(each, width)]
+        lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
+        remarks = [remark for remark in (self._delivery_remark(number),) if remark]
+        undelivered = [arrow.full_text for arrow in self.diagram.undelivered.get(number, ())]
+        for message in row.sent:
+            is_undelivered = message in undelivered
+            if is_undelivered:
+                undelivered.remove(message)
+            remarks.append(f"sends {message}{', which nobody receives' if is_undelivered else ''}")
+        entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
+        entries += [change_spans(change) for change in row.changes]
+        entries += [variable_spans(line) for _, lines in row.state for line in lines]
+        lines += [(line, "") for spans in entries for line in wrap_spans(spans, width)]
         if row.fails:
-            lines += [(line, BAD) for reason in self.diagram.reasons for line in wrapped([(reason, "plain")], width)]
+            lines += [(line, BAD) for reason in self.diagram.reasons for line in wrap_spans([(reason, "plain")], width)]
         for line, style in lines:
-            yield [(text, style or STYLES[mark]) for text, mark in line]
+            yield [(text, style or SPAN_STYLES[span_style]) for text, span_style in line]
 
-    def _remark(self, number: int) -> str:
-        """What is to be said of the message that a row receives, besides itself."""
-        arrow = self.diagram.landing.get(number)
+    def _delivery_remark(self, number: int) -> str:
+        """Describe an unusual delivery (delayed, repeated or lost) that ends at a row, or return ""."""
+        arrow = self.diagram.incoming.get(number)
         if arrow is None:
             return ""
-        what = {"again": "once more", "kept": "which it had put back", "lost": "lost on its way"}.get(arrow.fate, "")
-        since = "on its way at the beginning" if arrow.start is None else ""
-        if arrow.start is not None and arrow.is_late and arrow.fate != "kept":
-            since = f"sent in step {arrow.start}"
-        return ", ".join(part for part in (what, since) if part)
+        note = {"again": "once more", "kept": "which it had put back", "lost": "lost on its way"}.get(arrow.status, "")
+        origin = "on its way at the beginning" if arrow.start is None else ""
+        if arrow.start is not None and arrow.is_delayed and arrow.status != "kept":
+            origin = f"sent in step {arrow.start}"
+        return ", ".join(part for part in (note, origin) if part)
 
     # -- lanes
 
-    def _lives(self, number: int) -> list[str]:
-        """The lines of the lanes, as they are below a row."""
-        line = [" "] * (self.lanes[-1] + self.column - self.column // 2)
-        for x in self.lanes:
+    def _lifeline_cells(self, number: int) -> list[str]:
+        """Return a line of characters that contains only the lifelines, reflecting the current outages."""
+        line = [" "] * (self.lane_xs[-1] + self.lane_width - self.lane_width // 2)
+        for x in self.lane_xs:
             line[x] = "│"
-        for stretch in self.stretches:
-            line[self.lanes[stretch.lane]] = " " if stretch.kind == "down" else "╎"
+        for outage in self.outages:
+            line[self.lane_xs[outage.lane]] = " " if outage.kind == "down" else "╎"
         return line
 
-    def _marks(self, number: int, row: DiagramRow) -> list[str]:
-        """The line of a row: its step on its lane, and the arrow that leads to it."""
-        line = self._lives(number)
+    def _step_cells(self, number: int, row: DiagramRow) -> list[str]:
+        """Return the characters of a row's first line: the lifelines, the step's marker and its incoming arrow."""
+        line = self._lifeline_cells(number)
         if row.failure in ("partition", "heal"):
-            end = self.lanes[self.diagram.nodes - 1] + 2
-            line[self.lanes[0] - 1 : end] = "┄" * (end - self.lanes[0] + 1)
-        arrow = self.diagram.landing.get(number)
+            end = self.lane_xs[self.diagram.node_lane_count - 1] + 2
+            line[self.lane_xs[0] - 1 : end] = "┄" * (end - self.lane_xs[0] + 1)
+        arrow = self.diagram.incoming.get(number)
         if arrow is not None:
-            self._arrow(line, arrow)
-        for partner in self.diagram.wired(number) if row.lane is not None else ():
-            self._wire(line, self.lanes[row.lane or 0], self.lanes[partner], "─")
+            self._draw_arrow(line, arrow)
+        for partner in self.diagram.linked_lanes(number) if row.lane is not None else ():
+            self._draw_horizontal(line, self.lane_xs[row.lane or 0], self.lane_xs[partner], "─")
         for partner in {*row.partners, *row.writes} - {row.lane}:
-            line[self.lanes[partner]] = "●"
+            line[self.lane_xs[partner]] = "●"
         if row.lane is not None:
-            line[self.lanes[row.lane]] = "✗" if row.failure == "crash" or row.fails else "□" if row.is_guess else "■"
+            line[self.lane_xs[row.lane]] = "✗" if row.failure == "crash" or row.fails else "□" if row.is_guess else "■"
         return line
 
-    def _arrow(self, line: list[str], arrow: Arrow) -> None:
-        """Draw the arrow that ends at a row."""
-        target = None if arrow.target is None else self.lanes[arrow.target]
-        source = None if arrow.source is None else self.lanes[arrow.source]
+    def _draw_arrow(self, line: list[str], arrow: MessageArrow) -> None:
+        target = None if arrow.target is None else self.lane_xs[arrow.target]
+        source = None if arrow.source is None else self.lane_xs[arrow.source]
         if source is None or source == target:
-            x = target if target is not None else self.lanes[0]
+            x = target if target is not None else self.lane_xs[0]
             if source is None:
-                line[max(NUMBERS, x - 3) : x] = "○─▶"[-min(3, x - NUMBERS) :] if x > NUMBERS else ""
+                line[max(NUMBER_WIDTH, x - 3) : x] = "○─▶"[-min(3, x - NUMBER_WIDTH) :] if x > NUMBER_WIDTH else ""
             elif x + 2 < len(line):
                 line[x + 1 : x + 3] = "◀╮"
             return
-        if arrow.fate == "lost":
-            away = source + (self.column if arrow.source != len(self.lanes) - 1 else -self.column)
-            target = (source + (away if target is None else target)) // 2
+        if arrow.status == "lost":
+            neighbor = source + (self.lane_width if arrow.source != len(self.lane_xs) - 1 else -self.lane_width)
+            target = (source + (neighbor if target is None else target)) // 2
         assert target is not None
-        step = 1 if target > source else -1
-        self._wire(line, source, target, "┄" if arrow.fate == "again" else "─")
-        line[source] = "○" if arrow.start is None else "├" if step > 0 else "┤"
-        if arrow.fate == "lost":
+        direction = 1 if target > source else -1
+        self._draw_horizontal(line, source, target, "┄" if arrow.status == "again" else "─")
+        line[source] = "○" if arrow.start is None else "├" if direction > 0 else "┤"
+        if arrow.status == "lost":
             line[target] = "✗"
             return
-        line[target - step] = "▶" if step > 0 else "◀"
-        tag = str(arrow.start) if arrow.is_late and arrow.start is not None else ""
-        if tag and abs(target - source) > len(tag) + 2:
-            begin = source + 1 if step > 0 else source - len(tag)
-            line[begin : begin + len(tag)] = tag
+        line[target - direction] = "▶" if direction > 0 else "◀"
+        send_step = str(arrow.start) if arrow.is_delayed and arrow.start is not None else ""
+        if send_step and abs(target - source) > len(send_step) + 2:
+            start = source + 1 if direction > 0 else source - len(send_step)
+            line[start : start + len(send_step)] = send_step
 
-    def _wire(self, line: list[str], source: int, target: int, wire: str) -> None:
-        """Draw a level line between two columns, across the lanes between them."""
+    def _draw_horizontal(self, line: list[str], source: int, target: int, glyph: str) -> None:
+        """Draw a horizontal line between two columns, crossing any lifelines between them."""
         for x in range(min(source, target) + 1, max(source, target)):
-            line[x] = "┼" if x in self.lanes and wire == "─" else wire
+            line[x] = "┼" if x in self.lane_xs and glyph == "─" else glyph
 
-    def _stubs(self, number: int) -> Iterator[list[str]]:
-        """A line for each message that a row sends and nobody receives."""
-        for arrow in self.diagram.waiting.get(number, ()):
+    def _stub_lines(self, number: int) -> Iterator[list[str]]:
+        """Yield a line with a short open arrow for each message of a row that is never received."""
+        for arrow in self.diagram.undelivered.get(number, ()):
             if arrow.source is not None:
-                line, x = self._lives(number), self.lanes[arrow.source]
-                to_left = arrow.source == len(self.lanes) - 1 if arrow.target is None else arrow.target < arrow.source
+                line, x = self._lifeline_cells(number), self.lane_xs[arrow.source]
+                to_left = arrow.source == len(self.lane_xs) - 1 if arrow.target is None else arrow.target < arrow.source
                 if to_left and arrow.source:
                     line[x - 2 : x + 1] = "◁╌┤"
                 else:
@@ -198,11 +196,11 @@ class _TextWriter:
                 yield line
 
 
-def write_sequence_report(page: TextPage, trace: Trace, view: View | None = None) -> None:
-    """A trace as a report of its own, with a sequence diagram."""
+def write_sequence_report(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
+    """Write a standalone report of a trace as a sequence diagram."""
 
-    def diagram() -> None:
-        write_sequence(page, sequence(trace, view))
-        write_reasons(page, trace)
+    def write_body() -> None:
+        write_sequence(page, build_diagram(trace, view))
+        write_explanation(page, trace)
 
-    write_report(page, trace, diagram)
+    write_framed_trace(page, trace, write_body)

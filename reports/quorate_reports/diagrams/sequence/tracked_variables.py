@@ -1,149 +1,151 @@
-"""The variables that a sequence diagram follows from row to row: those that the property reads as columns beside it,
-shared ones as lanes, a flag of the nodes as a wide stretch of their lanes.
-"""
+"""Selection of the variables that a sequence diagram tracks across rows: columns for those that the property reads,
+lanes for shared variables, and a bar on the lifelines for a per-node flag."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.data.trace import Data, Place, Trace
+from quorate.data.trace import Data, StatePath, Trace
 from quorate_reports.diagrams.sequence.message_matching import is_message
-from quorate_reports.text.columns import columns_of
-from quorate_reports.text.values import printable, show
-from quorate_reports.text.view import TIME, View
+from quorate_reports.text.columns import text_width
+from quorate_reports.text.values import format_value, printable
+from quorate_reports.text.view import TIME_VAR, StateView
 
-ROOM = 72
-"""The characters that all columns may take."""
-MOST_COLUMNS = 6
-MOST_LANES = 3
-WIDEST_VALUE = 16
+MAX_TOTAL_WIDTH = 72
+"""The combined width of all variable columns, in characters."""
+MAX_COLUMNS = 6
+MAX_VARIABLE_LANES = 3
+MAX_VALUE_WIDTH = 16
 
 
 @dataclass(frozen=True)
-class FollowedVariable:
-    """A place in the state, its name, such as `charges` or `role[s1]`, and its value as text in each row."""
+class TrackedVariable:
+    """A variable or a component of one, such as `charges` or `role[s1]`, with its formatted value in each row."""
 
-    place: Place
+    path: StatePath
     name: str
     values: tuple[str, ...]
 
     @property
     def variable(self) -> str:
-        """The variable that it is in."""
-        return self.place[0]
+        """The name of the state variable at the root of the path."""
+        return self.path[0]
 
     @property
     def key(self) -> str:
-        """What it belongs to, if it is part of a map."""
-        return self.place[-1] if len(self.place) > 1 else ""
+        """The last map key or field name of the path, or "" for an entire variable."""
+        return self.path[-1] if len(self.path) > 1 else ""
 
-    def is_in(self, places: Sequence[Place]) -> bool:
-        """True if it is part of one of some places, and no whole variable."""
-        return len(self.place) > 1 and any(self.place[: len(place)] == place for place in places if len(place) > 1)
+    def is_within(self, paths: Sequence[StatePath]) -> bool:
+        """Return True if one of `paths` is a prefix of this path, ignoring paths of entire variables."""
+        return len(self.path) > 1 and any(self.path[: len(path)] == path for path in paths if len(path) > 1)
 
     @property
     def width(self) -> int:
-        """The characters that it takes."""
-        return max(columns_of(text) for text in (self.name, *self.values))
+        """The display width of the longest of the name and the values."""
+        return max(text_width(text) for text in (self.name, *self.values))
 
-    def at(self, row: int) -> str:
-        """The value in a row. A step that fails changes nothing."""
+    def value_at(self, row: int) -> str:
+        """Return the value in `row`. The row of a failed step repeats the last value."""
         return self.values[min(row, len(self.values) - 1)]
 
-    def stretches(self) -> Iterator[tuple[int, int, str]]:
-        """The rows from which and up to which it has each of its values."""
+    def value_runs(self) -> Iterator[tuple[int, int, str]]:
+        """Yield (start, end, value) for each maximal range of rows with the same value."""
         start = 0
         for row in range(1, len(self.values) + 1):
-            if row == len(self.values) or self.changes(row):
+            if row == len(self.values) or self.changes_at(row):
                 yield start, row, self.values[start]
                 start = row
 
-    def changes(self, row: int) -> bool:
-        """True if it has another value than in the row before."""
-        return row > 0 and self.at(row) != self.at(row - 1)
+    def changes_at(self, row: int) -> bool:
+        """Return True if the value in `row` differs from the value in the previous row."""
+        return row > 0 and self.value_at(row) != self.value_at(row - 1)
 
 
 @dataclass(frozen=True)
-class Following:
-    """What a diagram follows. `flag` is a variable that says yes or no of each node."""
+class TrackedVariables:
+    """The variables that a diagram tracks, by display form. `flag` has one entry per node of a boolean map."""
 
-    columns: tuple[FollowedVariable, ...]
-    lanes: tuple[FollowedVariable, ...]
-    flag: tuple[FollowedVariable, ...]
+    columns: tuple[TrackedVariable, ...]
+    lanes: tuple[TrackedVariable, ...]
+    flag: tuple[TrackedVariable, ...]
 
     @property
     def variables(self) -> frozenset[str]:
-        """The variables that need not be told of beside the diagram."""
-        return frozenset(one.variable for one in (*self.columns, *self.lanes, *self.flag))
+        """The names of all tracked state variables, which the notes can omit."""
+        return frozenset(tracked.variable for tracked in (*self.columns, *self.lanes, *self.flag))
 
 
-def following(trace: Trace, view: View) -> Following:
-    """What a diagram of a trace follows, of the states in a view."""
-    values = {name: [state.get(name) for state in view.states] for name in view.states[0]}
-    values = {name: history for name, history in values.items() if not _is_network(history)}
-    columns = _columns(trace, [*view.always, *(name for name in values if name in trace.reads)], values)
-    taken = {one.variable for one in columns}
-    changing = {name: history for name, history in values.items() if name not in taken and _differ(history)}
-    owned = {name: history for name, history in changing.items() if _is_owned(history, trace.lanes)}
-    flags = [name for name, history in owned.items() if all(map(_is_flag, history))]
-    shared = [leaf for name in changing if name not in owned for leaf in _leaves(name, changing[name])]
+def select_tracked_variables(trace: Trace, view: StateView) -> TrackedVariables:
+    """Choose which variables of `view` are shown as columns, as lanes and as a per-node flag."""
+    histories = {name: [state.get(name) for state in view.states] for name in view.states[0]}
+    histories = {name: history for name, history in histories.items() if not _is_network(history)}
+    columns = _select_columns(trace, [*view.pinned, *(name for name in histories if name in trace.reads)], histories)
+    shown = {column.variable for column in columns}
+    changing = {name: history for name, history in histories.items() if name not in shown and _ever_changes(history)}
+    per_node = {name: history for name, history in changing.items() if _is_per_node(history, trace.lanes)}
+    flags = [name for name, history in per_node.items() if all(map(_is_boolean_map, history))]
+    shared = [leaf for name in changing if name not in per_node for leaf in _shown_leaves(name, changing[name])]
     if view.clock:
-        # the time says what all timers do
-        timers = _timers(trace, view)
+        # A single lane for the time replaces the lanes of all timers.
+        timers = _timer_variables(trace, view)
         shared = [leaf for leaf in shared if leaf.variable not in timers]
-        shared.insert(0, FollowedVariable((TIME,), TIME, tuple(map(str, view.clock))))
-    fitting = [leaf for leaf in shared if leaf.width <= WIDEST_VALUE]
-    # several would have to be told apart
-    flag = tuple(_leaves(flags[0], owned[flags[0]])) if len(flags) == 1 else ()
-    return Following(columns, tuple(fitting) if len(shared) == len(fitting) <= MOST_LANES else (), flag)
+        shared.insert(0, TrackedVariable((TIME_VAR,), TIME_VAR, tuple(map(str, view.clock))))
+    fitting = [leaf for leaf in shared if leaf.width <= MAX_VALUE_WIDTH]
+    # Show a flag only if there is exactly one, since several would be indistinguishable.
+    flag = tuple(_shown_leaves(flags[0], per_node[flags[0]])) if len(flags) == 1 else ()
+    return TrackedVariables(columns, tuple(fitting) if len(shared) == len(fitting) <= MAX_VARIABLE_LANES else (), flag)
 
 
-def _timers(trace: Trace, view: View) -> set[str]:
-    """The variables that run with the time."""
+def _timer_variables(trace: Trace, view: StateView) -> set[str]:
+    """Return the variables that change on clock ticks."""
     ticks = [number for number, step in enumerate(trace.steps) if step.is_tick]
     return {name for n in ticks for name, value in view.states[n].items() if value != view.states[n - 1][name]}
 
 
-def _columns(trace: Trace, names: Sequence[str], values: Mapping[str, Sequence[Data]]) -> tuple[FollowedVariable, ...]:
-    """The variables that have room, each whole; of those with many places those that decide."""
-    found: list[FollowedVariable] = []
+def _select_columns(
+    trace: Trace, names: Sequence[str], histories: Mapping[str, Sequence[Data]]
+) -> tuple[TrackedVariable, ...]:
+    """Select the columns that fit. A variable that is too wide is reduced to the paths that decide the property."""
+    columns: list[TrackedVariable] = []
     deciding = trace.decided_by
-    # those that decide come first
-    for name in sorted(dict.fromkeys(names), key=lambda name: all(place[0] != name for place in deciding)):
-        leaves = list(_leaves(name, values[name], deciding))
-        if not _fit([*found, *leaves]):
-            leaves = [leaf for leaf in leaves if leaf.is_in(deciding)]
-        if leaves and _fit([*found, *leaves]):
-            found += leaves
-    return tuple(found)
+    # Variables that decide the property have priority.
+    for name in sorted(dict.fromkeys(names), key=lambda name: all(path[0] != name for path in deciding)):
+        leaves = list(_shown_leaves(name, histories[name], deciding))
+        if not _columns_fit([*columns, *leaves]):
+            leaves = [leaf for leaf in leaves if leaf.is_within(deciding)]
+        if leaves and _columns_fit([*columns, *leaves]):
+            columns += leaves
+    return tuple(columns)
 
 
-def _fit(columns: Sequence[FollowedVariable]) -> bool:
-    return len(columns) <= MOST_COLUMNS and sum(one.width + 3 for one in columns) <= ROOM
+def _columns_fit(columns: Sequence[TrackedVariable]) -> bool:
+    return len(columns) <= MAX_COLUMNS and sum(column.width + 3 for column in columns) <= MAX_TOTAL_WIDTH
 
 
-def _leaves(name: str, values: Sequence[Data], deciding: Sequence[Place] = ()) -> Iterator[FollowedVariable]:
-    """The places in a variable that change, or decide, as deep as its values are alike; without any, all of it."""
-    places = list(_places((name,), printable(name), values))
-    yield from [leaf for leaf in places if len({*leaf.values}) > 1 or leaf.is_in(deciding)] or places
+def _shown_leaves(name: str, history: Sequence[Data], deciding: Sequence[StatePath] = ()) -> Iterator[TrackedVariable]:
+    """Yield the leaves of a variable that change or decide the property or, if none do, all of its leaves."""
+    leaves = list(_split_into_leaves((name,), printable(name), history))
+    yield from [leaf for leaf in leaves if len({*leaf.values}) > 1 or leaf.is_within(deciding)] or leaves
 
 
-def _places(place: Place, name: str, values: Sequence[Data]) -> Iterator[FollowedVariable]:
-    parts = [_entries(value) for value in values]
-    first = parts[0]
-    if not first or any(part.keys() != first.keys() for part in parts):
-        yield FollowedVariable(place, name, tuple(map(show, values)))
+def _split_into_leaves(path: StatePath, name: str, history: Sequence[Data]) -> Iterator[TrackedVariable]:
+    """Split a value history recursively into components, as long as all values have the same keys."""
+    entries = [_components(value) for value in history]
+    first = entries[0]
+    if not first or any(entry.keys() != first.keys() for entry in entries):
+        yield TrackedVariable(path, name, tuple(map(format_value, history)))
         return
-    for key, written in first:
-        yield from _places((*place, key), f"{name}{written}", [part[key, written] for part in parts])
+    for key, suffix in first:
+        yield from _split_into_leaves((*path, key), f"{name}{suffix}", [entry[key, suffix] for entry in entries])
 
 
-def _entries(value: Data) -> dict[tuple[str, str], Data]:
-    """The parts of a map or a record, by their keys and how these are written; none of anything else."""
+def _components(value: Data) -> dict[tuple[str, str], Data]:
+    """Return the components of a map or record, keyed by (key, accessor text), or {} for any other value."""
     match value:
         case {"#map": list(pairs)}:
-            return {(show(key), f"[{show(key)}]"): item for key, item in pairs}
+            return {(format_value(key), f"[{format_value(key)}]"): item for key, item in pairs}
         case {"#set": _} | {"#bag": _} | {"tag": _}:
             return {}
         case dict():
@@ -151,35 +153,35 @@ def _entries(value: Data) -> dict[tuple[str, str], Data]:
     return {}
 
 
-def _differ(values: Sequence[Data]) -> bool:
-    return any(value != values[0] for value in values)
+def _ever_changes(history: Sequence[Data]) -> bool:
+    return any(value != history[0] for value in history)
 
 
-def _is_owned(values: Sequence[Data], nodes: Sequence[str]) -> bool:
-    """True if a variable has a value for each of some nodes."""
-    match values[0]:
+def _is_per_node(history: Sequence[Data], nodes: Sequence[str]) -> bool:
+    """Return True if a variable is a non-empty map whose keys are all nodes."""
+    match history[0]:
         case {"#map": [*pairs]} if pairs:
             return all(key in nodes for key, _ in pairs)
     return False
 
 
-def _is_flag(value: Data) -> bool:
+def _is_boolean_map(value: Data) -> bool:
     return all(isinstance(item, bool) for _, item in value["#map"])
 
 
 def messages_in(value: Data) -> list[Data] | None:
-    """The messages in a set, a bag, or queues; None for anything else."""
+    """Return the messages in a set, a bag or a map of queues, or None if `value` holds anything else."""
     match value:
         case {"#set": list(items)} | {"#bag": list(items)}:
-            found = items
+            messages = items
         case {"#map": list(pairs)} if all(isinstance(queue, list) for _, queue in pairs):
-            found = [item for _, queue in pairs for item in queue]
+            messages = [item for _, queue in pairs for item in queue]
         case _:
             return None
-    return found if all(is_message(item) for item in found) else None
+    return messages if all(is_message(item) for item in messages) else None
 
 
-def _is_network(values: Sequence[Data]) -> bool:
-    """True if a variable holds messages, which the arrows show."""
-    found = [messages_in(value) for value in values]
-    return None not in found and any(found)
+def _is_network(history: Sequence[Data]) -> bool:
+    """Return True if a variable holds only messages, which the arrows already show."""
+    contents = [messages_in(value) for value in history]
+    return None not in contents and any(contents)

@@ -1,1 +1,2 @@
-"""State graphs: first as data, then drawn as DOT, or written as text, JSON and GraphML."""
+"""Output of state graphs as Graphviz DOT, a text summary, JSON and GraphML. Read `labels` first: it builds the drawing
+that `dot` renders."""

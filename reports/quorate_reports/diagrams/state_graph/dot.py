@@ -1,4 +1,4 @@
-"""The picture of a state graph in Graphviz' language."""
+"""Rendering of a state graph in the Graphviz DOT language."""
 
 from __future__ import annotations
 
@@ -7,20 +7,20 @@ from quorate.data.trace import Trace
 from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph.labels import (
     LEGEND,
-    WIDEST,
+    MAX_LINE_CHARS,
     DrawnEdge,
     DrawnNode,
     GraphDrawing,
-    Look,
-    drawing,
+    GraphStyle,
+    build_drawing,
 )
-from quorate_reports.diagrams.text_spans import escape, folded
-from quorate_reports.text.wording import GOOD_KINDS, claim
+from quorate_reports.diagrams.text_spans import escape_html, wrap_label
+from quorate_reports.text.wording import WITNESS_KINDS, trace_headline
 
-FACE, MONO_FACE = "DejaVu Sans,Helvetica,Arial,sans-serif", "DejaVu Sans Mono,Menlo,Consolas,monospace"
-"""Graphviz measures its texts with the first font that it has."""
+SANS_FACE, MONO_FACE = "DejaVu Sans,Helvetica,Arial,sans-serif", "DejaVu Sans Mono,Menlo,Consolas,monospace"
+"""Font lists for Graphviz, which measures text with the first font that is installed."""
 
-COLOURS: dict[Look, tuple[str, str]] = {
+STYLE_COLORS: dict[GraphStyle, tuple[str, str]] = {
     "plain": (LIGHT.shared, LIGHT.shared_fill),
     "initial": (LIGHT.shared, LIGHT.shared_fill),
     "trace": (LIGHT.node, LIGHT.node_fill),
@@ -30,45 +30,48 @@ COLOURS: dict[Look, tuple[str, str]] = {
     "fault": (LIGHT.bad, LIGHT.bad_fill),
     "open": (LIGHT.shared, LIGHT.ground),
 }
-"""The border and the fill of the title of each kind of node."""
+"""The border color and title background for each node style."""
 
 
-def failure_to_dot(trace: Trace, graph: StateGraph) -> str:
-    """The state graph around a trace as DOT, under what the trace shows."""
-    return graph_to_dot(graph, claim=f"{'✓' if trace.kind in GOOD_KINDS else '✗'} {claim(trace)}")
+def trace_graph_to_dot(trace: Trace, graph: StateGraph) -> str:
+    """Render the state graph around a trace as DOT, titled with the trace's headline."""
+    return graph_to_dot(graph, headline=f"{'✓' if trace.kind in WITNESS_KINDS else '✗'} {trace_headline(trace)}")
 
 
-def graph_to_dot(graph: StateGraph, *, claim: str = "") -> str:
-    """A state graph as DOT: nodes s1, s2, … for states, g1, … for merged ones, f1, … for steps that fail.
+def graph_to_dot(graph: StateGraph, *, headline: str = "") -> str:
+    """Render a state graph as DOT, titled with `headline` or else with the model.
 
-    A node shows what differs among states, its tooltip all of the state. It is for drawing: programs that want the
-    graph itself take JSON or GraphML. The title is the model, or a `claim`.
+    Node IDs are s1, s2, … for states, g1, … for merged states and f1, … for failed steps. A node shows the variables
+    that vary, and its tooltip the full state. For further processing, use JSON or GraphML instead.
     """
-    drawn = drawing(graph)
+    drawing = build_drawing(graph)
     lines = [
         "// an arrow that leads up is written from its head to its tail, with dir=back",
         "digraph states {",
-        f"  graph [label=<{_heading(drawn, claim)}>, labelloc=t, rankdir=TB, ranksep=0.4, nodesep=0.35]",
-        f'  graph [fontname="{FACE}", bgcolor="{LIGHT.ground}", pad=0.2]',
+        f"  graph [label=<{_title_table(drawing, headline)}>, labelloc=t, rankdir=TB, ranksep=0.4, nodesep=0.35]",
+        f'  graph [fontname="{SANS_FACE}", bgcolor="{LIGHT.ground}", pad=0.2]',
         f'  node [shape=box, margin=0, width=0, height=0, fontname="{MONO_FACE}", fontsize=11]',
         f'  edge [fontname="{MONO_FACE}", fontsize=10, fontcolor="{LIGHT.soft}", arrowsize=0.7]',
         f'  edge [color="{LIGHT.shared}"]',
         "",
-        *(_node(node) for node in drawn.nodes),
+        *(_node_statement(node) for node in drawing.nodes),
         "",
-        *(_edge(arrow) for arrow in drawn.arrows),
+        *(_edge_statement(edge) for edge in drawing.edges),
         "}",
         "",
     ]
     return "\n".join(lines)
 
 
-def _heading(drawn: GraphDrawing, claim: str) -> str:
-    """The title, and under it the legend of what occurs."""
-    cells = "".join(f'{_sample(look)}<TD ALIGN="LEFT">{escape(LEGEND[look])}  </TD>' for look in drawn.looks)
-    told = [drawn.title, *drawn.remarks] if claim else drawn.remarks
-    remarks = "<BR/>".join(escape(remark) for remark in told)
-    title = f'<FONT POINT-SIZE="15"><B>{escape(claim or drawn.title)}</B></FONT>'
+def _title_table(drawing: GraphDrawing, headline: str) -> str:
+    """Return an HTML-like table with the title, the remarks and a legend of the styles in use."""
+    cells = "".join(
+        f'{_legend_swatch(style)}<TD ALIGN="LEFT">{escape_html(LEGEND[style])}  </TD>'
+        for style in drawing.legend_styles
+    )
+    lines = [drawing.title, *drawing.remarks] if headline else drawing.remarks
+    remarks = "<BR/>".join(escape_html(remark) for remark in lines)
+    title = f'<FONT POINT-SIZE="15"><B>{escape_html(headline or drawing.title)}</B></FONT>'
     small = f'POINT-SIZE="10" COLOR="{LIGHT.soft}"'
     rows = f"<TR><TD>{title}</TD></TR><TR><TD><FONT {small}>{remarks}</FONT></TD></TR>"
     if cells:
@@ -79,60 +82,62 @@ def _heading(drawn: GraphDrawing, claim: str) -> str:
     return f'<TABLE BORDER="0" CELLBORDER="0" CELLSPACING="0" CELLPADDING="2">{rows}</TABLE>'
 
 
-def _sample(look: Look) -> str:
-    border, fill = COLOURS[look]
-    dashed = ' STYLE="DASHED"' if look in ("fault", "open") else ""
+def _legend_swatch(style: GraphStyle) -> str:
+    border, fill = STYLE_COLORS[style]
+    dashed = ' STYLE="DASHED"' if style in ("fault", "open") else ""
     size = 'FIXEDSIZE="TRUE" WIDTH="22" HEIGHT="14" CELLPADDING="0"'
-    return f'<TD BORDER="{1 if look == "open" else 2}" COLOR="{border}" BGCOLOR="{fill}"{dashed} {size}></TD>'
+    return f'<TD BORDER="{1 if style == "open" else 2}" COLOR="{border}" BGCOLOR="{fill}"{dashed} {size}></TD>'
 
 
-def _node(node: DrawnNode) -> str:
-    border, fill = COLOURS[node.look]
-    broken = "".join(f'   <FONT COLOR="{LIGHT.bad}">{escape(text)}</FONT>' for text in node.violates)
-    title = f'<FONT FACE="{FACE}"><B>{escape(node.title)}{broken}</B></FONT>'
-    rows = f'<TR><TD ALIGN="LEFT" BGCOLOR="{fill}">{title}</TD></TR>' if node.title or broken else ""
+def _node_statement(node: DrawnNode) -> str:
+    border, fill = STYLE_COLORS[node.style]
+    violated = "".join(f'   <FONT COLOR="{LIGHT.bad}">{escape_html(text)}</FONT>' for text in node.violates)
+    title = f'<FONT FACE="{SANS_FACE}"><B>{escape_html(node.title)}{violated}</B></FONT>'
+    rows = f'<TR><TD ALIGN="LEFT" BGCOLOR="{fill}">{title}</TD></TR>' if node.title or violated else ""
     if node.lines:
-        body = "".join(f'{_line(*line)}<BR ALIGN="LEFT"/>' for line in node.lines)
+        body = "".join(f'{_html_line(*line)}<BR ALIGN="LEFT"/>' for line in node.lines)
         rows += f'<TR><TD ALIGN="LEFT" BALIGN="LEFT">{body}</TD></TR>'
-    if node.others:
-        told = "<BR/>".join(escape(line) for line in folded(f"or {', '.join(node.others)}", WIDEST))
-        rows += f'<TR><TD ALIGN="LEFT" BALIGN="LEFT"><FONT COLOR="{LIGHT.soft}">{told}</FONT></TD></TR>'
+    if node.omitted_steps:
+        others = "<BR/>".join(
+            escape_html(line) for line in wrap_label(f"or {', '.join(node.omitted_steps)}", MAX_LINE_CHARS)
+        )
+        rows += f'<TR><TD ALIGN="LEFT" BALIGN="LEFT"><FONT COLOR="{LIGHT.soft}">{others}</FONT></TD></TR>'
     label = f'<TABLE BORDER="0" CELLBORDER="0" CELLSPACING="0" CELLPADDING="4">{rows or "<TR><TD></TD></TR>"}</TABLE>'
-    looks = [f'color="{border}"', f"penwidth={1 if node.look in ('plain', 'initial') else 2}"]
-    if node.look == "fault" or node.is_open:
-        looks.append("style=dashed")
-    return f"  {node.id} [label=<{label}>, {', '.join(looks)}, tooltip={_quoted(node.whole)}]"
+    attrs = [f'color="{border}"', f"penwidth={1 if node.style in ('plain', 'initial') else 2}"]
+    if node.style == "fault" or node.has_hidden_steps:
+        attrs.append("style=dashed")
+    return f"  {node.id} [label=<{label}>, {', '.join(attrs)}, tooltip={_quote_dot(node.tooltip)}]"
 
 
-def _edge(arrow: DrawnEdge) -> str:
-    # spaces that do not break: browsers drop others at the beginning of a text
-    label = '"' + "".join(f"\N{NO-BREAK SPACE}{_escaped(line)} \\l" for line in arrow.lines) + '"'
-    looks = ["weight=8"] if arrow.look == "trace" else []
-    # so that the rows of the picture are in the order of their distance, whatever loops there are
-    tail, head = (arrow.target, arrow.source) if arrow.is_back else (arrow.source, arrow.target)
-    looks += ["dir=back"] if arrow.is_back else []
-    if arrow.look != "plain":
-        border = COLOURS[arrow.look][0]
-        looks += [f'color="{border}"', f'fontcolor="{border}"', "penwidth=2"]
-    if arrow.look == "fault" or arrow.lines == ("for ever",):
-        looks.append("style=dashed")
-    whole = _quoted(arrow.whole)
-    says = ", ".join([f"label={label}", *looks, f"tooltip={whole}", f"labeltooltip={whole}"])
-    return f"  {tail} -> {head} [{says}]"
+def _edge_statement(edge: DrawnEdge) -> str:
+    # Pad with a no-break space, because browsers strip ordinary leading spaces.
+    label = '"' + "".join(f"\N{NO-BREAK SPACE}{_escape_dot(line)} \\l" for line in edge.lines) + '"'
+    attrs = ["weight=8"] if edge.style == "trace" else []
+    # Reverse back edges, so that Graphviz ranks the nodes by depth despite cycles.
+    tail, head = (edge.target, edge.source) if edge.is_back else (edge.source, edge.target)
+    attrs += ["dir=back"] if edge.is_back else []
+    if edge.style != "plain":
+        border = STYLE_COLORS[edge.style][0]
+        attrs += [f'color="{border}"', f'fontcolor="{border}"', "penwidth=2"]
+    if edge.style == "fault" or edge.lines == ("for ever",):
+        attrs.append("style=dashed")
+    tooltip = _quote_dot(edge.tooltip)
+    attr_list = ", ".join([f"label={label}", *attrs, f"tooltip={tooltip}", f"labeltooltip={tooltip}"])
+    return f"  {tail} -> {head} [{attr_list}]"
 
 
-def _line(text: str, is_new: bool) -> str:
-    # a space at the beginning of a text would be dropped
+def _html_line(text: str, is_changed: bool) -> str:
+    # Ordinary leading spaces would be stripped.
     spaces = len(text) - len(text.lstrip(" "))
-    inside = "&#160;" * spaces + escape(text[spaces:])
-    return f"<B>{inside}</B>" if is_new else inside
+    html = "&#160;" * spaces + escape_html(text[spaces:])
+    return f"<B>{html}</B>" if is_changed else html
 
 
-def _escaped(text: str) -> str:
-    # Graphviz reads entities in quoted texts too
-    return escape(text, quote=False).replace("\\", "\\\\").replace('"', '\\"')
+def _escape_dot(text: str) -> str:
+    # Graphviz also decodes HTML entities in quoted strings.
+    return escape_html(text, quote=False).replace("\\", "\\\\").replace('"', '\\"')
 
 
-def _quoted(text: str) -> str:
-    """A text as a DOT string that means just that."""
-    return '"' + _escaped(text).replace("\n", "\\n") + '"'
+def _quote_dot(text: str) -> str:
+    """Return `text` as a DOT string literal."""
+    return '"' + _escape_dot(text).replace("\n", "\\n") + '"'

@@ -1,4 +1,4 @@
-"""What the picture of a state graph says, before it is drawn: titles and lines of nodes, labels of edges, a legend."""
+"""The format-independent content of a state graph drawing: node text, edge labels and the legend."""
 
 from __future__ import annotations
 
@@ -8,152 +8,153 @@ from typing import Literal
 
 from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate.data.trace import Data
-from quorate_reports.diagrams.text_spans import folded
-from quorate_reports.text.steps import assigned
-from quorate_reports.text.values import changes, printable, show, show_brief_call, show_parameters
-from quorate_reports.text.wording import count
+from quorate_reports.diagrams.text_spans import wrap_label
+from quorate_reports.text.steps import format_assignment
+from quorate_reports.text.values import diff_states, format_parameters, format_short_call, format_value, printable
+from quorate_reports.text.wording import pluralize
 
-Look = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open"]
+GraphStyle = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open"]
 
-WIDEST = 38
-"""The characters in the longest line of a node, and of the label of an edge."""
-MOST_LINES = 12
-MOST_LABELS = 5
+MAX_LINE_CHARS = 38
+"""The maximum line length of node text and edge labels."""
+MAX_NODE_LINES = 12
+MAX_EDGE_LABELS = 5
 
-LEGEND: dict[Look, str] = {
+LEGEND: dict[GraphStyle, str] = {
     "trace": "on the way to the failure",
     "loop": "in a loop that violates a property",
     "bad": "violates a property",
     "fault": "a step that fails",
     "open": "has more steps",
 }
-"""What the looks mean that no word in a node explains."""
+"""The legend text for the styles that a node's own text does not explain."""
 
 
 @dataclass(frozen=True)
 class DrawnNode:
-    """A node as it is drawn. `lines` say what its variables are, shortened, and whether the way there has just changed
-    them; `whole` is all that can be said of it. `others` are the steps that lead to nodes which are not drawn."""
+    """The displayed content of a graph node. `lines` pairs each line of text with whether the last trace step changed
+    it. `omitted_steps` lead to nodes that are not drawn."""
 
     id: str
     title: str
     violates: tuple[str, ...]
     lines: tuple[tuple[str, bool], ...]
-    whole: str
-    look: Look
-    is_open: bool = False
-    others: tuple[str, ...] = ()
+    tooltip: str
+    style: GraphStyle
+    has_hidden_steps: bool = False
+    omitted_steps: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
 class DrawnEdge:
-    """All steps between two nodes as one arrow: the first few as `lines`, and the `whole` list. It `is_back` if it
-    leads nearer to where the graph begins."""
+    """All steps between two nodes, merged into one arrow. `lines` labels the first few steps and `tooltip` lists them
+    all. `is_back` marks an edge that leads toward the initial states."""
 
     source: str
     target: str
     lines: tuple[str, ...]
-    whole: str
-    look: Look
+    tooltip: str
+    style: GraphStyle
     is_back: bool
 
 
 @dataclass(frozen=True)
 class GraphDrawing:
-    """A state graph as it is drawn. `remarks` are sentences for the legend, `looks` are those that it explains."""
+    """The displayed content of a state graph. `legend_styles` and `remarks` make up the legend."""
 
     title: str
     nodes: tuple[DrawnNode, ...]
-    arrows: tuple[DrawnEdge, ...]
-    looks: tuple[Look, ...]
+    edges: tuple[DrawnEdge, ...]
+    legend_styles: tuple[GraphStyle, ...]
     remarks: tuple[str, ...]
 
 
-def drawing(graph: StateGraph) -> GraphDrawing:
-    """The picture of a graph: of states the variables that differ among them, parallel steps as one arrow.
-
-    Steps that lead back to the same node are left out, unless a lasso goes through them.
-    """
-    graph = _without_hidden(graph)
-    varying = _varying(graph.nodes)
-    way: dict[int | None, StateNode] = {node.step: node for node in graph.nodes if node.step is not None}
-    nodes = tuple(_node(node, graph, varying, way) for node in graph.nodes)
-    arrows = tuple(_arrows(graph))
-    looks: set[Look] = {node.look for node in nodes} | {arrow.look for arrow in arrows}
-    if any(node.is_open for node in nodes):
-        looks.add("open")
+def build_drawing(graph: StateGraph) -> GraphDrawing:
+    """Build a drawing that shows only varying variables, merges parallel steps and omits self-loops outside traces."""
+    graph = _drop_hidden_variables(graph)
+    varying = _varying_variables(graph.nodes)
+    by_step: dict[int | None, StateNode] = {node.step: node for node in graph.nodes if node.step is not None}
+    nodes = tuple(_build_node(node, graph, varying, by_step) for node in graph.nodes)
+    edges = tuple(_build_edges(graph))
+    styles: set[GraphStyle] = {node.style for node in nodes} | {edge.style for edge in edges}
+    if any(node.has_hidden_steps for node in nodes):
+        styles.add("open")
     return GraphDrawing(
-        title_of(graph), nodes, arrows, tuple(look for look in LEGEND if look in looks), _remarks(graph)
+        graph_title(graph), nodes, edges, tuple(style for style in LEGEND if style in styles), _legend_remarks(graph)
     )
 
 
-def _without_hidden(graph: StateGraph) -> StateGraph:
+def _drop_hidden_variables(graph: StateGraph) -> StateGraph:
     if not graph.hidden:
         return graph
-    states = ([name for name in node.state or () if name not in graph.hidden] for node in graph.nodes)
+    visible = ([name for name in node.state or () if name not in graph.hidden] for node in graph.nodes)
     nodes = (
         node if node.state is None else replace(node, state={name: node.state[name] for name in names})
-        for node, names in zip(graph.nodes, states, strict=True)
+        for node, names in zip(graph.nodes, visible, strict=True)
     )
     return replace(graph, nodes=tuple(nodes))
 
 
-def title_of(graph: StateGraph) -> str:
-    """The model with its parameters."""
-    parameters = show_parameters(graph.parameters)
+def graph_title(graph: StateGraph) -> str:
+    """Format the graph's model and parameters as a call: `Raft(servers=3)`."""
+    parameters = format_parameters(graph.parameters)
     return f"{printable(graph.model)}({parameters})" if parameters else printable(graph.model)
 
 
-def _varying(nodes: Sequence[StateNode]) -> tuple[str, ...]:
-    """The variables that are not the same in all states; if they all are, all."""
+def _varying_variables(nodes: Sequence[StateNode]) -> tuple[str, ...]:
+    """Return the variables that differ between states, or all variables if none differ."""
     states = [node.state for node in nodes if node.state is not None]
     if not states:
         return ()
     first = states[0]
-    found = tuple(name for name in first if any(state[name] != first[name] for state in states))
-    return found or tuple(first)
+    varying = tuple(name for name in first if any(state[name] != first[name] for state in states))
+    return varying or tuple(first)
 
 
-def _node(node: StateNode, graph: StateGraph, varying: Sequence[str], way: Mapping[int | None, StateNode]) -> DrawnNode:
+def _build_node(
+    node: StateNode, graph: StateGraph, varying: Sequence[str], by_step: Mapping[int | None, StateNode]
+) -> DrawnNode:
     violates = tuple(f"✗ {printable(name)}" for name in node.violates)
     if node.fault is not None:
         message = printable(node.fault.message)
-        lines = [(line, False) for line in _lines(message.split(" "), 6)]
+        lines = [(line, False) for line in _wrap_words(message.split(" "), 6)]
         return DrawnNode(node.id, f"fails: {printable(node.fault.kind)}", (), tuple(lines), message, "fault")
-    before = way.get(node.step - 1) if node.step else None
-    lines, whole = [], list(violates)
+    parent = by_step.get(node.step - 1) if node.step else None
+    lines, tooltip = [], list(violates)
     if node.state is not None:
-        if before is not None and before.state is not None and graph.radius == 0:
-            # nothing stands beside the way that a state could be compared with
-            found = changes(before.state, node.state)
-            lines += [(line, False) for change in found for line in _lines(assigned(change).split(" "), 4)]
+        if parent is not None and parent.state is not None and graph.radius == 0:
+            # Only the trace is drawn, with no neighboring states to compare, so show just the step's changes.
+            diffs = diff_states(parent.state, node.state)
+            lines += [
+                (line, False) for change in diffs for line in _wrap_words(format_assignment(change).split(" "), 4)
+            ]
             varying = ()
         for name in varying:
-            is_new = before is not None and before.state is not None and before.state[name] != node.state[name]
-            lines += [(line, is_new) for line in _value(name, node.state[name], 4)]
-        whole += (f"{printable(name)} = {show(value)}" for name, value in node.state.items())
-    for text, value in zip(graph.group_by, node.group or (), strict=False):
-        lines += [(line, False) for line in _value("" if len(graph.group_by) == 1 else text, value, 6)]
-        whole.append(f"{printable(text)} = {show(value)}")
-    if len(lines) > MOST_LINES:
-        lines = [*lines[: MOST_LINES - 1], ("…", False)]
-    on_the_way = node.step is not None
-    others = [
+            is_changed = parent is not None and parent.state is not None and parent.state[name] != node.state[name]
+            lines += [(line, is_changed) for line in _wrap_variable(name, node.state[name], 4)]
+        tooltip += (f"{printable(name)} = {format_value(value)}" for name, value in node.state.items())
+    for expression, value in zip(graph.group_by, node.group or (), strict=False):
+        lines += [(line, False) for line in _wrap_variable("" if len(graph.group_by) == 1 else expression, value, 6)]
+        tooltip.append(f"{printable(expression)} = {format_value(value)}")
+    if len(lines) > MAX_NODE_LINES:
+        lines = [*lines[: MAX_NODE_LINES - 1], ("…", False)]
+    on_trace = node.step is not None
+    omitted = [
         f"{printable(name)} ×{number:,}" if number > 1 else printable(name) for name, number in node.others.items()
     ]
     return DrawnNode(
         node.id,
-        _title(node, around=graph.around is not None),
+        _node_title(node, around=graph.around is not None),
         violates,
         tuple(lines),
-        "\n".join(whole),
-        _look(node),
-        is_open="hidden" in node.flags and not on_the_way,
-        others=tuple(others) if on_the_way and not violates else (),
+        "\n".join(tooltip),
+        _node_style(node),
+        has_hidden_steps="hidden" in node.flags and not on_trace,
+        omitted_steps=tuple(omitted) if on_trace and not violates else (),
     )
 
 
-WORDS = {
+TITLES = {
     "initial": "start",
     "terminal": "nothing can happen",
     "still": "nothing changes",
@@ -162,122 +163,122 @@ WORDS = {
 }
 
 
-def _title(node: StateNode, *, around: bool) -> str:
-    """What a node is; a state on the way to a failure has the number of the step that leads to it."""
+def _node_title(node: StateNode, *, around: bool) -> str:
+    """Return a node's title: its step number in the trace or its number of merged states, then its flags."""
     parts = [str(node.step)] if node.step else []
     if node.group is not None:
-        parts = [count(node.states, "state")]
+        parts = [pluralize(node.states, "state")]
     for flag, number in node.flags.items():
-        # where a property is violated it does not matter what can happen then
-        if flag in WORDS and not (node.violates and flag in ("terminal", "still")) and not (around and flag == "cut"):
-            parts.append(WORDS[flag] if node.group is None or number == node.states else f"{number:,} {WORDS[flag]}")
+        # For a violating state, it is irrelevant that the execution cannot continue.
+        if flag in TITLES and not (node.violates and flag in ("terminal", "still")) and not (around and flag == "cut"):
+            parts.append(TITLES[flag] if node.group is None or number == node.states else f"{number:,} {TITLES[flag]}")
     return " · ".join(parts)
 
 
-def _look(node: StateNode) -> Look:
-    looks: tuple[tuple[str, Look], ...] = (
+def _node_style(node: StateNode) -> GraphStyle:
+    priority: tuple[tuple[str, GraphStyle], ...] = (
         ("violating", "bad"), ("loop", "loop"), ("trace", "trace"), ("terminal", "ending"), ("still", "ending"),
         ("initial", "initial"),
     )  # fmt: skip
-    for flag, look in looks:
-        # of merged states some may end while others go on
-        if flag in node.flags and (look != "ending" or node.flags[flag] == node.states):
-            return look
+    for flag, style in priority:
+        # A merged node gets the "ending" style only if all of its states have the flag.
+        if flag in node.flags and (style != "ending" or node.flags[flag] == node.states):
+            return style
     return "plain"
 
 
-def _arrows(graph: StateGraph) -> Iterable[DrawnEdge]:
-    between: dict[tuple[str, str], list[StateEdge]] = {}
-    # a step that fails leads on
-    farthest = len(graph.nodes)
-    places = {n.id: (farthest if n.depth is None else n.depth, at) for at, n in enumerate(graph.nodes)}
+def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
+    by_endpoints: dict[tuple[str, str], list[StateEdge]] = {}
+    # The node of a failed step has no depth. Rank it last, so that its edge points forward.
+    max_depth = len(graph.nodes)
+    ranks = {n.id: (max_depth if n.depth is None else n.depth, index) for index, n in enumerate(graph.nodes)}
     for edge in graph.edges:
         if edge.source != edge.target or edge.flags & {"loop", "trace"}:
-            between.setdefault((edge.source, edge.target), []).append(edge)
-    for (source, target), edges in between.items():
+            by_endpoints.setdefault((edge.source, edge.target), []).append(edge)
+    for (source, target), edges in by_endpoints.items():
         if source == target:
             edges = [edge for edge in edges if edge.flags & {"loop", "trace"}]
         flags = frozenset[str]().union(*(edge.flags for edge in edges))
         ordered = sorted(edges, key=lambda edge: not edge.flags)
-        labels = [_label(edge) for edge in ordered]
-        shown = labels if len(labels) <= MOST_LABELS else labels[: MOST_LABELS - 1]
-        lines = [line for label in shown for line in folded(label, WIDEST)]
+        labels = [_edge_label(edge) for edge in ordered]
+        shown = labels if len(labels) <= MAX_EDGE_LABELS else labels[: MAX_EDGE_LABELS - 1]
+        lines = [line for label in shown for line in wrap_label(label, MAX_LINE_CHARS)]
         if len(shown) < len(labels):
             lines.append(f"and {len(labels) - len(shown)} more")
-        is_back = places[target] < places[source]
-        yield DrawnEdge(source, target, tuple(lines), "\n".join(labels), _arrow_look(flags), is_back)
+        is_back = ranks[target] < ranks[source]
+        yield DrawnEdge(source, target, tuple(lines), "\n".join(labels), _edge_style(flags), is_back)
     for node in graph.nodes:
         if "stays" in node.flags:
             yield DrawnEdge(node.id, node.id, ("for ever",), "a run may stop here", "loop", is_back=False)
 
 
-def _label(edge: StateEdge) -> str:
-    name = printable(edge.action) if edge.arguments is None else show_brief_call(edge.action, edge.arguments)
-    many = f" ×{edge.steps:,}" if edge.steps > 1 else ""
-    return f"{name}{many}{''.join(f' ✗ {printable(broken)}' for broken in edge.violates)}"
+def _edge_label(edge: StateEdge) -> str:
+    name = printable(edge.action) if edge.arguments is None else format_short_call(edge.action, edge.arguments)
+    multiplicity = f" ×{edge.steps:,}" if edge.steps > 1 else ""
+    return f"{name}{multiplicity}{''.join(f' ✗ {printable(prop)}' for prop in edge.violates)}"
 
 
-def _arrow_look(flags: frozenset[str]) -> Look:
-    looks: tuple[tuple[str, Look], ...] = (
+def _edge_style(flags: frozenset[str]) -> GraphStyle:
+    priority: tuple[tuple[str, GraphStyle], ...] = (
         ("fault", "fault"), ("violating", "bad"), ("loop", "loop"), ("trace", "trace"),
     )  # fmt: skip
-    return next((look for flag, look in looks if flag in flags), "plain")
+    return next((style for flag, style in priority if flag in flags), "plain")
 
 
-def _remarks(graph: StateGraph) -> tuple[str, ...]:
-    """What else a reader has to know: what is merged, what is not shown."""
-    remarks = [f"{count(graph.states, 'state')}, {count(graph.steps, 'step')}"]
+def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
+    """Return the legend's remarks: the size of the graph, how states were merged and what was omitted."""
+    remarks = [f"{pluralize(graph.states, 'state')}, {pluralize(graph.steps, 'step')}"]
     if graph.around is not None:
         near = {0: "and what else could have happened there", 1: "and all states one step away from it"}
         remarks = [f"the way there, {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
     if graph.group_by:
         remarks.append(f"merged by {', '.join(printable(text) for text in graph.group_by)}")
-    back = sum(edge.steps for edge in graph.edges if edge.source == edge.target)
-    if back:
-        where = "inside a group" if graph.group_by else "that change nothing"
-        remarks.append(f"{count(back, 'step')} {where} {'is' if back == 1 else 'are'} not drawn")
-    same = _constant(graph.nodes) if graph.around is None else []
-    if same:
-        remarks += folded(f"the same in all states: {', '.join(same)}", 100)
+    self_loops = sum(edge.steps for edge in graph.edges if edge.source == edge.target)
+    if self_loops:
+        qualifier = "inside a group" if graph.group_by else "that change nothing"
+        remarks.append(f"{pluralize(self_loops, 'step')} {qualifier} {'is' if self_loops == 1 else 'are'} not drawn")
+    constants = _format_constants(graph.nodes) if graph.around is None else []
+    if constants:
+        remarks += wrap_label(f"the same in all states: {', '.join(constants)}", 100)
     if graph.around is None:
         remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
     return (*remarks, *map(printable, graph.notes))
 
 
-def _constant(nodes: Sequence[StateNode]) -> list[str]:
+def _format_constants(nodes: Sequence[StateNode]) -> list[str]:
     states = [node.state for node in nodes if node.state is not None]
     if len(states) < 2:
         return []
-    varying = _varying(nodes)
-    return [f"{printable(name)} = {show(value)}" for name, value in states[0].items() if name not in varying]
+    varying = _varying_variables(nodes)
+    return [f"{printable(name)} = {format_value(value)}" for name, value in states[0].items() if name not in varying]
 
 
-def _value(name: str, value: Data, most: int) -> list[str]:
-    """A value with its name as lines, broken between its elements."""
-    return _lines([f"{printable(name)} =", *_elements(value)] if name else _elements(value), most)
+def _wrap_variable(name: str, value: Data, max_lines: int) -> list[str]:
+    """Format `name = value` as at most `max_lines` lines, breaking between the elements of a collection."""
+    return _wrap_words([f"{printable(name)} =", *_value_tokens(value)] if name else _value_tokens(value), max_lines)
 
 
-def _elements(value: Data) -> list[str]:
-    """A value as text in pieces: the elements of a collection, each with the comma behind it."""
+def _value_tokens(value: Data) -> list[str]:
+    """Split a formatted value into tokens for wrapping: a collection's elements with their commas, else words."""
     match value:
         case {"#map": [first, *others]}:
-            inner = [f"{show(key)}: {show(item)}" for key, item in [first, *others]]
+            tokens = [f"{format_value(key)}: {format_value(item)}" for key, item in [first, *others]]
         case {"#set": [first, *others]} | {"#bag": [first, *others]} | [first, *others]:
-            inner = [show(item) for item in [first, *others]]
+            tokens = [format_value(item) for item in [first, *others]]
         case _:
-            return show(value).split(" ")
-    whole = show(value)
-    inner = [f"{whole[0]}{inner[0]}", *inner[1:]]
-    return [*(f"{text}," for text in inner[:-1]), f"{inner[-1]}{whole[-1]}"]
+            return format_value(value).split(" ")
+    formatted = format_value(value)
+    tokens = [f"{formatted[0]}{tokens[0]}", *tokens[1:]]
+    return [*(f"{text}," for text in tokens[:-1]), f"{tokens[-1]}{formatted[-1]}"]
 
 
-def _lines(words: Sequence[str], most: int) -> list[str]:
-    """Words as lines, later ones indented, no more than `most`; what is left out is an ellipsis."""
+def _wrap_words(words: Sequence[str], limit: int) -> list[str]:
+    """Wrap words into at most `limit` lines with a hanging indent, ending in an ellipsis if truncated."""
     lines: list[str] = []
     for word in words:
-        if lines and len(lines[-1]) + 1 + len(word) <= WIDEST:
+        if lines and len(lines[-1]) + 1 + len(word) <= MAX_LINE_CHARS:
             lines[-1] = f"{lines[-1]} {word}"
             continue
-        for start in range(0, len(word), WIDEST - 2) or [0]:
-            lines.append(f"{'  ' if lines else ''}{word[start : start + WIDEST - 2]}")
-    return lines if len(lines) <= most else [*lines[: most - 1], f"{lines[most - 1][: WIDEST - 2]} …"]
+        for start in range(0, len(word), MAX_LINE_CHARS - 2) or [0]:
+            lines.append(f"{'  ' if lines else ''}{word[start : start + MAX_LINE_CHARS - 2]}")
+    return lines if len(lines) <= limit else [*lines[: limit - 1], f"{lines[limit - 1][: MAX_LINE_CHARS - 2]} …"]

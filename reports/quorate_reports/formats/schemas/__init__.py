@@ -1,7 +1,7 @@
-"""The JSON Schemas (draft 2020-12) of everything that Quorate writes as JSON.
+"""The JSON Schemas (draft 2020-12) of all of Quorate's JSON output.
 
-Objects are open: a later Quorate may add keys, never rename one, so a reader that holds a report against a schema of an
-earlier one still accepts it. The tests close them, so that every key of today is in its schema.
+Objects allow additional properties. Later releases may add keys but never rename them, so a new report still validates
+against an old schema. The tests forbid additional properties, which ensures that every current key is in its schema.
 """
 
 from __future__ import annotations
@@ -11,39 +11,39 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-FOLDER = Path(__file__).parent
-URN = "urn:quorate:schema:"
-COMMON = "common"
+SCHEMA_DIR = Path(__file__).parent
+URN_PREFIX = "urn:quorate:schema:"
+COMMON_SCHEMA = "common"
 
 
-def names() -> tuple[str, ...]:
-    """The names of the reports that have a schema: the commands, and "trace" for trace files."""
-    found = sorted(path.name.removesuffix(".schema.json") for path in FOLDER.glob("*.schema.json"))
-    return tuple(name for name in found if name != COMMON)
+def schema_names() -> tuple[str, ...]:
+    """Return the names of the reports that have a schema: the commands, and "trace" for trace files."""
+    names = sorted(path.name.removesuffix(".schema.json") for path in SCHEMA_DIR.glob("*.schema.json"))
+    return tuple(name for name in names if name != COMMON_SCHEMA)
 
 
-def schema(name: str) -> dict[str, Any]:
-    """The schema of one report, whole: those that it refers to are among its `$defs`."""
-    whole = _read(name)
-    others: dict[str, Any] = {}
-    waiting = [whole]
-    while waiting:
-        for other in sorted(set(_referred(waiting.pop())) - {name} - others.keys()):
-            others[other] = _read(other)
-            waiting.append(others[other])
-    return {**whole, "$defs": {**whole.get("$defs", {}), **{f"{URN}{other}": others[other] for other in others}}}
+def bundled_schema(name: str) -> dict[str, Any]:
+    """Return a report's schema with every schema that it references, transitively, embedded under `$defs`."""
+    root = _read_schema(name)
+    bundled: dict[str, Any] = {}
+    pending = [root]
+    while pending:
+        for other in sorted(set(_referenced_schemas(pending.pop())) - {name} - bundled.keys()):
+            bundled[other] = _read_schema(other)
+            pending.append(bundled[other])
+    return {**root, "$defs": {**root.get("$defs", {}), **{f"{URN_PREFIX}{other}": bundled[other] for other in bundled}}}
 
 
-def _read(name: str) -> dict[str, Any]:
-    data: dict[str, Any] = json.loads((FOLDER / f"{name}.schema.json").read_text(encoding="utf-8"))
+def _read_schema(name: str) -> dict[str, Any]:
+    data: dict[str, Any] = json.loads((SCHEMA_DIR / f"{name}.schema.json").read_text(encoding="utf-8"))
     return data
 
 
-def _referred(part: Any) -> Iterator[str]:
-    """The names of the other schemas that a part of one refers to."""
-    if isinstance(part, dict):
-        target = part.get("$ref")
-        if isinstance(target, str) and target.startswith(URN):
-            yield target.removeprefix(URN).partition("#")[0]
-    for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from _referred(inner)
+def _referenced_schemas(node: Any) -> Iterator[str]:
+    """Yield the name of each schema that a `$ref` at or below `node` points to."""
+    if isinstance(node, dict):
+        target = node.get("$ref")
+        if isinstance(target, str) and target.startswith(URN_PREFIX):
+            yield target.removeprefix(URN_PREFIX).partition("#")[0]
+    for child in node.values() if isinstance(node, dict) else node if isinstance(node, list) else ():
+        yield from _referenced_schemas(child)

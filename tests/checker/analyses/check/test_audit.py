@@ -1,9 +1,6 @@
-"""The audit: another opinion on a search. It passed a model whose property was false in every state in Python, because
-it asked only what shares the compiler's view.
-
-To plant such a disagreement, a function of a model is given other code after it was compiled: the text, which all other
-engines read, still says what it said.
-"""
+"""The audit, which cross-checks a search against native Python and z3. Regression: it used only engines that share the
+compiler's view, and passed a property that was false in Python. To plant such a disagreement, the tests replace a
+function's bytecode after compilation and leave its source, which the other engines read, unchanged."""
 
 import signal
 
@@ -12,14 +9,14 @@ import z3
 
 import quorate
 from quorate import Int, Model, action, constraint, invariant, reachable, require, step_invariant, within
-from quorate.analyses.check.audit import audit
+from quorate.analyses.check.audit import audit_search
 from quorate.codegen.kernel import build_kernel
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit, InternalError
-from quorate.host.deadline import Patience, go_on
-from quorate.search.bfs import Search
-from quorate.search.initial_states import initial
+from quorate.host.deadline import Deadline, check_deadline
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
 
 
@@ -59,8 +56,8 @@ class Clock(Model):
 def search():
     model = Clock()
     kernel = build_kernel(compile_model(model), None)
-    first = initial(model, kernel, Limits(), lambda: False)
-    found = Search(kernel, first.states, first.dropped, Limits(), keep_going=True)
+    first = enumerate_initial_states(model, kernel, Limits(), lambda: False)
+    found = BreadthFirstSearch(kernel, first.states, first.dropped, Limits(), keep_going=True)
     found.run()
     yield found
     found.close()
@@ -68,18 +65,18 @@ def search():
 
 def look(search, model=Clock):
     properties = model().model_properties()
-    return audit(Build(model()), search, properties, [prop.name for prop in properties], Patience())
+    return audit_search(ModelBuild(model()), search, properties, [prop.name for prop in properties], Deadline())
 
 
-def test_an_audit_agrees():
+def test_audit_agrees_with_correct_search():
     result = quorate.check(Clock(), audit=True)
-    # 0 to 5; five ticks, and three falls of which two are dropped
+    # States 0 to 5; five ticks and three falls, two of which the constraint drops.
     assert (result.audit.states, result.audit.all, result.audit.successors) == (6, True, 8)
     assert result.audit.z3_states == 6
     assert result.audit.values > 6 * 2
 
 
-def test_ctrl_c_ends_an_audit_by_native_python(monkeypatch):
+def test_ctrl_c_interrupts_native_audit(monkeypatch):
     steps = Clock.transitions
 
     def pressed(self, state, **options):
@@ -91,8 +88,8 @@ def test_ctrl_c_ends_an_audit_by_native_python(monkeypatch):
     assert (result.exit_code, result.verdict.cause) == (Exit.INCONCLUSIVE, "interrupted")
 
 
-def test_ctrl_c_ends_an_audit_by_z3(monkeypatch):
-    """z3 takes Ctrl-C for itself, and then knows no answer, which was taken for a disagreement of two engines."""
+def test_ctrl_c_interrupts_z3_audit(monkeypatch):
+    """Regression: z3 catches Ctrl-C and returns unknown, which was reported as a disagreement between engines."""
     monkeypatch.setattr(z3.Solver, "check", lambda _: z3.unknown)
     monkeypatch.setattr(z3.Solver, "reason_unknown", lambda _: "interrupted from keyboard")
     result = quorate.check(Clock(), audit=True)
@@ -101,17 +98,17 @@ def test_ctrl_c_ends_an_audit_by_z3(monkeypatch):
 
 
 @pytest.mark.slow
-def test_an_audit_keeps_to_the_limit_on_time(monkeypatch):
+def test_audit_respects_time_limit(monkeypatch):
     def without_an_end(*_, **__):
         while True:
-            go_on()
+            check_deadline()
 
     monkeypatch.setattr(Clock, "transitions", without_an_end)
     result = quorate.check(Clock(), audit=True, max_time=0.5)
     assert (result.exit_code, result.verdict.cause) == (Exit.INCONCLUSIVE, "time")
 
 
-def test_a_search_that_ends_early_is_audited_as_far_as_it_came():
+def test_partial_search_is_audited():
     result = quorate.check(Clock(), audit=True, max_states=3)
     assert 0 < result.audit.states <= 3
 
@@ -127,28 +124,28 @@ OTHERWISE = {
 
 
 @pytest.mark.parametrize("name", OTHERWISE)
-def test_whatever_python_means_otherwise_is_noticed(name, search, monkeypatch):
+def test_audit_detects_disagreement_with_native_python(name, search, monkeypatch):
     declared = vars(Clock)[name]
     function = declared.body if name in ("tick", "fall") else declared.predicate
-    own = function.__code__
-    other = OTHERWISE[name].__code__.replace(
-        co_name=own.co_name, co_filename=own.co_filename, co_firstlineno=own.co_firstlineno
+    original = function.__code__
+    replacement = OTHERWISE[name].__code__.replace(
+        co_name=original.co_name, co_filename=original.co_filename, co_firstlineno=original.co_firstlineno
     )
     look(search)
-    monkeypatch.setattr(function, "__code__", other)
+    monkeypatch.setattr(function, "__code__", replacement)
     with pytest.raises(InternalError, match="native Python"):
         look(search)
 
 
-def test_a_state_that_is_missing_is_noticed(search, monkeypatch):
+def test_audit_detects_missing_state(search, monkeypatch):
     lost = search.kernel.codec.encode(Clock().state_from_data({"n": 4}))
-    found = search.store.find
-    monkeypatch.setattr(search.store, "find", lambda words: -1 if words == lost else found(words))
+    find = search.store.find
+    monkeypatch.setattr(search.store, "find", lambda words: -1 if words == lost else find(words))
     with pytest.raises(InternalError, match="has not"):
         look(search)
 
 
-def test_a_violation_that_was_overlooked_is_noticed(search):
+def test_audit_detects_missed_violation(search):
     class Stricter(Clock):
         @invariant
         def small(self):

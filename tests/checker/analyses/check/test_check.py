@@ -1,4 +1,4 @@
-"""What a check says of what it did not see: bounds, limits, vacuity."""
+"""Verdicts of `check` under bounds and limits, vacuity, and deadlock detection."""
 
 import pytest
 
@@ -53,28 +53,28 @@ class Still(Model):
         require(self.x == 1)
 
 
-def test_a_witness_alone_does_not_hide_that_a_bound_cut_the_search():
+def test_witness_does_not_hide_pruning_by_bound():
     result = quorate.check(Line, properties=["left"])
     assert isinstance(result.properties["left"].verdict, Holds)
     assert isinstance(result.verdict, HoldsWithinBounds)
     assert [cut.count for cut in result.verdict.cuts] == [1]
 
 
-def test_a_witness_alone_does_not_hide_that_a_budget_ran_out():
+def test_witness_does_not_hide_exhausted_depth_limit():
     result = quorate.check(Line, properties=["left"], max_depth=3)
     assert isinstance(result.verdict, Inconclusive)
     assert result.exit_code == Exit.INCONCLUSIVE
     assert (result.states.distinct, result.states.depth, result.states.left_on_queue) == (3, 3, 1)
 
 
-def test_what_is_never_reached_is_vacuous():
+def test_unreached_reachability_property_is_vacuous():
     result = quorate.check(Line(bound=50))
     assert isinstance(result.properties["far"].verdict, Vacuous)
     assert result.exit_code == Exit.VACUOUS
     assert result.states.terminal == 1
 
 
-def test_a_step_invariant_without_steps_is_vacuous_and_the_action_is_named():
+def test_step_invariant_without_steps_is_vacuous_and_warns():
     result = quorate.check(Still)
     assert isinstance(result.verdict, Vacuous)
     assert len(result.warnings) == 1
@@ -82,13 +82,13 @@ def test_a_step_invariant_without_steps_is_vacuous_and_the_action_is_named():
 
 
 @pytest.mark.parametrize("states", [1, 2, 3, 4])
-def test_a_limit_on_states_is_kept_closely(states):
+def test_max_states_is_exact(states):
     result = quorate.check(Line(bound=50), max_states=states)
     assert result.states.distinct == states
     assert isinstance(result.verdict, Inconclusive)
 
 
-def test_an_unknown_property_and_a_limit_of_nothing_are_refused():
+def test_unknown_property_and_zero_state_limit_are_rejected():
     with pytest.raises(ParameterError) as error:
         quorate.check(Line, properties=["lefd"])
     assert error.value.hint == "did you mean left?"
@@ -113,22 +113,22 @@ class Deadlock(Model):
         return self.x < 1
 
 
-def test_a_deadlock_is_looked_for_only_when_asked():
-    chosen = {"properties": []}
-    assert isinstance(quorate.check(Deadlock, **chosen).verdict, Vacuous)
-    result = quorate.check(Deadlock, deadlock=True, **chosen)
+def test_deadlock_detection_is_opt_in():
+    options = {"properties": []}
+    assert isinstance(quorate.check(Deadlock, **options).verdict, Vacuous)
+    result = quorate.check(Deadlock, deadlock=True, **options)
     assert result.exit_code == Exit.DEADLOCK
     assert result.assert_violates("no deadlock", steps=3).trace[-1].state.x == 3
 
 
-def test_keep_going_finds_a_shortest_violation_of_each():
+def test_keep_going_finds_shortest_counterexample_per_property():
     first = quorate.check(Deadlock)
     assert [type(p.verdict) for p in first.properties] == [Inconclusive, Violated]
     both = quorate.check(Deadlock, keep_going=True)
     both.assert_violates("small", steps=2).assert_violates("smaller", steps=1)
 
 
-def test_an_interrupt_gives_the_counts_so_far(monkeypatch):
+def test_interrupt_returns_partial_counts(monkeypatch):
     def interrupt(_):
         raise KeyboardInterrupt
 
@@ -138,7 +138,7 @@ def test_an_interrupt_gives_the_counts_so_far(monkeypatch):
     assert result.states.distinct == 1
 
 
-def test_a_search_that_ends_early_says_which_variable_grows():
+def test_incomplete_search_reports_growing_variable():
     class Growing(Model):
         steps = Int(0, 999, init=0)
         parity = Int(0, 1, init=0)
@@ -155,7 +155,7 @@ def test_a_search_that_ends_early_says_which_variable_grows():
 
     result = quorate.check(Growing, max_depth=5)
     first, second = result.growth
-    # level n + 1 has the numbers of n binary digits at most, without those of n - 2, which were there two levels before
+    # Level n + 1 holds the numbers of at most n bits, except those of at most n - 2 bits, seen two levels earlier.
     assert (first.variable, second.variable) == ("steps", "parity")
     assert first.depths == (1, 2, 3, 4, 5)
     assert second.values == (1, 1, 1, 1, 1)
@@ -182,19 +182,19 @@ class Handover(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("forgets", [0, 1])
-def test_processes_that_are_all_done_are_no_deadlock(forgets, tmp_path):
-    """Each engine called a run that had come to its end a deadlock."""
+def test_terminated_processes_are_not_a_deadlock(forgets, tmp_path):
+    """Regression: every engine reported normal termination as a deadlock."""
     model = Handover(forgets=forgets)
     states = list(model.initial_states())
     for state in states:
         states += [step.state for step in model.transitions(state) if step.state not in states]
-    ends = [state for state in states if not any(model.transitions(state))]
-    is_stuck = any(set(state.work.values()) != {"done"} for state in ends)
-    assert ends
+    terminal_states = [state for state in states if not any(model.transitions(state))]
+    is_stuck = any(set(state.work.values()) != {"done"} for state in terminal_states)
+    assert terminal_states
     assert is_stuck == bool(forgets)
-    for found in (
+    for result in (
         quorate.check(model, deadlock=True),
         quorate.check(model, deadlock=True, store=tmp_path / "search"),
         quorate.simulate(model, deadlock=True, walks=100, seed=1),
     ):
-        assert (found.exit_code == Exit.DEADLOCK) == is_stuck
+        assert (result.exit_code == Exit.DEADLOCK) == is_stuck

@@ -1,5 +1,4 @@
-"""What a search never met: conditions never true, never false, never reached; quantifiers over nothing; variables that
-stay as they are."""
+"""Coverage: constant or unevaluated conditions, empty quantifiers, and variables that never change."""
 
 import pytest
 
@@ -74,9 +73,9 @@ def result():
     return quorate.check(Watched())
 
 
-def test_each_condition_of_the_text_is_told_what_it_was(result):
-    found = {(point.kind, point.condition): point.suspicion for point in result.coverage}
-    assert found == {
+def test_coverage_classifies_each_condition(result):
+    suspicions = {(point.kind, point.condition): point.suspicion for point in result.coverage}
+    assert suspicions == {
         ("branch", "self.x > limit"): None,
         ("require", "self.fixed[n] == 1"): "never false",
         ("within", "self.x < 3"): "never false",
@@ -90,7 +89,7 @@ def test_each_condition_of_the_text_is_told_what_it_was(result):
     }
 
 
-def test_variables_that_stay_are_named(result):
+def test_unchanged_variables_are_reported(result):
     assert result.unchanged == ("fixed", "marked", "network")
-    # two actions that never happen, three variables, one quantifier
+    # Two actions that are never enabled, three unchanged variables, and one empty quantifier.
     assert len(result.warnings) == 6

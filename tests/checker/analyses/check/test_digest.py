@@ -1,4 +1,4 @@
-"""The digest of the states found: of the set, not of the way through it."""
+"""The state digest, which depends on the set of reachable states and not on the search order."""
 
 import pytest
 
@@ -63,7 +63,7 @@ def digest(cache):
     return lambda model: check(model, cache_dir=cache, with_digest=True).digest
 
 
-def test_the_same_states_in_another_order_have_the_same_digest(digest, cache):
+def test_digest_is_independent_of_search_order(digest, cache):
     first, second = (check(model, cache_dir=cache, with_digest=True) for model in (Grid(), UpFirst()))
     assert first.states.distinct == second.states.distinct == 41**2
     assert first.levels != second.levels
@@ -76,32 +76,32 @@ class Spacious(Grid):
     x = Int(-1000, 2**40, init=0)
 
 
-def test_it_does_not_depend_on_how_states_are_packed(digest):
+def test_digest_is_independent_of_state_layout(digest):
     assert layout_report(Spacious()) != layout_report(Grid())
     assert digest(Spacious()) == digest(Grid())
 
 
-def test_one_state_less_is_another_digest(digest, cache):
+def test_digest_changes_when_one_state_is_missing(digest, cache):
     assert check(Hole(), cache_dir=cache).states.distinct == 41**2 - 1
     assert digest(Hole()) != digest(Grid())
 
 
 @pytest.mark.slow
-def test_the_digests_of_different_spaces_differ(digest):
+def test_different_state_spaces_have_different_digests(digest):
     digests = [digest(Grid(size=size)) for size in range(30)]
     assert len(set(digests)) == len(digests)
 
 
-def test_it_is_made_on_request_only(cache):
+def test_digest_is_opt_in(cache):
     assert check(Grid(), cache_dir=cache).digest is None
 
 
-def test_the_levels_are_the_diagonals(cache):
+def test_bfs_levels_of_grid_are_its_diagonals(cache):
     result = check(Grid(size=3), cache_dir=cache)
     assert result.levels == (1, 2, 3, 4, 3, 2, 1)
 
 
-def test_the_levels_of_a_search_that_stops_are_those_it_saw(cache):
+def test_levels_of_stopped_search_sum_to_state_count(cache):
     class Short(Grid):
         @invariant
         def near(self):

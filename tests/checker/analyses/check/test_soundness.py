@@ -1,4 +1,4 @@
-"""Where a success would be false: properties that get lost, initial states that are none, limits of the kernel."""
+"""Cases that could yield a false success: lost properties, missing initial states, and kernel limits."""
 
 import bdb
 import os
@@ -23,7 +23,7 @@ from quorate import (
 )
 from quorate.data.errors import Exit, LoadError
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous, Violated
-from quorate.host.interrupt import Interrupt
+from quorate.host.interrupt import DeferredInterrupt
 
 
 class Counter(Model):
@@ -58,7 +58,7 @@ class Stricter(Counter):
         return self.x < 3
 
 
-def test_a_plain_method_that_overrides_a_property_keeps_its_kind():
+def test_undecorated_override_keeps_property_kind():
     result = quorate.check(Stricter(), keep_going=True)
     assert [(p.name, type(p.verdict)) for p in result.properties] == [("small", Violated), ("four", Vacuous)]
     assert result.states.distinct == 3
@@ -84,7 +84,7 @@ class Starts(Model):
         return self.x < 2
 
 
-def test_a_bound_that_cuts_initial_states_is_told():
+def test_bound_that_prunes_initial_states_is_reported():
     result = quorate.check(Starts())
     assert isinstance(result.verdict, HoldsWithinBounds)
     assert [cut.count for cut in result.verdict.cuts] == [2]
@@ -105,7 +105,7 @@ class Forgetful(Starts):
         return self.y >= 0
 
 
-def test_a_variable_that_no_init_sets_is_refused():
+def test_uninitialized_variable_is_rejected():
     with pytest.raises(LoadError, match="y"):
         Forgetful().initial_states()
 
@@ -137,7 +137,7 @@ class HugeProperty(Model):
 
 
 @pytest.mark.parametrize("model", [Huge, HugeProperty])
-def test_a_number_the_kernel_cannot_hold_is_inconclusive_and_no_violation(model):
+def test_kernel_integer_overflow_is_inconclusive(model):
     assert all(step.fault is None for step in model().transitions(model().initial_states()[0]))
     result = quorate.check(model())
     assert isinstance(result.verdict, Inconclusive)
@@ -166,7 +166,7 @@ class FailingStep(Failing):
 
 
 @pytest.mark.parametrize("model", [FailingConstraint, FailingStep])
-def test_a_condition_on_steps_that_fails_is_a_fault_with_its_trace(model):
+def test_error_in_constraint_or_step_invariant_has_trace(model):
     result = quorate.check(model())
     assert result.exit_code == Exit.MODEL_FAULT
     trace = result.verdict.trace
@@ -182,7 +182,7 @@ class Wide(Model):
         self.x = to
 
 
-def test_an_argument_with_too_many_values_is_refused_before_anything_runs():
+def test_oversized_argument_domain_is_rejected():
     with pytest.raises(LoadError, match="jump"):
         quorate.check(Wide())
 
@@ -199,7 +199,7 @@ class Many(Model):
         self.x = to
 
 
-def test_limits_count_while_initial_states_are_made():
+def test_limits_apply_to_initial_state_generation():
     few = quorate.check(Many(), max_states=10)
     assert (few.states.distinct, type(few.verdict)) == (10, Inconclusive)
     timed = quorate.check(Many(), max_time=1e-9)
@@ -211,17 +211,17 @@ class Debugged(Counter):
         raise bdb.BdbQuit
 
 
-def test_leaving_the_debugger_leaves_the_program():
+def test_debugger_quit_propagates():
     with pytest.raises(bdb.BdbQuit):
         Debugged().successors(Debugged().initial_states()[0])
 
 
-def test_an_interrupt_that_is_only_noted_ends_the_search_with_what_it_has():
-    asked = []
+def test_polled_interrupt_returns_partial_result():
+    polls = []
 
     def second_time():
-        asked.append(None)
-        return len(asked) > 3
+        polls.append(None)
+        return len(polls) > 3
 
     result = quorate.check(Counter(), interrupted=second_time)
     assert isinstance(result.verdict, Inconclusive)
@@ -230,9 +230,9 @@ def test_an_interrupt_that_is_only_noted_ends_the_search_with_what_it_has():
     assert isinstance(at_once.verdict, Inconclusive)
 
 
-def test_the_first_signal_is_noted_and_the_second_raised():
+def test_first_sigint_sets_flag_and_second_raises():
     before = signal.getsignal(signal.SIGINT)
-    with Interrupt() as interrupt:
+    with DeferredInterrupt() as interrupt:
         os.kill(os.getpid(), signal.SIGINT)
         assert interrupt()
         with pytest.raises(KeyboardInterrupt):

@@ -1,4 +1,4 @@
-"""Vacuous invariants: `cannot_fail` is set exactly where brute force finds no type-correct state that violates one."""
+"""Vacuous invariants: `cannot_fail` is set exactly when brute force finds no type-correct violating state."""
 
 import itertools
 import random
@@ -61,7 +61,7 @@ def drawn_condition(draw, states, depth=2):
 
 
 def is_valid_by_brute_force(text, states, top):
-    """Evaluate the text on plain Python values, in every state of `HEADER`'s types."""
+    """Evaluate the expression in plain Python on every type-correct state of the `HEADER` model."""
     domains = {
         "x": range(top + 1),
         "flag": [False, True],
@@ -70,10 +70,10 @@ def is_valid_by_brute_force(text, states, top):
         "seen": [set(), {0}, {1}, {0, 1}],
     }
     rows = itertools.product(*domains.values())
-    every = [SimpleNamespace(top=top, **dict(zip(domains, row, strict=True))) for row in rows]
+    all_states = [SimpleNamespace(top=top, **dict(zip(domains, row, strict=True))) for row in rows]
     holds = eval(f"lambda {', '.join(states)}: {text}")
     try:
-        return all(itertools.starmap(holds, itertools.product(every, repeat=len(states))))
+        return all(itertools.starmap(holds, itertools.product(all_states, repeat=len(states))))
     except (IndexError, ZeroDivisionError):
         return False
 
@@ -136,33 +136,33 @@ class Counter(Model):
 
 
 @pytest.mark.slow
-def test_bounds_constraints_rare_violations_and_exceptions_do_not_make_an_invariant_vacuous():
+def test_bounds_rare_violations_and_errors_do_not_imply_vacuity():
     assert vacuous_invariants(Counter) == {"in_range": CannotFail((("top", 4),))}
     assert vacuous_invariants(Counter(top=4)) == {}
     assert vacuous_invariants(Counter, ["needle"]) == {}
 
 
-def test_check_sets_the_flag_only_with_z3_and_keeps_its_verdict():
+def test_cannot_fail_requires_z3_and_leaves_verdict_unchanged():
     plain, flagged = quorate.check(Counter), quorate.check(Counter, z3_time=0.01)
     assert [prop.name for prop in plain.properties if prop.cannot_fail] == []
     assert [prop.name for prop in flagged.properties if prop.cannot_fail] == ["in_range"]
     assert flagged.verdict == plain.verdict
 
 
-def test_an_exhausted_budget_claims_nothing(tmp_path, monkeypatch):
+def test_exhausted_z3_budget_reports_no_vacuity(tmp_path, monkeypatch):
     monkeypatch.setattr(decide, "Z3_RESOURCE_LIMIT", 1)
     assert vacuous_invariants(Counter, cache_dir=tmp_path) == {}
 
 
-def test_an_interrupt_is_not_cached_and_an_answer_is(tmp_path, monkeypatch):
+def test_results_are_cached_unless_interrupted(tmp_path, monkeypatch):
     assert vacuous_invariants(Counter, cache_dir=tmp_path, interrupted=lambda: True) == {}
     first = vacuous_invariants(Counter, cache_dir=tmp_path)
-    monkeypatch.delattr(validity, "start")
+    monkeypatch.delattr(validity, "start_child")
     assert vacuous_invariants(Counter, cache_dir=tmp_path) == first != {}
 
 
-def test_z3_is_not_asked_when_a_sample_violates_the_invariant(tmp_path, monkeypatch):
-    monkeypatch.delattr(decide, "_solve")
+def test_z3_is_skipped_when_sample_violates_invariant(tmp_path, monkeypatch):
+    monkeypatch.delattr(decide, "_decide_with_z3")
     assert vacuous_invariants(Counter, ["only_by_bounds", "grows"], cache_dir=tmp_path) == {}
 
 
@@ -190,7 +190,7 @@ class Unbounded(Model):
         return self.x <= 1
 
 
-def test_only_invariants_that_read_no_unbounded_variable_are_decided():
+def test_invariants_over_unbounded_variables_are_skipped():
     assert vacuous_invariants(Unbounded) == {"in_range": CannotFail()}
 
 
@@ -219,6 +219,6 @@ class Mail(Model):
         return sum(self.sent[a] for a in self.N) <= 2
 
 
-def test_networks_and_numbers_of_nodes():
-    # capacities that are plain numbers grow with the number of nodes
+def test_vacuity_with_networks_depends_on_node_count():
+    # Literal capacities are scaled with the number of nodes.
     assert vacuous_invariants(Mail) == dict.fromkeys(["one_per_link", "two_senders"], CannotFail((("N", 3),)))

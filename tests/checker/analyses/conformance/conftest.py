@@ -1,9 +1,9 @@
-"""What tests of real code share."""
+"""Shared fixtures for the conformance tests."""
 
 import pytest
 
 
 @pytest.fixture(autouse=True)
 def _folder(monkeypatch, tmp_path):
-    """Where a failure is drawn."""
+    """Run in a temporary directory, because failing tests write diagrams to the working directory."""
     monkeypatch.chdir(tmp_path)

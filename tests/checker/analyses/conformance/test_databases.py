@@ -1,5 +1,5 @@
-"""Databases in a schedule. SQLite answered at once, so that nothing ever happened between a read and a write, and who
-found the file locked waited in vain."""
+"""Databases under deterministic simulation. Regression: SQLite calls never yielded, so nothing interleaved between a
+read and a write, and waiting for a lock always timed out."""
 
 import asyncio
 import sqlite3
@@ -39,14 +39,14 @@ def filled(database):
 
 
 def customer(path, statements):
-    """Pays a coin from a thread of its own."""
+    """Return a coroutine that pays one coin in a separate thread."""
 
     def pay():
         with closing(sqlite3.connect(path)) as database, database:
             left = None
             for sql in statements:
-                found = database.execute(sql, {"left": left} if ":left" in sql else ()).fetchone()
-                left = found and found[0] - 1
+                row = database.execute(sql, {"left": left} if ":left" in sql else ()).fetchone()
+                left = row and row[0] - 1
 
     return asyncio.to_thread(pay)
 
@@ -63,20 +63,20 @@ def shop(path, statements):
 
 
 @pytest.mark.slow
-def test_customers_who_read_and_write_lose_an_update(tmp_path):
+def test_read_then_write_loses_update(tmp_path):
     with pytest.raises(AssertionError):
         schedules(Shop, runs=10)(shop(tmp_path / "shop.db", READ_AND_WRITE))()
 
 
 @pytest.mark.slow
-def test_customers_who_pay_at_once_wait_for_one_another(tmp_path):
+def test_atomic_updates_wait_for_lock(tmp_path):
     schedules(Shop, runs=10)(shop(tmp_path / "shop.db", AT_ONCE))()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("reads_before", "waits"), [(False, True), (True, False)])
-def test_a_locked_file_is_waited_for_unless_that_could_last_for_ever(tmp_path, reads_before, waits):
-    """Who has read cannot wait for a writer that waits for the readers: https://sqlite.org/c3ref/busy_handler.html."""
+def test_locked_database_waits_unless_it_would_deadlock(tmp_path, reads_before, waits):
+    """A reader cannot wait for a writer that waits for readers: https://sqlite.org/c3ref/busy_handler.html."""
     path = tmp_path / "shop.db"
 
     async def test():
@@ -97,7 +97,7 @@ def test_a_locked_file_is_waited_for_unless_that_could_last_for_ever(tmp_path, r
     schedules(Shop, runs=1)(test)()
 
 
-def test_a_database_in_memory_begins_each_run_as_it_was_before_the_test():
+def test_in_memory_database_is_restored_for_each_run():
     engine = create_engine("sqlite://", poolclass=StaticPool, connect_args={"check_same_thread": False})
     with closing(sqlite3.connect(":memory:")) as plain, engine.connect() as pooled:
         filled(plain)
@@ -108,10 +108,10 @@ def test_a_database_in_memory_begins_each_run_as_it_was_before_the_test():
             step("begin")
             assert plain.execute("select coins from wallet").fetchone() == (3,)
             plain.execute("update wallet set coins = 0")
-            with engine.connect() as one:
-                assert one.execute(text("select * from seen")).all() == []
-                one.execute(text("insert into seen values (1)"))
-                one.commit()
+            with engine.connect() as connection:
+                assert connection.execute(text("select * from seen")).all() == []
+                connection.execute(text("insert into seen values (1)"))
+                connection.commit()
 
         schedules(Shop, runs=5)(test)()
         assert plain.execute("select coins from wallet").fetchone() == (3,)
@@ -119,16 +119,16 @@ def test_a_database_in_memory_begins_each_run_as_it_was_before_the_test():
 
 
 @pytest.mark.slow
-def test_an_engine_that_was_made_before_the_test_connects_anew_in_each_run(tmp_path):
-    """Its connections have threads, which end with their run. From the second run on everybody waited for them."""
-    others = {*threading.enumerate()}
+def test_preexisting_engine_reconnects_in_each_run(tmp_path):
+    """Regression: connection threads end with their run, so reusing a pooled connection hung the next run."""
+    existing_threads = {*threading.enumerate()}
     engine = create_async_engine(f"sqlite+aiosqlite:///{tmp_path / 'shop.db'}")
 
     async def count():
-        async with engine.begin() as one:
-            await one.execute(text("create table if not exists runs (number)"))
-            await one.execute(text("insert into runs values (1)"))
-            return (await one.execute(text("select count(*) from runs"))).scalar()
+        async with engine.begin() as connection:
+            await connection.execute(text("create table if not exists runs (number)"))
+            await connection.execute(text("insert into runs values (1)"))
+            return (await connection.execute(text("select count(*) from runs"))).scalar()
 
     async def test():
         step("begin")
@@ -141,8 +141,8 @@ def test_an_engine_that_was_made_before_the_test_connects_anew_in_each_run(tmp_p
         await engine.dispose()
 
     asyncio.run(outside())
-    # a thread that has been told to end may take a moment
-    for thread in {*threading.enumerate()} - others:
+    # A thread may take a moment to exit after it is stopped.
+    for thread in {*threading.enumerate()} - existing_threads:
         thread.join(60)
         assert not thread.is_alive()
 
@@ -151,7 +151,7 @@ def test_an_engine_that_was_made_before_the_test_connects_anew_in_each_run(tmp_p
 @pytest.mark.parametrize(
     "connect", [lambda: redis.Redis(port=1).ping(), lambda: asyncio.run(redis.asyncio.Redis(port=1).ping())]
 )
-def test_a_server_outside_is_refused_with_what_to_use_instead(connect):
+def test_external_server_is_rejected_with_suggested_fake(connect):
     def test():
         step("begin")
         connect()

@@ -1,4 +1,4 @@
-"""Logs as production writes them: steps overlap, ids have no end, lines are missing."""
+"""Trace validation of production logs, with overlapping steps, unbounded ids and missing lines."""
 
 import json
 import random
@@ -7,11 +7,11 @@ from itertools import permutations
 import pytest
 
 from quorate import Adapter, Bool, Int, Map, Model, Node, Var, action, require
-from quorate.analyses.conformance.logs.delayed_lines import with_beginnings
-from quorate.analyses.conformance.logs.id_mapping import NodeNames
+from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
+from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
 from quorate.analyses.conformance.logs.reader import LogReader
-from quorate.analyses.conformance.logs.step_statistics import StepTimes, Timekeeper, time_of
-from quorate.analyses.conformance.logs.trace_validation import Conforms, follow
+from quorate.analyses.conformance.logs.step_statistics import LoggedActionStats, LogStatsCollector, parse_timestamp
+from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
 from quorate.analyses.conformance.logs.unknown_start import reachable_states
 from quorate.data.errors import ParameterError, UsageError
 
@@ -41,14 +41,14 @@ class Log(Adapter):
 
 
 def answer(model, lines, start=(), per=None, adapter=Log):
-    """What is found of a log. Each line is what its step says, or a text as it stands."""
+    """Validate a log and return the result and the reader. Each line is a step dict or a raw string."""
     texts = [line if isinstance(line, str) else json.dumps({"step": line}) + "\n" for line in lines]
-    reader = LogReader(adapter(), texts, "run.log", NodeNames(model, per))
-    return follow(model, with_beginnings(reader), start=start), reader
+    reader = LogReader(adapter(), texts, "run.log", LogIdMapper(model, per))
+    return validate_log(model, insert_begin_events(reader), start=start), reader
 
 
 def is_run(steps):
-    """Whether tills can do this, one after the other."""
+    """Return True if the steps are a valid sequential execution of `Drawer`."""
     open_at = None
     for name, till in steps:
         if open_at != (None if name == "open" else till):
@@ -58,7 +58,7 @@ def is_run(steps):
 
 
 def some_order(windows):
-    """Whether steps can be taken in some order, each between its beginning and its end: all orders are tried."""
+    """Return True if some valid order takes each step within its time window, by brute force."""
     return any(
         is_run([step for _, _, step in order])
         for order in permutations(windows)
@@ -67,7 +67,7 @@ def some_order(windows):
 
 
 def some_steps(chosen, most):
-    """Steps that nearly make sense."""
+    """Return a random valid execution, shuffled 30% of the time."""
     steps, till = [], None
     for _ in range(chosen.randint(2, most)):
         till, name = (chosen.choice("123"), "open") if till is None else (till, "close")
@@ -79,35 +79,36 @@ def some_steps(chosen, most):
 
 
 @pytest.mark.slow
-def test_a_step_is_taken_between_its_beginning_and_its_end():
-    """Tills that log outside their lock were blamed."""
-    found = set()
+def test_overlapping_steps_agree_with_brute_force():
+    """Regression: correct programs that log outside their lock were rejected."""
+    outcomes = set()
     for seed in range(80):
-        chosen = random.Random(seed)
-        steps = some_steps(chosen, 5)
-        marks = sorted((n + chosen.uniform(0, 1.6) * side, n, side) for n in range(len(steps)) for side in (-1, 1))
-        said = [{"action": steps[n][0], "arguments": {"till": steps[n][1]}} for _, n, _ in marks]
+        rng = random.Random(seed)
+        steps = some_steps(rng, 5)
+        marks = sorted((n + rng.uniform(0, 1.6) * side, n, side) for n in range(len(steps)) for side in (-1, 1))
+        payloads = [{"action": steps[n][0], "arguments": {"till": steps[n][1]}} for _, n, _ in marks]
         lines = [
-            {"begins": n, **one} if side < 0 else {"ends": n} for one, (_, n, side) in zip(said, marks, strict=True)
+            {"begins": n, **data} if side < 0 else {"ends": n}
+            for data, (_, n, side) in zip(payloads, marks, strict=True)
         ]
-        places = {(n, side): at for at, (_, n, side) in enumerate(marks)}
-        allowed = some_order([(places[n, -1], places[n, 1], step) for n, step in enumerate(steps)])
-        assert isinstance(answer(Drawer(), lines)[0], Conforms) == allowed, seed
-        found.add(allowed)
-    assert found == {True, False}
+        positions = {(n, side): at for at, (_, n, side) in enumerate(marks)}
+        allowed = some_order([(positions[n, -1], positions[n, 1], step) for n, step in enumerate(steps)])
+        assert isinstance(answer(Drawer(), lines)[0], ConformingLog) == allowed, seed
+        outcomes.add(allowed)
+    assert outcomes == {True, False}
 
 
-def test_a_thread_may_write_its_line_late():
-    found = set()
+def test_delayed_log_lines_agree_with_brute_force():
+    outcomes = set()
     for seed in range(80):
-        chosen = random.Random(seed)
-        steps = some_steps(chosen, 6)
-        late = sorted((n + chosen.uniform(0, 2), n) for n in range(len(steps)))
-        # a thread writes in order
+        rng = random.Random(seed)
+        steps = some_steps(rng, 6)
+        late = sorted((n + rng.uniform(0, 2), n) for n in range(len(steps)))
+        # Each thread's own lines stay in order.
         order = [n for _, n in late]
         for till in {till for _, till in steps}:
-            own = [at for at, n in enumerate(order) if steps[n][1] == till]
-            for at, n in zip(own, sorted(order[at] for at in own), strict=True):
+            positions = [at for at, n in enumerate(order) if steps[n][1] == till]
+            for at, n in zip(positions, sorted(order[at] for at in positions), strict=True):
                 order[at] = n
         lines = [{"action": steps[n][0], "arguments": {"till": steps[n][1]}, "thread": steps[n][1]} for n in order]
         last, windows = {}, []
@@ -115,10 +116,10 @@ def test_a_thread_may_write_its_line_late():
             windows.append((last.get(steps[n][1], -1) + 0.5, at, steps[n]))
             last[steps[n][1]] = at
         allowed = some_order(windows)
-        assert isinstance(answer(Drawer(), lines)[0], Conforms) == allowed, seed
+        assert isinstance(answer(Drawer(), lines)[0], ConformingLog) == allowed, seed
         assert allowed or not is_run(steps)
-        found.add(allowed)
-    assert found == {True, False}
+        outcomes.add(allowed)
+    assert outcomes == {True, False}
 
 
 class Orders(Model):
@@ -144,55 +145,55 @@ class Orders(Model):
         self.is_open = True
 
 
-def test_each_order_is_judged_by_itself():
-    """A model has two orders, and the log a hundred."""
-    ends = set()
+def test_per_node_validation_checks_each_id_separately():
+    """The log has more order ids than the model has nodes."""
+    outcomes = set()
     for seed in range(40):
-        chosen = random.Random(seed)
-        stages, is_open, lines, wrong = {}, True, [], None
+        rng = random.Random(seed)
+        stages, is_open, lines, first_error = {}, True, [], None
         for _ in range(60):
-            if chosen.random() < 0.1:
+            if rng.random() < 0.1:
                 lines.append({"action": "close" if is_open else "open"})
                 is_open = not is_open
                 continue
-            order = f"{chosen.randrange(20):x}f3a"
+            order = f"{rng.randrange(20):x}f3a"
             to = stages.get(order, 0) + 1
             if to > 3 or not is_open:
                 continue
-            if chosen.random() < 0.02:
+            if rng.random() < 0.02:
                 to = to % 3 + 1
-            if to != stages.get(order, 0) + 1 and wrong is None:
-                wrong = len(lines) + 1, order
+            if to != stages.get(order, 0) + 1 and first_error is None:
+                first_error = len(lines) + 1, order
             stages[order] = to
             lines.append({"action": "move", "arguments": {"o": order, "to": to}})
-        found, _ = answer(Orders(), lines, per="order")
-        assert wrong == (None if isinstance(found, Conforms) else (found.event.line, found.own)), seed
-        assert not isinstance(found, Conforms) or found.nodes == len(stages)
-        ends.add(wrong is None)
-    assert ends == {True, False}
+        result, _ = answer(Orders(), lines, per="order")
+        assert first_error == (None if isinstance(result, ConformingLog) else (result.event.line, result.own)), seed
+        assert not isinstance(result, ConformingLog) or result.node_count == len(stages)
+        outcomes.add(first_error is None)
+    assert outcomes == {True, False}
 
 
-def test_ids_stand_for_the_next_free_node():
+def test_unknown_ids_map_to_next_free_node():
     opens, closes = ([{"action": name, "arguments": {"till": till}} for till in "abc"] for name in ("open", "close"))
     lines = [line for pair in zip(opens, closes, strict=True) for line in pair]
-    found, reader = answer(Drawer(), lines)
-    assert isinstance(found, Conforms)
-    assert reader.names.strangers == {"t1": "a", "t2": "b", "t3": "c"}
-    found, _ = answer(Drawer(), [opens[0], closes[1]])
-    assert found.event.line == 2
+    result, reader = answer(Drawer(), lines)
+    assert isinstance(result, ConformingLog)
+    assert reader.names.ids_by_node == {"t1": "a", "t2": "b", "t3": "c"}
+    result, _ = answer(Drawer(), [opens[0], closes[1]])
+    assert result.event.line == 2
     with pytest.raises(UsageError, match="line 7"):
         answer(Drawer(), [*lines, {"action": "open", "arguments": {"till": "d"}}])
     with pytest.raises(ParameterError):
         answer(Drawer(), lines, per="Tilt")
 
 
-def test_a_log_may_begin_anywhere():
+def test_log_may_start_in_any_reachable_state():
     steps = [{"action": name, "arguments": {"till": till}} for till in ("t1", "t3", "t2") for name in ("open", "close")]
     states = reachable_states(Drawer(), lambda: False)
     assert len(states) == 4
     for first in range(len(steps)):
-        assert isinstance(answer(Drawer(), steps[first:], start=states)[0], Conforms)
-        assert isinstance(answer(Drawer(), steps[first:])[0], Conforms) == (first % 2 == 0)
+        assert isinstance(answer(Drawer(), steps[first:], start=states)[0], ConformingLog)
+        assert isinstance(answer(Drawer(), steps[first:])[0], ConformingLog) == (first % 2 == 0)
     assert answer(Drawer(), [steps[1], steps[3]], start=states)[0].event.line == 2
 
 
@@ -210,15 +211,15 @@ CLOSE = {"action": "close", "arguments": {"till": "t1"}}
         (["open t1\n", "close t1\n"], None),
     ],
 )
-def test_what_is_no_object_among_objects_is_counted(lines, skipped):
+def test_non_json_lines_are_skipped_or_rejected(lines, skipped):
     if skipped is None:
         with pytest.raises(UsageError):
             answer(Drawer(), lines)
     else:
-        found, reader = answer(Drawer(), lines)
-        assert isinstance(found, Conforms)
+        result, reader = answer(Drawer(), lines)
+        assert isinstance(result, ConformingLog)
         assert [line.number for line in reader.skipped] == skipped
-        assert found.events + reader.skips == reader.lines
+        assert result.event_count + reader.skips == reader.lines
 
 
 class Words(Adapter):
@@ -229,7 +230,7 @@ class Words(Adapter):
         return {"action": name, "arguments": {"till": till}}
 
 
-def test_a_line_that_breaks_an_adapter_of_text_is_no_line_to_skip():
+def test_text_adapter_error_is_reported_not_skipped():
     for lines, number in (["open t1\n", "close\n"], 2), (["open\n", "close t1\n"], 1):
         with pytest.raises(UsageError, match=f"line {number}") as caught:
             answer(Drawer(), lines, adapter=Words)
@@ -237,7 +238,7 @@ def test_a_line_that_breaks_an_adapter_of_text_is_no_line_to_skip():
 
 
 def span(number, step, begin, end):
-    """A span as OTLP/JSON has it."""
+    """Return a span in OTLP/JSON format."""
     name, till = step
     return {
         "name": name,
@@ -259,28 +260,30 @@ class Spans(Adapter):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("indent", [None, 2])
-def test_spans_are_steps_with_a_beginning_and_an_end(indent):
-    """They are exported as they end, some at a time."""
-    found = set()
+def test_otlp_spans_agree_with_brute_force(indent):
+    """Spans are exported in batches as they end, so they arrive out of order."""
+    outcomes = set()
     for seed in range(40):
-        chosen = random.Random(seed)
-        steps = some_steps(chosen, 5)
-        times = [(n - chosen.uniform(0, 1.6), n + chosen.uniform(0, 1.6)) for n in range(1, len(steps) + 1)]
-        made = [span(n, step, *time) for n, (step, time) in enumerate(zip(steps, times, strict=True))]
-        chosen.shuffle(made)
+        rng = random.Random(seed)
+        steps = some_steps(rng, 5)
+        times = [(n - rng.uniform(0, 1.6), n + rng.uniform(0, 1.6)) for n in range(1, len(steps) + 1)]
+        all_spans = [span(n, step, *time) for n, (step, time) in enumerate(zip(steps, times, strict=True))]
+        rng.shuffle(all_spans)
         services = [
             {
                 "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": name}}]},
                 "scopeSpans": [{"spans": spans}],
             }
-            for name, spans in (("shop", made[:2]), ("shop", made[2:]), ("stock", made[:1]))
+            for name, spans in (("shop", all_spans[:2]), ("shop", all_spans[2:]), ("stock", all_spans[:1]))
         ]
         exports = [{"resourceSpans": services[:1]}, {"resourceSpans": services[1:]}]
         text = json.dumps(exports, indent=2) if indent else "\n".join(map(json.dumps, exports))
         allowed = some_order([(*time, step) for time, step in zip(times, steps, strict=True)])
-        assert isinstance(answer(Drawer(), text.splitlines(keepends=True), adapter=Spans)[0], Conforms) == allowed, seed
-        found.add(allowed)
-    assert found == {True, False}
+        assert (
+            isinstance(answer(Drawer(), text.splitlines(keepends=True), adapter=Spans)[0], ConformingLog) == allowed
+        ), seed
+        outcomes.add(allowed)
+    assert outcomes == {True, False}
 
 
 @pytest.mark.parametrize(
@@ -294,16 +297,16 @@ def test_spans_are_steps_with_a_beginning_and_an_end(indent):
         ("nothing", None),
     ],
 )
-def test_the_time_of_a_line(said, seconds):
+def test_timestamp_parsing(said, seconds):
     if seconds is not None or "soon" in str(said) or said == "nothing":
-        assert time_of(said) == seconds
+        assert parse_timestamp(said) == seconds
     else:
-        # without a zone it is that of the machine
-        assert time_of(said) % 60 == 4.5
+        # A timestamp without a time zone is local time.
+        assert parse_timestamp(said) % 60 == 4.5
 
 
 def test_steps_are_counted_and_timed():
-    times = Timekeeper()
+    times = LogStatsCollector()
     lines = [
         {"begins": 1, "action": "open", "arguments": {"till": "t1"}, "at": 1.0},
         {"ends": 1, "at": 1.5},
@@ -317,5 +320,5 @@ def test_steps_are_counted_and_timed():
             return {name: value for name, value in line["step"].items() if name != "at"}
 
     texts = [json.dumps({"step": line, "time": line["at"]}) + "\n" for line in lines]
-    follow(Drawer(), LogReader(Timed(), texts, "run.log"), on_event=lambda event, _: times.hear(event))
-    assert times.steps == {"open": StepTimes(1, 0.5), "close": StepTimes(1, None)}
+    validate_log(Drawer(), LogReader(Timed(), texts, "run.log"), on_event=lambda event, _: times.record(event))
+    assert times.by_action == {"open": LoggedActionStats(1, 0.5), "close": LoggedActionStats(1, None)}

@@ -1,8 +1,6 @@
-"""Programs do in a schedule what they do on asyncio's own loop. Where they did not, correct ones were blamed, and bugs
-of real connections stayed hidden: ports could not be taken, nobody was too slow to read, and a client had no address.
-
-Each program notes what it sees, and runs on both.
-"""
+"""Differential tests of the simulated network: each program must observe the same as on a real asyncio loop. Past
+differences rejected correct programs and hid real bugs: there were no port conflicts, no backpressure and no client
+addresses."""
 
 import asyncio
 import errno
@@ -31,7 +29,7 @@ class Counted(Adapter):
 
 
 class Noted(asyncio.Protocol):
-    """Notes all that a protocol is told."""
+    """A protocol that records every callback."""
 
     def __init__(self, out, *, pauses=False):
         self.out, self.pauses = out, pauses
@@ -40,7 +38,7 @@ class Noted(asyncio.Protocol):
         self.transport = transport
         self.out.append("made")
         if self.pauses:
-            # before Python 3.11.4 asyncio begins to read after this, and forgets a pause
+            # Before Python 3.11.4, asyncio starts reading after this callback and ignores a pause made in it.
             asyncio.get_running_loop().call_soon(transport.pause_reading)
 
     def data_received(self, data):
@@ -230,7 +228,7 @@ async def signals(out):
 
 
 async def the_end_can_be_seen(out):
-    """Clients with a pool look whether a connection has ended before they use it again."""
+    """Poll the socket for EOF, as connection pools do before they reuse a connection."""
 
     def is_readable():
         return bool(select.select([writer.get_extra_info("socket")], [], [], 0)[0])
@@ -302,19 +300,19 @@ def in_a_schedule(program):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda one: one.__name__)
-def test_a_program_sees_what_it_sees_on_asyncio(program):
-    # in a thread, which has no loop yet, whatever ran in this process before
+def test_simulated_network_matches_asyncio(program):
+    # Use a new thread, which has no event loop left over from earlier tests.
     with ThreadPoolExecutor(1) as threads:
         real = threads.submit(on_asyncio, program).result()
     assert in_a_schedule(program) == real
 
 
-def test_signals_are_heard_as_on_asyncio():
+def test_simulated_signals_match_asyncio():
     assert in_a_schedule(signals) == on_asyncio(signals)
 
 
-def test_a_deploy_sends_a_signal_to_one_worker():
-    """Each machine is a process: it has handlers of its own, and ends if it has none."""
+def test_signal_reaches_only_target_machine():
+    """Each machine acts as a process: it has its own signal handlers and terminates if it has none."""
 
     async def test():
         ended = []
@@ -342,8 +340,8 @@ def test_a_deploy_sends_a_signal_to_one_worker():
     schedules(Counted, runs=3)(test)()
 
 
-def test_a_server_that_has_stopped_ends_itself_by_the_same_signal():
-    """uvicorn does, so that its parent knows why it ended. The test goes on."""
+def test_server_may_reraise_signal_after_shutdown():
+    """uvicorn does this to report the cause to its parent. The test must keep running."""
 
     async def server():
         stop = asyncio.Event()
@@ -362,7 +360,7 @@ def test_a_server_that_has_stopped_ends_itself_by_the_same_signal():
     schedules(Counted, runs=1)(test)()
 
 
-def test_hosts_are_known_by_their_names():
+def test_connections_are_routed_by_host_name():
     async def test():
         async def serve(name):
             async def answer(_, writer):

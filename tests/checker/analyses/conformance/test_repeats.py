@@ -1,5 +1,5 @@
-"""Whether a failure is the same when its schedule runs again. What one run left behind was found by the next, and the
-report blamed an accident; the line with `again:` passed."""
+"""Reproducibility of simulation failures. Regression: state leaked between runs, the report blamed a scheduling choice,
+and the `again:` command passed."""
 
 import asyncio
 import itertools
@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from quorate import Adapter, Int, Model, action, pause, schedules, step
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY, SEED, RunningTest
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, SEED_VAR, RunningTest
 
 
 class Counter(Model):
@@ -39,7 +39,7 @@ class Service:
 
 
 class Proxy:
-    """As llvmlite, Flask and others have them: it has whatever it is asked for."""
+    """A proxy that intercepts every attribute access, like those of llvmlite and Flask."""
 
     def __getattribute__(self, name):
         raise RuntimeError("working outside of a request")
@@ -56,20 +56,20 @@ PROXY = Proxy()
         (lambda: Service.orders.append(1) or len(Service.orders), "Service.orders in test_repeats.py"),
     ],
 )
-def test_what_an_earlier_run_left_is_named(change, name, monkeypatch):
+def test_state_leaked_between_runs_is_named(change, name, monkeypatch):
     async def test():
         await pause("the customer")
         step("add")
         assert change() == 1
 
-    monkeypatch.setenv(SEED, "tonight")
-    told = notes(test, runs=3)
-    assert name in told
-    assert "again: QUORATE_SEED=tonight pytest" in told
+    monkeypatch.setenv(SEED_VAR, "tonight")
+    report = notes(test, runs=3)
+    assert name in report
+    assert "again: QUORATE_SEED=tonight pytest" in report
 
 
 @pytest.mark.slow
-def test_a_set_that_is_gone_through_in_another_order_each_time_is_named():
+def test_set_with_nondeterministic_order_is_named():
     class Member:
         pass
 
@@ -79,7 +79,7 @@ def test_a_set_that_is_gone_through_in_another_order_each_time_is_named():
             runs.append("another")
             first = Member()
             members = {first, Member()}
-            # as addresses have it, but no two runs alike
+            # Mimic address-based ordering, but force consecutive runs to differ.
             while [*members].index(first) % 2 != len(runs) % 2:
                 members.add(Member())
             await pause("a message")
@@ -90,7 +90,7 @@ def test_a_set_that_is_gone_through_in_another_order_each_time_is_named():
     assert "members, a set of Member" in notes(test_with([]))
 
 
-def test_what_always_fails_is_told_with_its_schedule_whatever_else_changes():
+def test_reproducible_failure_reports_schedule_despite_leaked_state():
     async def test():
         step("add")
         next(NUMBERS)
@@ -98,17 +98,16 @@ def test_what_always_fails_is_told_with_its_schedule_whatever_else_changes():
         await pause("the post")
         assert asyncio.get_running_loop().time() - began < 5
 
-    told = notes(test)
-    assert "the post takes 10 s longer" in told
-    assert f"{REPLAY}=0:5 " in told
+    report = notes(test)
+    assert "the post takes 10 s longer" in report
+    assert f"{REPLAY_VAR}=0:5 " in report
 
 
 POOL = []
 
 
-def test_a_schedule_may_need_an_earlier_run(monkeypatch):
-    """Only the first run connects, and a pool keeps the connection. In a process of its own the schedule made the
-    connecting late, and passed."""
+def test_replay_reproduces_failure_that_needs_earlier_run(monkeypatch):
+    """Regression: only the first run connects, so a replay in a new process delayed the wrong pause and passed."""
 
     async def test():
         if not POOL:
@@ -120,15 +119,15 @@ def test_a_schedule_may_need_an_earlier_run(monkeypatch):
         await pause("its answer")
         assert asyncio.get_running_loop().time() - began < 5
 
-    told = notes(test)
-    schedule = told.partition(f"{REPLAY}=")[2].split()[0]
+    report = notes(test)
+    schedule = report.partition(f"{REPLAY_VAR}=")[2].split()[0]
     POOL.clear()
-    monkeypatch.setenv(REPLAY, schedule)
+    monkeypatch.setenv(REPLAY_VAR, schedule)
     assert "its answer takes 10 s longer" in notes(test)
 
 
 @pytest.mark.slow
-def test_a_seed_from_outside_gives_other_schedules(monkeypatch):
+def test_seed_environment_variable_changes_schedules(monkeypatch):
     def waits():
         seen = []
 
@@ -142,25 +141,25 @@ def test_a_seed_from_outside_gives_other_schedules(monkeypatch):
         schedules(Counted, runs=20)(test)()
         return seen
 
-    own = waits()
-    assert waits() == own
-    monkeypatch.setenv(SEED, "2026-12-24")
-    tonight = waits()
-    assert tonight != own
-    assert waits() == tonight
+    default = waits()
+    assert waits() == default
+    monkeypatch.setenv(SEED_VAR, "2026-12-24")
+    seeded = waits()
+    assert seeded != default
+    assert waits() == seeded
 
 
 @pytest.mark.parametrize(
     ("folder", "file"), [("", "tests/test_a.py"), ("tests", "test_a.py"), ("docs", "../tests/test_a.py")]
 )
-def test_a_test_is_run_again_from_the_folder_that_it_was_run_in(tmp_path, folder, file):
-    """pytest names a test from the root of the project, and takes names from where one is."""
+def test_replay_command_is_relative_to_invocation_directory(tmp_path, folder, file):
+    """pytest node ids are relative to the project root, but its arguments are relative to the working directory."""
     node = SimpleNamespace(path=tmp_path / "tests" / "test_a.py", nodeid="tests/test_a.py::test_one[a b]")
     config = SimpleNamespace(invocation_params=SimpleNamespace(dir=tmp_path / folder))
     command = RunningTest(SimpleNamespace(node=node, config=config)).command
     assert shlex.split(command) == ["pytest", f"{file}::test_one[a b]"]
 
 
-def test_the_option_for_a_seed_is_pytests(request):
-    """It is given by name, and both have to know the same one."""
+def test_seed_option_is_registered_with_pytest(request):
+    """The option is looked up by name, so the plugin and the simulator must agree on it."""
     assert request.config.getoption("quorate_seed") is None

@@ -1,4 +1,4 @@
-"""Asyncio code that runs under controlled time and accidents, with its model as the judge."""
+"""Deterministic simulation of asyncio code with virtual time and injected faults, monitored against a model."""
 
 import asyncio
 import gc
@@ -45,11 +45,11 @@ from quorate import (
 )
 from quorate.analyses.conformance.adapter import NotAsTheModel
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.monitor import Judge, Rules
-from quorate.analyses.conformance.simulation.choice_sequence import Accidents
-from quorate.analyses.conformance.simulation.clock import Clock
-from quorate.analyses.conformance.simulation.failure_report import when
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.failure_report import describe_trigger
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR
 from quorate.analyses.conformance.simulation.run import run
 from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds
 from quorate.data.errors import NothingCheckedError, ParameterError, UsageError
@@ -87,7 +87,7 @@ class Jobs(Adapter):
 
 
 class Payments:
-    """What the customer has paid. With keys it is paid once for each job."""
+    """A customer's payments. With idempotency keys, each job is charged once."""
 
     def __init__(self, has_keys):
         self.has_keys, self.keys, self.total = has_keys, set(), 0
@@ -99,7 +99,7 @@ class Payments:
 
 
 def queue_at_work(has_keys):
-    """Workers as arq has them: a job that takes too long is given to another."""
+    """Return a test with arq-style workers: a job that times out is given to another worker."""
 
     async def test():
         jobs, payments, is_done = asyncio.Queue(), Payments(has_keys), asyncio.Event()
@@ -122,8 +122,8 @@ def queue_at_work(has_keys):
                 except TimeoutError:
                     continue
             await asyncio.sleep(200)
-            for one in workers:
-                one.cancel()
+            for task in workers:
+                task.cancel()
 
     return test
 
@@ -135,32 +135,32 @@ def failure_of(scenario, *, adapter=Jobs, runs=100, kind=NotAsTheModel):
 
 
 @pytest.mark.slow
-def test_a_worker_that_charges_twice_is_caught_and_its_schedule_replayed(monkeypatch, tmp_path):
-    told = str(failure_of(queue_at_work(has_keys=False)))
-    assert "charges is 2, and 1 in the model" in told
-    # one accident is enough, and none too many is told
-    assert told.count(" s longer") == 1
+def test_double_charge_is_detected_and_replayed(monkeypatch, tmp_path):
+    report = str(failure_of(queue_at_work(has_keys=False)))
+    assert "charges is 2, and 1 in the model" in report
+    # The schedule is shrunk to the single delay that is needed.
+    assert report.count(" s longer") == 1
     [picture] = tmp_path.glob("quorate-out/*.svg")
     [trace] = tmp_path.glob("quorate-out/*.trace.json")
     assert "nobody reported it" in picture.read_text()
     steps = json.loads(trace.read_text())["steps"]
     assert {step["action"] for step in steps if step.get("is_guess")} == {"time_out"}
-    schedule = told.partition(f"{REPLAY}=")[2].split()[0]
-    monkeypatch.setenv(REPLAY, schedule)
-    again = str(failure_of(queue_at_work(has_keys=False)))
-    assert again.splitlines()[:-3] == told.splitlines()[:-3]
-    monkeypatch.setenv(REPLAY, "none")
+    schedule = report.partition(f"{REPLAY_VAR}=")[2].split()[0]
+    monkeypatch.setenv(REPLAY_VAR, schedule)
+    replayed = str(failure_of(queue_at_work(has_keys=False)))
+    assert replayed.splitlines()[:-3] == report.splitlines()[:-3]
+    monkeypatch.setenv(REPLAY_VAR, "none")
     schedules(Jobs)(queue_at_work(has_keys=False))()
 
 
-def test_a_worker_that_charges_once_passes():
+def test_idempotent_worker_passes():
     schedules(Jobs, runs=100)(queue_at_work(has_keys=True))()
 
 
 RUNS = """
 import asyncio, uuid
-from quorate.analyses.conformance.simulation.choice_sequence import Accidents
-from quorate.analyses.conformance.simulation.clock import Clock, controlled
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock, use_virtual_time
 from quorate.analyses.conformance.simulation.pause import pause
 from quorate.analyses.conformance.simulation.run import run
 
@@ -172,15 +172,15 @@ async def program():
     done, _ = await asyncio.wait(tasks)
     print([task.get_name() for task in done])
 
-clock = Clock()
-with controlled(clock):
-    run(program, Accidents(seed="1"), clock, lambda: None)
+clock = VirtualClock()
+with use_virtual_time(clock):
+    run(program, ChoiceSequence(seed="1"), clock, lambda: None)
 """
 
 
 @pytest.mark.slow
-def test_the_same_seed_gives_the_same_run_whatever_python_hashes():
-    """Sets of tasks were in the order of their addresses."""
+def test_same_seed_gives_same_run_for_any_hash_seed():
+    """Regression: sets of tasks were iterated in address order."""
     runs = {
         subprocess.run(
             [sys.executable, "-c", f"filler = [object()] * {seed}_000\n{RUNS}"],
@@ -195,11 +195,11 @@ def test_the_same_seed_gives_the_same_run_whatever_python_hashes():
     assert "task 20" in runs.pop()
 
 
-# -- what asyncio promises
+# -- asyncio's guarantees
 
 
 async def fair_lock():
-    """Those who wait for a lock get it in their order."""
+    """Check that waiters acquire a lock in FIFO order."""
     lock, order = asyncio.Lock(), []
 
     async def one(number):
@@ -212,7 +212,7 @@ async def fair_lock():
 
 
 async def started_tasks():
-    """After `sleep(0)` a task has begun."""
+    """Check that a new task has started after `sleep(0)`."""
     begun = []
 
     async def one():
@@ -274,7 +274,7 @@ async def streams():
         port = server.sockets[0].getsockname()[1]
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         writer.writelines([b"one\n", b"two\n"])
-        # whatever is delayed, bytes arrive in their order
+        # Bytes arrive in order despite delays.
         assert [await reader.readline() for _ in range(2)] == [b"ONE\n", b"TWO\n"]
         writer.write_eof()
         assert await reader.read() == b""
@@ -285,7 +285,7 @@ async def streams():
 
 
 async def clients():
-    """HTTP clients choose between addresses, connect a socket of their own, and look whether it is still open."""
+    """Act like an HTTP client: resolve an address, connect a raw socket, and poll whether it is still open."""
     loop, heard = asyncio.get_running_loop(), asyncio.Event()
 
     async def answer(reader, writer):
@@ -295,12 +295,12 @@ async def clients():
 
     async with await asyncio.start_server(answer, "127.0.0.1", 8080):
         [(family, kind, _, _, address)] = await loop.getaddrinfo("shop", 8080)
-        with socket.socket(family, kind) as chosen:
-            await loop.sock_connect(chosen, address)
-            transport, _ = await loop.create_connection(asyncio.Protocol, sock=chosen)
-        below = transport.get_extra_info("socket")
-        assert below.getpeername() == address
-        assert select.select([below], [], [], 0) == ([], [], [])
+        with socket.socket(family, kind) as sock:
+            await loop.sock_connect(sock, address)
+            transport, _ = await loop.create_connection(asyncio.Protocol, sock=sock)
+        raw_socket = transport.get_extra_info("socket")
+        assert raw_socket.getpeername() == address
+        assert select.select([raw_socket], [], [], 0) == ([], [], [])
         transport.write(b"hello\n")
         await heard.wait()
         transport.close()
@@ -324,7 +324,7 @@ async def generators():
 
 
 async def dates():
-    from datetime import date as a_date  # as functions do that avoid a circle
+    from datetime import date as a_date  # a local import, as used to break import cycles
     from datetime import datetime as a_moment
 
     assert (a_date.today(), a_moment.now().date()) == (date.today(), date.today())
@@ -335,7 +335,7 @@ async def dates():
     assert abs(datetime.now(UTC).timestamp() - time.time()) < 1e-3
     assert datetime.today().date() == date.today()
     for moment in (datetime.now(), datetime(2020, 1, 2), datetime.fromisoformat("2020-01-02")):
-        # they are real ones, and may go anywhere
+        # These are real datetime objects, usable anywhere.
         assert isinstance(moment, datetime)
         assert isinstance(moment, date)
         assert pickle.loads(pickle.dumps(moment)) == moment
@@ -359,7 +359,7 @@ async def dates():
     ],
     ids=lambda one: one.__name__,
 )
-def test_a_correct_program_is_never_blamed(program):
+def test_correct_program_passes_every_schedule(program):
     async def test():
         step("take", w="w1")
         await program()
@@ -367,13 +367,13 @@ def test_a_correct_program_is_never_blamed(program):
     schedules(Jobs, runs=100)(test)()
 
 
-# -- what fails
+# -- failures
 
 
 def past_the_loop(_):
-    """Code that connects by itself, and waits."""
-    with socket.socket() as one:
-        one.connect(("127.0.0.1", 1))
+    """Connect with a blocking socket, bypassing the event loop."""
+    with socket.socket() as sock:
+        sock.connect(("127.0.0.1", 1))
 
 
 @pytest.mark.slow_after_first
@@ -388,18 +388,18 @@ def past_the_loop(_):
         ("subprocesses", lambda _: subprocess.run(["true"], check=True)),
     ],
 )
-def test_what_cannot_be_controlled_is_refused_by_name_even_if_the_code_catches_it(what, use):
+def test_unsupported_io_is_rejected_even_if_caught(what, use):
     async def test():
         try:
             await use(asyncio.get_running_loop())
-        except Exception:  # noqa: BLE001 - the code under test is careless
+        except Exception:  # noqa: BLE001 - simulates code that swallows errors
             step("take", w="w1")
 
     assert what in str(failure_of(test, kind=UsageError))
 
 
-def test_a_run_that_waits_for_ever_names_the_place():
-    """It named the test, which had called what waits."""
+def test_deadlock_report_names_waiting_function():
+    """Regression: the report named the test instead of the function that was waiting."""
 
     async def pages():
         await asyncio.Event().wait()
@@ -417,8 +417,8 @@ def test_a_run_that_waits_for_ever_names_the_place():
     assert "waits in read, test_schedules.py:" in str(failure_of(test, kind=NeverEnds))
 
 
-def test_a_run_that_goes_on_for_ever_fails(monkeypatch):
-    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MOST_CALLBACKS", 1_000)
+def test_nonterminating_run_fails(monkeypatch):
+    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MAX_CALLBACKS", 1_000)
 
     async def test():
         step("take", w="w1")
@@ -429,9 +429,9 @@ def test_a_run_that_goes_on_for_ever_fails(monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_retry_without_an_end_is_told_with_the_one_accident_that_begins_it(monkeypatch):
-    """Something was late in each turn of the loop: two hundred lines, and half a minute."""
-    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MOST_CALLBACKS", 5_000)
+def test_endless_retry_is_shrunk_to_triggering_delay(monkeypatch):
+    """Regression: the report listed a delay per iteration, which took 200 lines and half a minute."""
+    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MAX_CALLBACKS", 5_000)
 
     async def test():
         step("take", w="w1")
@@ -440,20 +440,20 @@ def test_a_retry_without_an_end_is_told_with_the_one_accident_that_begins_it(mon
         while monotonic() - began > 0.5:
             await pause("a query")
 
-    told = failure_of(test, kind=NeverEnds).__notes__[-1]
-    assert "It happens when the network takes 1 s longer" in told
+    report = failure_of(test, kind=NeverEnds).__notes__[-1]
+    assert "It happens when the network takes 1 s longer" in report
 
 
 @given(st.lists(st.sampled_from([f"{name} is late" for name in "abcdefghijklmnop"])))
-def test_accidents_take_ten_lines_at_most(accidents):
-    lines = when(accidents, "run 1").splitlines()
+def test_report_lists_at_most_ten_scheduling_choices(accidents):
+    lines = describe_trigger(accidents, "run 1").splitlines()
     assert len(lines) <= 11
-    assert len(set(accidents)) > 10 or all(one in "".join(lines) for one in accidents)
+    assert len(set(accidents)) > 10 or all(choice in "".join(lines) for choice in accidents)
 
 
 @pytest.mark.slow
-def test_a_task_that_refuses_to_end_holds_up_no_test(monkeypatch):
-    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MOST_CALLBACKS", 1_000)
+def test_task_that_ignores_cancellation_does_not_hang_test(monkeypatch):
+    monkeypatch.setattr("quorate.analyses.conformance.simulation.event_loop.MAX_CALLBACKS", 1_000)
 
     async def stubborn():
         while True:
@@ -472,7 +472,7 @@ def test_a_task_that_refuses_to_end_holds_up_no_test(monkeypatch):
     assert not tasks[0].done()
 
 
-def test_code_that_fails_by_itself_fails_the_test_with_its_steps():
+def test_assertion_failure_reports_steps_and_delays():
     async def test():
         step("take", w="w1")
         began = monotonic()
@@ -485,60 +485,60 @@ def test_code_that_fails_by_itself_fails_the_test_with_its_steps():
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_the_callbacks_of_a_run_are_counted(fails):
-    """Those of a run that passed were not, so that a failure could be shrunk for hours."""
+def test_callbacks_are_counted_in_passing_and_failing_runs(fails):
+    """Regression: callbacks of passing runs were not counted, so shrinking could take hours."""
 
     async def program():
         for _ in range(100):
             await asyncio.sleep(0)
         assert not fails
 
-    failure, callbacks = run(program, Accidents(), Clock(), lambda: None)
+    failure, callbacks = run(program, ChoiceSequence(), VirtualClock(), lambda: None)
     assert (failure is not None, 100 <= callbacks < 110) == (fails, True)
 
 
 @pytest.mark.parametrize("runs", [1, 5])
-def test_code_that_reports_no_step_checks_nothing(runs):
+def test_run_without_steps_raises_nothing_checked(runs):
     async def test():
         await asyncio.sleep(1)
 
     failure_of(test, runs=runs, kind=NothingCheckedError)
 
 
-def test_a_step_that_is_forbidden_fails_whatever_the_code_catches():
+def test_forbidden_step_fails_even_if_caught():
     async def test():
         try:
             step("charge", w="w1")
             await asyncio.sleep(1)
-        except BaseException:  # noqa: BLE001 - the code under test is careless
+        except BaseException:  # noqa: BLE001 - simulates code that swallows errors
             return
 
     assert "charge is forbidden at step 1" in str(failure_of(test))
 
 
 @pytest.mark.parametrize(("name", "arguments"), [("charged", {"w": "w1"}), ("charge", {"worker": "w1"})])
-def test_a_step_in_words_that_the_model_does_not_have_is_refused(name, arguments):
+def test_unknown_action_or_argument_is_rejected(name, arguments):
     async def test():
         step(name, **arguments)
 
     failure_of(test, kind=ParameterError)
 
 
-def test_somebody_whom_the_model_does_not_know_is_named():
+def test_unknown_node_is_named_in_error():
     async def test():
         step("take", w="w9")
 
     assert "w9 is no Worker" in str(failure_of(test))
 
 
-def test_nobody_hears_a_step_outside_of_a_test():
+def test_step_is_a_no_op_outside_tests():
     step("no such step", {"x": 1}, w="w1")
     with during("nothing") as op:
         op.v = 1
 
 
 @pytest.mark.parametrize("careful", [True, False])
-def test_on_any_other_loop_the_model_judges_too(careful):
+def test_judged_monitors_real_event_loop(careful):
     async def test():
         step("take", w="w1")
         await asyncio.sleep(0)
@@ -548,7 +548,7 @@ def test_on_any_other_loop_the_model_judges_too(careful):
         with judged(Jobs):
             asyncio.run(test())
 
-    # in a thread, which has no loop yet, whatever ran in this process before
+    # Use a new thread, which has no event loop left over from earlier tests.
     with ThreadPoolExecutor(1) as threads:
         if careful:
             threads.submit(run).result()
@@ -559,7 +559,7 @@ def test_on_any_other_loop_the_model_judges_too(careful):
         pass
 
 
-def test_a_loop_of_its_own_can_ask_after_each_callback():
+def test_monitor_can_be_polled_inside_block():
     def run(heard):
         step("take", w="w1")
         heard.check()
@@ -567,11 +567,11 @@ def test_a_loop_of_its_own_can_ask_after_each_callback():
         with pytest.raises(NotAsTheModel):
             heard.check()
 
-    with pytest.raises(NotAsTheModel), judged(Jobs) as heard:
-        run(heard)
+    with pytest.raises(NotAsTheModel), judged(Jobs) as monitor:
+        run(monitor)
 
 
-def test_what_is_logged_is_heard_in_the_words_of_the_adapter():
+def test_log_records_become_steps_through_adapter():
     import logging
 
     class Logged(Jobs):
@@ -592,8 +592,8 @@ def test_what_is_logged_is_heard_in_the_words_of_the_adapter():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("factory", [None, lambda loop, program, **more: asyncio.Task(program, loop=loop, **more)])
-def test_after_a_power_cut_nothing_runs_any_more(factory):
-    """Also where a program has tasks of its own kind, such as eager ones."""
+def test_crash_stops_all_tasks_of_machine(factory):
+    """This also holds with a custom task factory, such as one for eager tasks."""
 
     async def test():
         asyncio.get_running_loop().set_task_factory(factory)
@@ -602,7 +602,7 @@ def test_after_a_power_cut_nothing_runs_any_more(factory):
         async def program():
             try:
                 for number in itertools.count():
-                    # nobody else holds what it waits for
+                    # Nothing else references the awaited future.
                     await asyncio.sleep(1)
                     disk.append(number)
             finally:
@@ -613,7 +613,7 @@ def test_after_a_power_cut_nothing_runs_any_more(factory):
         await asyncio.sleep(2.5)
         machine.crash()
         await asyncio.sleep(10)
-        # nor when Python clears it away
+        # Garbage collection must not run the `finally` block either.
         gc.collect()
         assert disk == [0, 1]
         machine.start(program())
@@ -624,8 +624,8 @@ def test_after_a_power_cut_nothing_runs_any_more(factory):
 
 
 @pytest.mark.slow
-def test_a_schedule_cuts_the_power_and_what_was_on_disk_stays():
-    """The program charges before it notes that it has."""
+def test_injected_crash_restarts_program_with_disk_intact():
+    """The buggy variant charges before it records the charge on disk."""
 
     def shop(notes_first):
         async def test():
@@ -662,7 +662,7 @@ def test_a_schedule_cuts_the_power_and_what_was_on_disk_stays():
 
 
 async def conversation(received):
-    """Three messages to a server that counts them."""
+    """Send three messages to a server that appends them to `received`."""
 
     async def answer(reader, writer):
         try:
@@ -690,14 +690,14 @@ async def conversation(received):
         ("disconnection", lambda got: got[-1:] == ["reset"]),
     ],
 )
-def test_what_a_network_does_to_messages(fault, possible):
+def test_network_faults_affect_messages(fault, possible):
     def runs(faults):
         for number in range(40):
             received = []
             failure, _ = run(
                 lambda received=received: conversation(received),
-                Accidents(seed=str(number), longest=0),
-                Clock(),
+                ChoiceSequence(seed=str(number), max_delay=0),
+                VirtualClock(),
                 lambda: None,
                 faults,
             )
@@ -708,7 +708,7 @@ def test_what_a_network_does_to_messages(fault, possible):
     assert any(possible(received) for received in runs([fault]))
 
 
-def test_who_loses_its_power_is_gone_for_the_others_too():
+def test_crash_resets_connections_and_closes_ports():
     async def test():
         heard = []
 
@@ -741,8 +741,8 @@ def test_who_loses_its_power_is_gone_for_the_others_too():
     schedules(Jobs, runs=5)(test)()
 
 
-def test_time_and_chance_are_given_back():
-    """Random numbers went on as those of a run, which was seen only if no other test had run before."""
+def test_clocks_and_randomness_are_restored_after_test():
+    """Regression: the random state of a run leaked, which showed only if no other test had run earlier."""
     random.seed("of the suite")
     functions, state = (time.time, time.sleep, monotonic, os.urandom, datetime, date), random.getstate()
 
@@ -756,8 +756,8 @@ def test_time_and_chance_are_given_back():
     assert random.getstate() == state
 
 
-def test_what_a_run_patches_is_as_before_in_the_next_and_after_the_test(monkeypatch):
-    """Pytest undid it after the test, and put back the clock and the lock of the run."""
+def test_monkeypatches_are_undone_after_each_run(monkeypatch):
+    """Regression: pytest undid the patches after the test, which reinstalled the simulated clock and lock."""
     service = SimpleNamespace(lock=Lock(), clock=time.time)
     before = dict(vars(service))
 
@@ -775,9 +775,9 @@ def test_what_a_run_patches_is_as_before_in_the_next_and_after_the_test(monkeypa
 
 
 @pytest.mark.slow
-def test_what_a_test_loads_while_it_runs_has_the_clock_of_the_run(tmp_path, monkeypatch):
-    """A scheduler was imported in the test, and waited for a day in the machine's own time. And FastAPI imports
-    a module at its first endpoint, whose dates have a metaclass, which ended in a TypeError."""
+def test_module_imported_during_run_uses_virtual_clock(tmp_path, monkeypatch):
+    """Regression: a scheduler imported during the test waited a day of real time, and a module that FastAPI imports
+    lazily raised TypeError because its date classes have a metaclass."""
     text = """from datetime import date, datetime
 from enum import Enum
 from time import time
@@ -806,12 +806,12 @@ class Moment(datetime, metaclass=type("Own", (type,), {})): pass
     ("adapter", "options"),
     [(Jobs(), {}), (Jobs, {"runs": 0}), (JobQueue, {}), (Adapter, {}), (Jobs, {"faults": ["los"]})],
 )
-def test_mistakes_are_refused_before_anything_runs(adapter, options):
+def test_invalid_arguments_are_rejected_before_running(adapter, options):
     with pytest.raises(UsageError):
         schedules(adapter, **options)
 
 
-# -- what takes effect between a call and its return
+# -- linearizability
 
 
 class Register(Model):
@@ -830,23 +830,23 @@ class Register(Model):
         require(self.value == v)
 
 
-REGISTER = Rules(Register())
+REGISTER = MonitorAutomaton(Register())
 
 
 def is_linear(calls):
-    """By trying all orders (Herlihy and Wing, 1990): calls are `(action, value, called, returned)`; what never returned
-    has returned None, and may or may not have happened."""
+    """Decide linearizability (Herlihy and Wing, 1990) by trying all orders. A call is `(action, value, called,
+    returned)`. Pending calls have `returned=None` and may or may not take effect."""
     open_calls = [call for call in calls if call[3] is None]
     for count in range(len(open_calls) + 1):
-        for some in itertools.combinations(open_calls, count):
-            for order in itertools.permutations([*some, *(call for call in calls if call[3] is not None)]):
+        for completed in itertools.combinations(open_calls, count):
+            for order in itertools.permutations([*completed, *(call for call in calls if call[3] is not None)]):
                 late = any(
                     after[3] is not None and after[3] < before[2] for before, after in itertools.combinations(order, 2)
                 )
                 value, fits = 0, True
-                for what, v, *_ in order:
-                    fits = fits and (what == "write" or v == value)
-                    value = v if what == "write" else value
+                for name, v, *_ in order:
+                    fits = fits and (name == "write" or v == value)
+                    value = v if name == "write" else value
                 if fits and not late:
                     return True
     return False
@@ -856,21 +856,21 @@ def is_linear(calls):
     st.lists(st.tuples(st.sampled_from(["read", "write"]), st.integers(0, 2), st.booleans()), min_size=1, max_size=5),
     st.randoms(use_true_random=False),
 )
-def test_calls_are_judged_as_by_trying_all_their_orders(operations, chosen):
+def test_linearizability_agrees_with_brute_force(operations, chosen):
     moments = [number for number in range(len(operations)) for _ in range(2)]
     chosen.shuffle(moments)
-    judge, numbers, calls = Judge(REGISTER), {}, {}
+    monitor, call_times, calls = RuntimeMonitor(REGISTER), {}, {}
     for moment, number in enumerate(moments):
-        what, v, returns = operations[number]
-        known = {"v": v} if what == "write" else {}
-        if number not in numbers:
-            numbers[number] = moment
-            judge.call(Event(moment, what, known))
-            calls[number] = (what, v, moment, None)
-        elif returns and judge.failure is None:
-            judge.hear(Event(moment, what, {"v": v}), numbers[number])
-            calls[number] = (what, v, calls[number][2], moment)
-    assert (judge.failure is None) == is_linear(list(calls.values()))
+        name, v, returns = operations[number]
+        arguments = {"v": v} if name == "write" else {}
+        if number not in call_times:
+            call_times[number] = moment
+            monitor.begin_call(Event(moment, name, arguments))
+            calls[number] = (name, v, moment, None)
+        elif returns and monitor.failure is None:
+            monitor.observe(Event(moment, name, {"v": v}), call_times[number])
+            calls[number] = (name, v, calls[number][2], moment)
+    assert (monitor.failure is None) == is_linear(list(calls.values()))
 
 
 class Price(Adapter):
@@ -878,7 +878,7 @@ class Price(Adapter):
 
 
 def shop(has_cache):
-    """A price in a database; a cache may keep an old one."""
+    """Return a test that reads and writes a price, optionally through a cache that can become stale."""
 
     async def test():
         database, cache = {"price": 0}, {}
@@ -909,19 +909,19 @@ def shop(has_cache):
 
 
 @pytest.mark.slow
-def test_a_cache_that_keeps_an_old_price_is_caught():
+def test_stale_cache_read_is_detected():
     schedules(Price, runs=100)(shop(has_cache=False))()
     assert "read is forbidden" in str(failure_of(shop(has_cache=True), adapter=Price, runs=300))
 
 
-def test_it_works_where_a_loop_is_running_already():
-    """In a notebook, or beside a test that drives a browser; there it once never ended."""
+def test_simulation_works_inside_running_event_loop():
+    """Regression: it hung when a loop was already running, as in a notebook or a browser test."""
 
     async def notebook():
-        around = asyncio.get_running_loop()
-        test_a_worker_that_charges_once_passes()
-        return around is asyncio.get_running_loop()
+        outer_loop = asyncio.get_running_loop()
+        test_idempotent_worker_passes()
+        return outer_loop is asyncio.get_running_loop()
 
-    # in a thread, which has no loop yet, whatever ran in this process before
+    # Use a new thread, which has no event loop left over from earlier tests.
     with ThreadPoolExecutor(1) as threads:
         assert threads.submit(asyncio.run, notebook()).result()

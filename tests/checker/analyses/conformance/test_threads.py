@@ -1,4 +1,4 @@
-"""Threads in a schedule. They once ran whole, one after the other, so that none ever met another."""
+"""Threads under deterministic simulation. Regression: each thread ran to completion, so none interleaved."""
 
 import asyncio
 import os
@@ -35,7 +35,7 @@ class Lamp(Adapter):
 
 @pytest.fixture(autouse=True)
 def _folder(monkeypatch, tmp_path):
-    """Where a failure is drawn."""
+    """Run in a temporary directory, because failing tests write diagrams to the working directory."""
     monkeypatch.chdir(tmp_path)
 
 
@@ -47,7 +47,7 @@ def passes(program, *, runs=10):
     schedules(Lamp, runs=runs)(test)()
 
 
-# -- what is as without a schedule
+# -- same behavior as real threads
 
 
 async def a_loop_goes_on_while_a_thread_works():
@@ -99,14 +99,14 @@ async def no_loop_runs_in_a_thread():
 
 
 async def all_that_is_made_of_locks():
-    """Each wait has a timeout that is never needed."""
+    """Exercise the lock-based primitives, with timeouts that should never expire."""
     ready, barrier, done = threading.Event(), threading.Barrier(3), []
-    condition, few = threading.Condition(), threading.BoundedSemaphore(2)
+    condition, semaphore = threading.Condition(), threading.BoundedSemaphore(2)
 
     def work():
         assert ready.wait(1000)
         barrier.wait(1000)
-        with few:
+        with semaphore:
             time.sleep(0.01)
         with condition:
             done.append(threading.current_thread())
@@ -114,14 +114,14 @@ async def all_that_is_made_of_locks():
 
     def supervise():
         workers = [threading.Thread(target=work) for _ in range(3)]
-        for one in workers:
-            one.start()
+        for worker in workers:
+            worker.start()
         ready.set()
         with condition:
             assert condition.wait_for(lambda: len(done) == 3, 1000)
-        for one in workers:
-            one.join(1000)
-            assert not one.is_alive()
+        for worker in workers:
+            worker.join(1000)
+            assert not worker.is_alive()
         with ThreadPoolExecutor(2) as pool:
             assert list(pool.map(lambda number: number**2, range(5))) == [0, 1, 4, 9, 16]
 
@@ -142,15 +142,15 @@ async def all_that_is_made_of_locks():
     ],
     ids=lambda one: one.__name__,
 )
-def test_threads_are_as_without_a_schedule(program):
+def test_simulated_threads_behave_like_real_threads(program):
     passes(program)
 
 
-# -- what fails
+# -- failures
 
 
 @pytest.mark.slow
-def test_two_threads_lose_an_update():
+def test_lost_update_between_threads_is_detected():
     async def two():
         coins = [2]
 
@@ -167,9 +167,9 @@ def test_two_threads_lose_an_update():
 
 
 @pytest.mark.slow
-def test_threads_that_wait_for_one_another_are_named():
+def test_deadlock_report_names_both_threads():
     async def both():
-        one, other = threading.Lock(), threading.Lock()
+        lock_a, lock_b = threading.Lock(), threading.Lock()
 
         def work(first, second):
             with first:
@@ -177,7 +177,7 @@ def test_threads_that_wait_for_one_another_are_named():
                 with second:
                     pass
 
-        await asyncio.gather(asyncio.to_thread(work, one, other), asyncio.to_thread(work, other, one))
+        await asyncio.gather(asyncio.to_thread(work, lock_a, lock_b), asyncio.to_thread(work, lock_b, lock_a))
 
     with pytest.raises(NeverEnds) as caught:
         passes(both)
@@ -185,7 +185,7 @@ def test_threads_that_wait_for_one_another_are_named():
 
 
 @pytest.mark.slow
-def test_threads_that_are_left_end_with_the_run():
+def test_leftover_threads_end_with_run():
     before = threading.active_count()
 
     async def leave():
@@ -197,7 +197,7 @@ def test_threads_that_are_left_end_with_the_run():
     assert threading.active_count() == before
 
 
-# -- what was there before the test
+# -- objects created before the test
 
 
 @dataclass
@@ -259,7 +259,7 @@ async def locks_made_at_import():
 
 
 @pytest.mark.slow
-def test_what_was_made_before_the_test_takes_part_and_is_as_before_afterwards():
+def test_preexisting_clocks_and_locks_are_patched_and_restored():
     def made():
         return (
             LOCK,
@@ -271,19 +271,19 @@ def test_what_was_made_before_the_test_takes_part_and_is_as_before_afterwards():
             BEFORE.timer,
         )
 
-    before, there = made(), POOL.submit(threading.get_ident).result()
+    before, worker_id = made(), POOL.submit(threading.get_ident).result()
     passes(clocks_put_away_at_import, runs=1)
     passes(locks_made_at_import)
     assert made() == before
-    # its own thread works again
-    assert POOL.submit(threading.get_ident).result() == there
+    # The pool uses its original thread again.
+    assert POOL.submit(threading.get_ident).result() == worker_id
 
 
-# -- without an event loop
+# -- synchronous tests
 
 
 class Account:
-    """Two customers pay from one purse."""
+    """An account with a non-atomic payment that is guarded by the given lock."""
 
     def __init__(self, lock):
         self.coins, self._lock = 2, lock
@@ -306,11 +306,11 @@ def shop(make_lock, work):
 
 
 def in_threads(*functions):
-    threads = [threading.Thread(target=one) for one in functions]
-    for one in threads:
-        one.start()
-    for one in threads:
-        one.join()
+    threads = [threading.Thread(target=function) for function in functions]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
 
 
 def in_a_pool(*functions):
@@ -328,14 +328,14 @@ def in_an_event_loop(*functions):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("work", [in_threads, in_a_pool, in_an_event_loop])
-def test_a_plain_function_has_a_schedule(work):
+def test_synchronous_test_is_simulated(work):
     schedules(Lamp, runs=10)(shop(threading.Lock, work))()
     with pytest.raises(AssertionError):
         schedules(Lamp, runs=10)(shop(nullcontext, work))()
 
 
 @pytest.mark.slow
-def test_a_forbidden_step_fails_a_plain_function_whatever_it_raises():
+def test_forbidden_step_takes_precedence_over_later_exception():
     def test():
         in_threads(lambda: step("switch_on"), lambda: step("switch_on", {"is_on": False}))
         raise ValueError
@@ -344,7 +344,7 @@ def test_a_forbidden_step_fails_a_plain_function_whatever_it_raises():
         schedules(Lamp, runs=1)(test)()
 
 
-def test_a_thread_that_dies_fails_the_test():
+def test_exception_in_thread_fails_test():
     def test():
         step("switch_on")
         in_threads(lambda: 1 / 0)
@@ -354,26 +354,26 @@ def test_a_thread_that_dies_fails_the_test():
 
 
 async def a_thread_has_an_event_loop_of_its_own():
-    """As clients for two worlds have it: the loop runs in a thread, and others hand it coroutines."""
+    """Run a loop in a thread and submit coroutines to it, as clients with both sync and async APIs do."""
     loop = asyncio.new_event_loop()
     thread = threading.Thread(target=loop.run_forever)
     thread.start()
     began = time.monotonic()
-    asked = asyncio.run_coroutine_threadsafe(asyncio.sleep(5, "hello"), loop)
-    assert await asyncio.wrap_future(asked) == "hello"
+    future = asyncio.run_coroutine_threadsafe(asyncio.sleep(5, "hello"), loop)
+    assert await asyncio.wrap_future(future) == "hello"
     assert time.monotonic() - began >= 5
     loop.call_soon_threadsafe(loop.stop)
     await asyncio.to_thread(thread.join)
     loop.close()
 
 
-def test_a_thread_may_have_an_event_loop():
+def test_thread_may_run_its_own_event_loop():
     passes(a_thread_has_an_event_loop_of_its_own)
 
 
 @pytest.mark.slow
-def test_a_thread_is_interrupted_where_it_does_not_wait():
-    """Python hands its lock on where a function is called, and not between two operators."""
+def test_threads_are_preempted_at_function_calls():
+    """CPython can release the GIL at a function call, but not between two operators."""
 
     def shop(pay):
         def test():
@@ -398,7 +398,7 @@ def test_a_thread_is_interrupted_where_it_does_not_wait():
     assert "with_a_call, test_threads.py:" in "".join(caught.value.__notes__)
 
 
-def test_a_stand_in_takes_its_time_in_a_plain_function_too():
+def test_pause_delays_synchronous_code():
     waited = set()
 
     def test():
@@ -409,15 +409,15 @@ def test_a_stand_in_takes_its_time_in_a_plain_function_too():
 
     schedules(Lamp, runs=30)(test)()
     assert len(waited) > 2
-    # nobody chooses how long it takes, and a coroutine is a coroutine
+    # Outside a simulation, `pause` injects no delay and can still be run as a coroutine.
     pause("the payment")
     asyncio.run(pause("the payment"))
 
 
 @pytest.mark.slow
-def test_a_thread_that_waits_for_the_world_outside_ends_the_run(monkeypatch):
-    """No schedule can wake it, and the whole process hung."""
-    monkeypatch.setattr("quorate.analyses.conformance.simulation.threads.scheduler.HANGS", 0.2)
+def test_thread_blocked_on_real_io_ends_run(monkeypatch):
+    """Regression: the scheduler cannot wake such a thread, and the whole process hung."""
+    monkeypatch.setattr("quorate.analyses.conformance.simulation.threads.scheduler.WATCHDOG_INTERVAL", 0.2)
     reading, writing = os.pipe()
 
     async def wait():
@@ -429,7 +429,7 @@ def test_a_thread_that_waits_for_the_world_outside_ends_the_run(monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_machine_without_power_begins_nothing_in_a_thread():
+def test_crashed_machine_starts_no_thread_work():
     written = []
 
     async def program():
@@ -443,5 +443,5 @@ def test_a_machine_without_power_begins_nothing_in_a_thread():
         await asyncio.sleep(1000)
         assert not written
 
-    # on a quiet day the cut comes first
+    # The first run injects no delays, so the crash happens first.
     passes(cut, runs=1)

@@ -1,4 +1,4 @@
-"""Two versions compared, against sets of native states and steps."""
+"""Comparison of two model versions, checked against sets of natively computed states and transitions."""
 
 import pytest
 from hypothesis import given, settings
@@ -28,7 +28,7 @@ SIZE = 6
 
 
 def explored(model):
-    """The initial states, states, and pairs of different states that a step joins, natively."""
+    """Return the initial states, reachable states and non-stuttering transitions, computed in native Python."""
     initial = {repr(state.to_data()) for state in model.initial_states()}
     todo, states, steps = list(model.initial_states()), {}, set()
     while todo:
@@ -44,18 +44,21 @@ def explored(model):
 
 
 def same_as_by_sets(old, new, found):
-    (began, before, steps), (begins, after, others) = explored(old), explored(new)
-    assert found.common == len(before & after)
-    assert (found.gained.states, found.gained.steps) == (len(after - before), len(others - steps))
-    assert (found.lost.states, found.lost.steps) == (len(before - after), len(steps - others))
-    # what takes no step refines nothing
-    assert found.refines == (begins <= began and others <= steps and bool(others))
-    assert found.same == ((began, before, steps) == (begins, after, others))
-    for side, mine, known, theirs in ((found.gained, others, before, steps), (found.lost, steps, after, others)):
+    (old_initial, old_states, old_steps), (new_initial, new_states, new_steps) = explored(old), explored(new)
+    assert found.common == len(old_states & new_states)
+    assert (found.gained.states, found.gained.steps) == (len(new_states - old_states), len(new_steps - old_steps))
+    assert (found.lost.states, found.lost.steps) == (len(old_states - new_states), len(old_steps - new_steps))
+    # A model without transitions does not count as a refinement.
+    assert found.refines == (new_initial <= old_initial and new_steps <= old_steps and bool(new_steps))
+    assert found.same == ((old_initial, old_states, old_steps) == (new_initial, new_states, new_steps))
+    for side, mine, states, theirs in (
+        (found.gained, new_steps, old_states, old_steps),
+        (found.lost, old_steps, new_states, new_steps),
+    ):
         if side.trace is not None and len(side.trace.steps) > 1:
             *_, last, end = [repr(dict(step.state)) for step in side.trace.steps]
             assert (last, end) in mine - theirs
-            assert last in known
+            assert last in states
 
 
 PAIRS = [
@@ -71,9 +74,9 @@ PAIRS = [
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("old", "new", "parameters"), PAIRS, ids=[f"{a.__name__}-{b.__name__}" for a, b, _ in PAIRS])
-def test_shipped_models_differ_as_sets_of_native_steps_do(old, new, parameters, cache):
-    found = compare(old(**parameters), new(**parameters), cache_dir=cache)
-    same_as_by_sets(old(**parameters), new(**parameters), found)
+def test_diff_of_bundled_models_matches_native_sets(old, new, parameters, cache):
+    diff = compare(old(**parameters), new(**parameters), cache_dir=cache)
+    same_as_by_sets(old(**parameters), new(**parameters), diff)
 
 
 class Roads(Model):
@@ -102,9 +105,9 @@ STARTS = st.integers(1, 2**SIZE - 1)
 @pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(STARTS, ROADS, STARTS, ROADS, st.booleans())
-def test_random_walks_differ_as_sets_do(cache, starts, roads, others, more, is_near):
+def test_diff_of_random_graphs_matches_native_sets(cache, starts, roads, others, more, is_near):
     old = Roads(starts=starts, roads=roads)
-    # near: some roads more than the old one has
+    # With `is_near`, the new graph has a superset of the old graph's edges.
     new = Roads(starts=starts, roads=roads | more) if is_near else Roads(starts=others, roads=more)
     same_as_by_sets(old, new, compare(old, new, cache_dir=cache))
 
@@ -150,37 +153,37 @@ def as_counter(m):
     return {"n": sum(m.whole[n] for n in m.N)}
 
 
-def test_a_mapping_shows_that_finer_steps_refine_coarser_ones(cache):
-    found = compare(Counter(), Halves(), mapping=as_counter, cache_dir=cache)
-    assert found.refines
-    assert found.same
+def test_refinement_mapping_allows_stuttering_steps(cache):
+    diff = compare(Counter(), Halves(), mapping=as_counter, cache_dir=cache)
+    assert diff.refines
+    assert diff.same
 
 
-def test_a_mapping_shows_the_first_step_that_does_not_refine(cache):
-    found = compare(Counter(), Doubling(), mapping=as_counter, cache_dir=cache)
-    assert not found.refines
+def test_refinement_failure_shows_first_bad_step(cache):
+    diff = compare(Counter(), Doubling(), mapping=as_counter, cache_dir=cache)
+    assert not diff.refines
     # 0, ½, 1, 1½, 2, 2½, 3, 3½, and then 5
-    assert len(found.gained.trace.steps) == 9
-    assert found.gained.roots == {"up": 1}
+    assert len(diff.gained.trace.steps) == 9
+    assert diff.gained.roots == {"up": 1}
 
 
 @pytest.mark.parametrize("mapping", [lambda m: {}, lambda m: {"n": 9}, lambda m: {"n": 1, "k": 2}, lambda m: m.nothing])
-def test_a_mapping_that_gives_no_state_is_refused(mapping, cache):
+def test_invalid_refinement_mapping_is_rejected(mapping, cache):
     with pytest.raises(UsageError):
         compare(Counter(), Halves(), mapping=mapping, cache_dir=cache)
 
 
-def test_other_variables_without_a_mapping_are_refused(cache):
+def test_different_variables_require_mapping(cache):
     with pytest.raises(UsageError):
         compare(Counter(), Halves(), cache_dir=cache)
 
 
-def test_what_does_not_end_is_refused(cache):
+def test_exceeding_state_limit_is_rejected(cache):
     with pytest.raises(UsageError):
         compare(TwoPhaseCommit(), EagerCommit(), max_states=20, cache_dir=cache)
 
 
-def test_a_bound_is_told(cache):
+def test_pruning_by_bound_is_reported(cache):
     class Bounded(Counter):
         most = Bound(3)
 
@@ -188,9 +191,9 @@ def test_a_bound_is_told(cache):
             within(self.n < self.most)
             self.n += 1
 
-    found = compare(Counter(), Bounded(), cache_dir=cache)
-    assert found.bounded == ("Bounded: self.n < self.most",)
-    assert (found.refines, found.lost.states) == (True, 3)
+    diff = compare(Counter(), Bounded(), cache_dir=cache)
+    assert diff.bounded == ("Bounded: self.n < self.most",)
+    assert (diff.refines, diff.lost.states) == (True, 3)
 
 
 class Copies(Model):
@@ -229,14 +232,14 @@ class AtOnce(Copies):
             self.row = self.copy = self.Ver.new()
 
 
-def test_versions_grow_in_what_is_gained(cache):
-    # a row went back from 1 to 0: each state was shown with ranks of its own
-    found = compare(Copies(), Forgets(), cache_dir=cache)
-    for side in (found.gained, found.lost):
+def test_version_values_are_monotonic_in_diff_traces(cache):
+    # Regression: versions were ranked per state, so a row appeared to go from 1 back to 0.
+    diff = compare(Copies(), Forgets(), cache_dir=cache)
+    for side in (diff.gained, diff.lost):
         rows = [step.state["row"] for step in side.trace.steps]
         assert rows == [0, 1, 1]
 
 
-def test_processes_with_other_places_are_not_called_transactions(cache):
+def test_mismatched_process_labels_are_reported_as_process_error(cache):
     with pytest.raises(UsageError, match="write waits"):
         compare(Copies(), AtOnce(), cache_dir=cache)

@@ -1,4 +1,4 @@
-"""A proof states its bounds, and either excludes step failures, says that it assumes none, or reports one."""
+"""A proof states its bounds, and either rules out runtime errors, assumes their absence, or reports one."""
 
 import pytest
 
@@ -28,7 +28,7 @@ from quorate import (
     require,
     within,
 )
-from quorate.analyses.prove.lemmas.source_atoms import phrases_of
+from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.data.errors import Exit, LoadError
 from quorate_reports.formats.proof_json import proof_result_to_data
 
@@ -135,7 +135,7 @@ def proved(model, **options):
     return prove(model, workers=1, **options)
 
 
-def test_a_proof_excludes_a_failing_assert():
+def test_proof_rules_out_assertion_failure():
     result = proved(Lock, for_any=["workers"])
     assert (result.unbounded, result.possible_failures, result.bounds) == (("workers",), (), ())
     assert str(result).splitlines()[0] == "✓ alone is proved for any number of workers"
@@ -152,7 +152,7 @@ def test_a_proof_excludes_a_failing_assert():
         (BagOverflows, Exit.MODEL_FAULT),
     ],
 )
-def test_a_failure_with_one_more_worker_is_a_violation(model, code):
+def test_runtime_error_with_more_workers_is_a_violation(model, code):
     result = proved(model, for_any=["workers"])
     assert (result.exit_code, result.parameters, result.unbounded) == (code, {"workers": 2}, ())
     assert "proved" not in str(result)
@@ -162,12 +162,12 @@ def test_a_failure_with_one_more_worker_is_a_violation(model, code):
 @pytest.mark.parametrize(
     ("model", "free"), [(CountOverflows, ["workers", "most"]), (CopyOverflows, ["small", "large"])]
 )
-def test_a_range_that_depends_on_a_parameter_is_an_obligation(model, free):
+def test_parameter_dependent_range_is_a_proof_obligation(model, free):
     assert proved(model, for_any=free).exit_code is Exit.MODEL_FAULT
 
 
 @pytest.mark.slow
-def test_a_constraint_that_fails_initially_is_a_load_error():
+def test_constraint_error_in_initial_state_is_a_load_error():
     class Divides(Lock):
         @constraint
         def ratio(self):
@@ -178,22 +178,22 @@ def test_a_constraint_that_fails_initially_is_a_load_error():
             proved(Divides, for_any=free)
 
 
-def test_a_failure_at_fixed_sizes_is_a_violation():
+def test_runtime_error_at_fixed_size_is_a_violation():
     assert proved(Asserts(workers=2)).exit_code is Exit.ASSERTION
     assert proved(Asserts(workers=1)).assert_proved().possible_failures == ()
     assert "proved" not in str(check(Asserts(workers=2))).lower()
 
 
 @pytest.mark.slow
-def test_a_failure_beyond_the_search_qualifies_the_verdict():
+def test_unconfirmed_runtime_error_qualifies_verdict():
     result = proved(FailsWithMany, for_any=["workers"]).assert_proved()
-    assert [(one.action, one.kind) for one in result.possible_failures] == [("audit", "assert")]
+    assert [(failure.action, failure.kind) for failure in result.possible_failures] == [("audit", "assert")]
     assert "alone is proved for any number of workers, assuming no step fails" in str(result)
     assert proof_result_to_data(result, reproduce="")["properties"][0]["proof"]["possible_failures"] == ["assert"]
 
 
 @pytest.mark.slow
-def test_a_lemma_is_proved_if_only_an_assert_needs_it():
+def test_lemma_needed_only_by_assertion_is_proved():
     @invariant
     def equal(m):
         return m.a == m.b
@@ -280,7 +280,7 @@ class Constrained(Model):
         (Constrained, [], ("near",)),
     ],
 )
-def test_a_bound_restricts_a_proof_unless_its_parameter_is_free_and_only_a_limit(model, free, restricting):
+def test_bound_restricts_proof_unless_its_parameter_lifts_it(model, free, restricting):
     result = proved(model, for_any=free)
     assert result.properties[0].proof.bounds == restricting
     assert tuple(bound.condition for bound in result.bounds if not bound.lifted_by) == restricting
@@ -289,11 +289,11 @@ def test_a_bound_restricts_a_proof_unless_its_parameter_is_free_and_only_a_limit
         assert ("within the bounds" in str(result).splitlines()[0]) == bool(restricting)
 
 
-def test_a_bounded_search_states_the_bounds_of_its_proofs():
+def test_bmc_reports_bounds_of_its_proofs():
     assert bounded_check(Constrained, max_depth=2).properties["small"].proof.bounds == ("near",)
 
 
-def test_a_bounded_search_reports_a_constraint_that_fails():
+def test_bmc_reports_error_in_constraint():
     class Divides(Constrained):
         def near(self):
             return 6 // (2 - self.n) > 0
@@ -301,7 +301,7 @@ def test_a_bounded_search_reports_a_constraint_that_fails():
     assert bounded_check(Divides, max_depth=4).exit_code is Exit.MODEL_FAULT
 
 
-def test_the_lemma_search_tries_a_helper_that_only_guards_a_branch():
+def test_lemma_atoms_include_helper_used_in_branch_condition():
     class Tally(Lock):
         acks = Set(Lock.Worker, init=set())
         denials = Set(Lock.Worker, init=set())
@@ -314,12 +314,12 @@ def test_the_lemma_search_tries_a_helper_that_only_guards_a_branch():
             if not self.majority(self.acks):
                 self.acks.add(w)
 
-    texts = {phrase.text for phrase in phrases_of(Tally())}
+    texts = {phrase.text for phrase in extract_templates(Tally())}
     assert {f"2 * len(m.{name}) > len(m.Worker)" for name in ("acks", "denials")} <= texts
 
 
 @pytest.mark.parametrize(("extreme", "is_true"), [("least", True), ("greatest", False)])
-def test_an_extreme_with_the_default_none_has_a_formula(extreme, is_true):
+def test_min_and_max_with_default_none_are_encoded(extreme, is_true):
     class Smallest(Model):
         seen = Set(Int(0, 3), init=set())
         best = Var(Option(Int(0, 3)), init=None)
@@ -355,7 +355,7 @@ class Terms(Lock):
         self.term[w] = self.Term.new()
 
 
-def test_a_version_is_refused_at_its_declaration():
+def test_version_variable_is_rejected_at_its_declaration():
     with pytest.raises(LoadError) as refusal:
         proved(Terms, for_any=["workers"])
-    assert [one.span.source_line().split()[0] for one in refusal.value.diagnostics] == ["term"]
+    assert [error.span.source_line().split()[0] for error in refusal.value.diagnostics] == ["term"]

@@ -1,4 +1,4 @@
-"""Proofs by induction on models small enough to know the answer by hand."""
+"""Inductive proofs on models small enough to verify by hand."""
 
 import json
 
@@ -24,14 +24,14 @@ from quorate import (
     within,
 )
 from quorate.analyses.prove import background_prover
-from quorate.analyses.prove.background_prover import Beside
-from quorate.analyses.prove.parameterized.small_instance_check import confirm
-from quorate.analyses.prove.queries import Asker, Query
-from quorate.analyses.prove.reachability import Spaces
-from quorate.analyses.prove.workers import Workers
-from quorate.compiler.build import Build
+from quorate.analyses.prove.background_prover import BackgroundProver
+from quorate.analyses.prove.parameterized.small_instance_check import cross_check_proof
+from quorate.analyses.prove.queries import FiniteSolver, Query
+from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.analyses.prove.workers import SolverProcessPool
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError, ParameterError
-from quorate.smt.encoding import Encoding
+from quorate.smt.encoding import ModelEncoding
 
 
 @invariant
@@ -73,11 +73,11 @@ class Steps(Model):
 
 
 def statuses(result):
-    return {one.name: one.proof.status for one in (*result.properties, *result.lemmas)}
+    return {prop.name: prop.proof.status for prop in (*result.properties, *result.lemmas)}
 
 
-def test_a_lemma_makes_an_invariant_inductive():
-    # 3 -> 5 breaks `not_five`, and 3 is odd
+def test_lemma_makes_invariant_inductive():
+    # 3 -> 5 violates `not_five`, but `even` excludes 3.
     alone = quorate.prove(Steps(), lemmas=[], workers=1)
     assert statuses(alone) == {"not_five": "not inductive"}
     assert alone.exit_code == Exit.INCONCLUSIVE
@@ -86,30 +86,30 @@ def test_a_lemma_makes_an_invariant_inductive():
     assert cti.trace.steps[1].action == cti.action == "go"
     assert cti.reachable is False
     helped = quorate.prove(Steps(), workers=1)
-    # `small` was no help, and is not shown
+    # `small` is not needed, so it is not listed.
     assert statuses(helped) == {"not_five": "inductive", "even": "inductive"}
     assert helped.properties[0].proof.lemmas == ("even",)
     assert helped.verdict == quorate.data.verdict.Proved(("even",))
     assert helped.exit_code == Exit.HOLDS
 
 
-def test_a_counterexample_names_the_lemma_that_excludes_it():
+def test_cti_names_lemma_that_excludes_it():
     result = quorate.prove(Steps(), without=["even"], workers=1)
     assert result.properties[0].proof.cti.contradicts == ("even",)
 
 
-def test_what_no_state_violates_is_trivial():
+def test_invariant_implied_by_types_is_trivial():
     class Ranged(Steps):
         properties = [in_range]
 
     assert statuses(quorate.prove(Ranged(), workers=1)) == {"in_range": "trivial"}
 
 
-def test_a_step_invariant():
+def test_step_invariant_is_proved():
     class Moving(Steps):
         properties = [moves]
 
-    # at 8 and 9 the step leads to 2 and 3, so no state stays
+    # Even the unreachable states 8 and 9 move (to 2 and 3), so no state stutters.
     assert statuses(quorate.prove(Moving(), lemmas=[], workers=1)) == {"moves": "inductive"}
 
 
@@ -136,7 +136,7 @@ class Wheel(Model):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("k", "status"), [(1, "not inductive"), (2, "not inductive"), (3, "inductive")])
 def test_k_induction(k, status):
-    # 6 -> 7, and 5 -> 6 -> 7; nothing leads to 5
+    # The CTIs are 6 -> 7 and 5 -> 6 -> 7; 5 has no predecessor.
     result = quorate.prove(Wheel(), k=k, workers=1)
     proof = result.properties[0].proof
     assert (proof.status, proof.k) == (status, k)
@@ -144,7 +144,7 @@ def test_k_induction(k, status):
         assert [step.state["x"] for step in proof.cti.trace.steps] == [5, 6, 7][-k - 1 :]
 
 
-def test_a_violation_is_not_taken_for_a_missing_lemma():
+def test_reachable_violation_is_not_reported_as_cti():
     class Fails(Steps):
         @invariant
         def not_four(self):
@@ -153,11 +153,10 @@ def test_a_violation_is_not_taken_for_a_missing_lemma():
     result = quorate.prove(Fails(), properties=["not_four"], workers=1)
     assert statuses(result)["not_four"] == "violated"
     assert result.exit_code == Exit.SAFETY
-    # 0, 2, 4
     assert [step.state["x"] for step in result.verdict.trace.steps] == [0, 2, 4]
 
 
-def test_an_initial_state_that_violates():
+def test_violation_in_initial_state_is_reported():
     class Wrong(Steps):
         @invariant
         def not_zero(self):
@@ -168,7 +167,7 @@ def test_an_initial_state_that_violates():
     assert len(result.verdict.trace.steps) == 1
 
 
-def test_an_initial_state_that_a_constraint_drops_violates_nothing():
+def test_initial_state_dropped_by_constraint_is_not_a_violation():
     class Dropped(Model):
         x = Int(0, 9, init=...)
 
@@ -193,12 +192,12 @@ def test_an_initial_state_that_a_constraint_drops_violates_nothing():
     assert quorate.check(Dropped()).exit_code == Exit.HOLDS
 
 
-def test_what_rests_on_a_broken_lemma_is_asked_again():
+def test_proof_is_redone_when_its_lemma_fails():
     @invariant
     def wrong(self):
         return self.x in (0, 2, 4)
 
-    # `wrong` would support `not_five`, but 4 -> 6 breaks it
+    # `wrong` would support `not_five`, but 4 -> 6 violates it.
     result = quorate.prove(Steps(), lemmas=[wrong], workers=1)
     assert statuses(result) == {"not_five": "not inductive", "wrong": "violated"} or statuses(result) == {
         "not_five": "not inductive",
@@ -206,53 +205,53 @@ def test_what_rests_on_a_broken_lemma_is_asked_again():
     }
 
 
-def test_time_that_runs_out_is_unknown_never_proved():
+def test_timeout_gives_unknown():
     result = quorate.prove(Steps(), max_time=1e-9, workers=1)
     assert set(statuses(result).values()) == {"unknown"}
     assert result.exit_code == Exit.INCONCLUSIVE
 
 
 @pytest.mark.slow
-def test_making_the_formulas_takes_no_longer_than_the_time_limit(monkeypatch):
-    # it once took minutes more, in the process that asks
+def test_smt_encoding_respects_time_limit(monkeypatch):
+    # Regression: encoding ran in the calling process and overran the limit by minutes.
     def endless(*_):
         while True:
             pass
 
-    monkeypatch.setattr(Encoding, "step", endless)
+    monkeypatch.setattr(ModelEncoding, "encode_step", endless)
     result = quorate.prove(Steps(), max_time=0.5, workers=1)
     assert set(statuses(result).values()) == {"unknown"}
-    found = quorate.bounded_check(Steps(), max_depth=3, max_time=0.5)
-    assert found.verdict.name == "inconclusive"
+    bmc_result = quorate.bounded_check(Steps(), max_depth=3, max_time=0.5)
+    assert bmc_result.verdict.name == "inconclusive"
 
 
-def test_an_interrupt_is_unknown():
+def test_interrupt_gives_unknown():
     assert set(statuses(quorate.prove(Steps(), interrupted=lambda: True, workers=1)).values()) == {"unknown"}
 
 
-def test_a_worker_that_dies_is_no_answer():
-    class Dying(Asker):
+def test_worker_crash_gives_unknown():
+    class Dying(FiniteSolver):
         def answer(self, query):
             import os
 
             os._exit(1)
 
     model = Steps()
-    asker = Dying(Build(model), [small], list(model.initial_states()))
-    with Workers(lambda: asker, 1) as pool:
+    asker = Dying(ModelBuild(model), [small], list(model.initial_states()))
+    with SolverProcessPool(lambda: asker, 1) as pool:
         answers = [answer for _, answer in pool.answers([Query("trivial", 0)], lambda: False)]
     assert [answer.status for answer in answers] == ["unknown"]
 
 
-def test_an_error_in_a_worker_is_told():
+def test_worker_exception_is_reported():
     def broken():
         raise ValueError("planted")
 
-    with Workers(broken, 1) as pool, pytest.raises(InternalError, match="planted"):
+    with SolverProcessPool(broken, 1) as pool, pytest.raises(InternalError, match="planted"):
         list(pool.answers([Query("trivial", 0)], lambda: False))
 
 
-def test_a_counterexample_has_the_fewest_unusual_values():
+def test_cti_minimizes_non_default_values():
     class Flags(Model):
         n = Param(4)
         N = Node(n)
@@ -273,7 +272,7 @@ def test_a_counterexample_has_the_fewest_unusual_values():
     assert all(value == 0 for _, value in first["bad"]["#map"])
 
 
-# -- for every value of a parameter
+# -- parameterized proofs
 
 
 class Clock(Model):
@@ -304,7 +303,7 @@ class Clock(Model):
         return self.a < 1000
 
 
-def test_every_value_of_a_bound():
+def test_invariant_is_proved_for_any_bound():
     result = quorate.prove(Clock(), properties=["together"], unbounded=["most"], workers=1)
     assert statuses(result) == {"together": "inductive"}
     assert result.unbounded == ("most",)
@@ -312,15 +311,15 @@ def test_every_value_of_a_bound():
 
 
 @pytest.mark.slow
-def test_what_only_the_bound_made_true_is_not_proved_for_every_value():
-    # with most=3 no state violates it; ticking 1000 times does
+def test_invariant_that_depends_on_bound_is_not_generalized():
+    # It is trivial for most=3, but 1000 ticks violate it.
     assert statuses(quorate.prove(Clock(), properties=["below"], workers=1)) == {"below": "trivial"}
     result = quorate.prove(Clock(), properties=["below"], unbounded=["most"], workers=1)
     assert (result.verdict.name, result.tried) == ("inconclusive", ("most",))
     assert not result.properties["below"].proof.for_any
 
 
-def test_what_is_no_number_has_no_every_value():
+def test_unknown_or_non_numeric_unbounded_parameter_is_rejected():
     class Moody(Clock):
         fast = Param(False)
 
@@ -331,8 +330,8 @@ def test_what_is_no_number_has_no_every_value():
 
 
 @pytest.mark.slow
-def test_what_is_proved_for_every_value_does_not_wait_for_the_rest():
-    """One property that only the bound makes true once kept all from being proved for every value."""
+def test_properties_are_generalized_independently():
+    """Regression: one property that depends on the bound prevented the parameterized proof of all others."""
     result = quorate.prove(Clock(), for_any=["most"], workers=1)
     assert result.verdict.name == "proved"
     assert {item.name: item.proof.for_any for item in result.properties} == {"together": True, "below": False}
@@ -365,11 +364,11 @@ class Door(Model):
         return len(self.inside) <= self.people
 
 
-def test_a_proof_is_empty_if_a_step_can_never_be_taken():
+def test_proof_is_vacuous_if_action_is_never_enabled():
     result = quorate.prove(Door(), for_any=["people"], workers=1)
     assert result.properties[0].proof.for_any
     assert result.exit_code == Exit.VACUOUS
-    # what a parameter switches off is meant
+    # An action that a parameter disables is assumed to be disabled on purpose.
     assert "leave" in result.verdict.reason
     assert "stay" not in result.verdict.reason
 
@@ -428,27 +427,27 @@ TRUE = {"some_room", "last_is_small"}
 
 
 @pytest.mark.slow
-def test_what_is_true_of_large_sizes_only_is_not_proved():
-    # the size was once replaced by a huge number, and the first of these was proved
+def test_invariant_true_only_for_large_sizes_is_not_proved():
+    # Regression: the size was replaced by a huge constant, which proved `no_page_is_full`.
     result = quorate.prove(Pages(), unbounded=["size"], workers=1)
     assert {item.name for item in result.properties if item.proof.for_any} == TRUE
     assert result.verdict.name == "violated"
-    false = set()
+    violated = set()
     for size in (1, 2, 3, 4):
         searched = quorate.check(Pages(size=size), keep_going=True)
-        false |= {prop.name for prop in searched.properties if prop.verdict.name == "violated"}
-    assert false == {prop.name for prop in Pages.model_properties()} - TRUE
+        violated |= {prop.name for prop in searched.properties if prop.verdict.name == "violated"}
+    assert violated == {prop.name for prop in Pages.model_properties()} - TRUE
 
 
-def test_what_is_proved_for_every_size_is_searched_at_the_smallest(tmp_path):
-    build = Build(Pages(), tmp_path)
-    with Spaces(Pages.model_properties(), lambda: False) as spaces:
-        confirm(build, ["size"], ["some_room"], spaces, None)
+def test_parameterized_proof_is_cross_checked_at_smallest_size(tmp_path):
+    build = ModelBuild(Pages(), tmp_path)
+    with StateSpaceCache(Pages.model_properties(), lambda: False) as spaces:
+        cross_check_proof(build, ["size"], ["some_room"], spaces, None)
         with pytest.raises(InternalError, match="size=1"):
-            confirm(build, ["size"], ["starts_at_three"], spaces, None)
+            cross_check_proof(build, ["size"], ["starts_at_three"], spaces, None)
 
 
-def test_a_proof_stands_where_the_search_has_too_many_choices():
+def test_proof_succeeds_when_model_is_too_wide_to_search():
     class Wide(Model):
         most = Bound(3, minimum=1)
         x = Int(0, most, init=0)
@@ -466,22 +465,22 @@ def test_a_proof_stands_where_the_search_has_too_many_choices():
     assert quorate.prove(Wide(), unbounded=["most"], workers=1).verdict.name == "proved"
 
 
-# -- bounded search
+# -- bounded model checking
 
 
-def test_bounded_search_finds_a_shortest_trace():
+def test_bmc_finds_shortest_counterexample():
     class Fails(Steps):
         @invariant
         def not_six(self):
             return self.x != 6
 
-    found = quorate.bounded_check(Fails(), max_depth=8)
-    assert [step.state["x"] for step in found.verdict.trace.steps] == [0, 2, 4, 6]
+    result = quorate.bounded_check(Fails(), max_depth=8)
+    assert [step.state["x"] for step in result.verdict.trace.steps] == [0, 2, 4, 6]
     short = quorate.bounded_check(Fails(), max_depth=3)
     assert short.exit_code == Exit.INCONCLUSIVE
 
 
-def test_bounded_search_finds_what_is_to_be_reached():
+def test_bmc_finds_reachability_witness():
     class Reaches(Steps):
         @reachable
         def four(self):
@@ -491,23 +490,23 @@ def test_bounded_search_finds_what_is_to_be_reached():
         def three(self):
             return self.x == 3
 
-    found = {one.name: one for one in quorate.bounded_check(Reaches(), max_depth=6).properties}
-    assert [step.state["x"] for step in found["four"].witness.steps] == [0, 2, 4]
-    assert found["four"].verdict.name == "holds"
-    assert found["three"].verdict.name == "inconclusive"
+    results = {prop.name: prop for prop in quorate.bounded_check(Reaches(), max_depth=6).properties}
+    assert [step.state["x"] for step in results["four"].witness.steps] == [0, 2, 4]
+    assert results["four"].verdict.name == "holds"
+    assert results["three"].verdict.name == "inconclusive"
 
 
 @pytest.mark.slow
-def test_bounded_search_finds_faults_and_step_violations():
+def test_bmc_finds_runtime_errors_and_step_violations():
     class Over(Steps):
         @action()
         def jump(self):
             require(self.x == 6)
             self.x += 4
 
-    found = quorate.bounded_check(Over(), max_depth=8)
-    assert found.verdict.trace.fault.kind == "range"
-    assert len(found.verdict.trace.steps) == 4
+    result = quorate.bounded_check(Over(), max_depth=8)
+    assert result.verdict.trace.fault.kind == "range"
+    assert len(result.verdict.trace.steps) == 4
 
     class Stops(Steps):
         properties = [moves]
@@ -516,14 +515,14 @@ def test_bounded_search_finds_faults_and_step_violations():
         def stay(self):
             require(self.x == 4)
 
-    found = quorate.bounded_check(Stops(), max_depth=8)
-    assert [step.state["x"] for step in found.verdict.trace.steps] == [0, 2, 4, 4]
+    result = quorate.bounded_check(Stops(), max_depth=8)
+    assert [step.state["x"] for step in result.verdict.trace.steps] == [0, 2, 4, 4]
 
 
-# -- beside a search
+# -- background proofs and the proof cache
 
 
-def test_check_says_what_z3_says(tmp_path):
+def test_check_includes_background_proofs(tmp_path):
     result = quorate.check(Steps(), z3_time=30.0, cache_dir=tmp_path)
     proof = result.properties[0].proof
     assert (proof.status, proof.lemmas) == ("inductive", ("even",))
@@ -531,63 +530,65 @@ def test_check_says_what_z3_says(tmp_path):
 
 
 @pytest.mark.slow
-def test_what_z3_said_is_kept(tmp_path):
+def test_proofs_are_cached_and_corrupt_entry_is_ignored(tmp_path):
     first = quorate.check(Wheel(), z3_time=30.0, cache_dir=tmp_path)
     entry = next(tmp_path.glob("*.proof.json"))
-    again = Beside(Build(Wheel(), tmp_path), Wheel.model_properties())
-    assert again._process is None
-    assert first.properties[0].proof.cti.trace.steps == again.proofs(0.0)["not_bad"].cti.trace.steps
+    cached = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+    assert cached._process is None
+    assert first.properties[0].proof.cti.trace.steps == cached.wait_for_proofs(0.0)["not_bad"].cti.trace.steps
     entry.write_text("{")
-    broken = Beside(Build(Wheel(), tmp_path), Wheel.model_properties())
-    assert broken.proofs(30.0)["not_bad"].status == "not inductive"
+    broken = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+    assert broken.wait_for_proofs(30.0)["not_bad"].status == "not inductive"
 
 
 @pytest.mark.slow
-def test_what_was_waited_for_in_vain_is_not_waited_for_again(tmp_path, monkeypatch):
+def test_timed_out_proof_is_awaited_again_only_with_more_time(tmp_path, monkeypatch):
     def waits(seconds):
         timeouts = []
         monkeypatch.setattr(background_prover, "is_readable", lambda pipe, timeout: timeouts.append(timeout))
-        beside = Beside(Build(Wheel(), tmp_path), Wheel.model_properties())
-        beside.start()
-        assert beside.proofs(seconds)["not_bad"].status == "unknown"
+        prover = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+        prover.start()
+        assert prover.wait_for_proofs(seconds)["not_bad"].status == "unknown"
         *start_up, for_proofs = map(round, timeouts)
-        assert start_up == ([background_prover.START_UP_SECONDS] if for_proofs else [])
+        assert start_up == ([background_prover.STARTUP_SECONDS] if for_proofs else [])
         return [for_proofs]
 
     assert waits(5.0) == [5]
     assert waits(5.0) == [0]
     assert waits(9.0) == [9]
-    # a violation was found: nobody waits, and that is no reason not to wait later
+    # After a violation the wait is zero, which must not affect later waits.
     assert waits(0.0) == [0]
     assert waits(5.0) == [0]
     assert waits(10.0) == [10]
 
 
-def test_each_check_brings_some_more_proofs(tmp_path):
-    """What was said is kept, though not all was; and only the rest is asked the next time."""
+def test_cache_retries_unknown_proofs_and_keeps_refusals(tmp_path):
     properties = Wheel.model_properties()
-    first = Beside(Build(Wheel(), tmp_path), properties)
-    proof = first.proofs(30.0)["not_bad"]
+    first = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
+    proof = first.wait_for_proofs(30.0)["not_bad"]
     entry = next(tmp_path.glob("*.proof.json"))
     written = json.loads(entry.read_text())
     assert (list(written["proofs"]), written["waited"], written["refused"]) == (["not_bad"], 0.0, None)
     written["proofs"]["not_bad"]["status"] = "unknown"
     entry.write_text(json.dumps(written))
-    assert Beside(Build(Wheel(), tmp_path), properties).proofs(30.0)["not_bad"].status == proof.status
+    assert (
+        BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)["not_bad"].status
+        == proof.status
+    )
     written["proofs"], written["refused"] = {}, "no formula"
     entry.write_text(json.dumps(written))
-    refused = Beside(Build(Wheel(), tmp_path), properties)
+    refused = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
     assert refused._process is None
-    assert refused.proofs(30.0)["not_bad"].reason == "no formula"
+    assert refused.wait_for_proofs(30.0)["not_bad"].reason == "no formula"
 
 
-def test_what_a_proof_takes_longer_for_is_known_to_later_checks(tmp_path):
+def test_prove_results_are_cached_for_later_checks(tmp_path):
     def known():
-        beside = Beside(Build(Steps(), tmp_path), Steps.model_properties())
-        beside.close()
-        return {name: proof.lemmas for name, proof in beside._kept.proofs.items() if proof.status == "inductive"}
+        prover = BackgroundProver(ModelBuild(Steps(), tmp_path), Steps.model_properties())
+        prover.close()
+        return {name: proof.lemmas for name, proof in prover._cached.proofs.items() if proof.status == "inductive"}
 
-    # with other lemmas, or without some, it is another proof
+    # A proof with an explicit list of lemmas does not share the cache entry.
     quorate.prove(Steps(), cache_dir=tmp_path, lemmas=Steps.model_lemmas())
     assert known() == {}
     proved = quorate.prove(Steps(), cache_dir=tmp_path)
@@ -637,9 +638,9 @@ class StartsAnywhere(Starts):
 @pytest.mark.slow
 @pytest.mark.parametrize("ask", ["check", "prove"])
 @pytest.mark.parametrize(("good", "bad"), [(Starts(), Starts(start=5)), (StartsAnywhere(), StartsAnywhere(most=5))])
-def test_what_is_kept_is_of_the_same_initial_states(tmp_path, ask, good, bad):
-    """The steps are the same and the lemma holds of the first model only: what was proved of it was once believed of
-    the other, whose initial states are no part of the compiled steps."""
+def test_proof_cache_key_includes_initial_states(tmp_path, ask, good, bad):
+    """Regression: the compiled transitions omit the initial states, so a proof was reused for a model with the same
+    transitions in which the lemma is false."""
     if ask == "check":
         quorate.check(good, z3_time=30.0, cache_dir=tmp_path)
     else:
@@ -650,28 +651,26 @@ def test_what_is_kept_is_of_the_same_initial_states(tmp_path, ask, good, bad):
     assert result.verdict.name == "inconclusive"
 
 
-def test_what_is_kept_is_of_the_same_lemmas(tmp_path, monkeypatch):
-    """Also where a lemma means something else though its text is the same."""
+def test_proof_cache_key_includes_lemma_semantics(tmp_path, monkeypatch):
+    """The lemma's source stays the same, but a global that it reads changes."""
     monkeypatch.setattr(Starts, "lemmas", [below_a_limit])
     assert quorate.check(Starts(), z3_time=30.0, cache_dir=tmp_path).properties[0].proof.status == "inductive"
     monkeypatch.setitem(globals(), "LIMIT", 7)
     assert quorate.check(Starts(), z3_time=30.0, cache_dir=tmp_path).properties[0].proof.status == "not inductive"
 
 
-def test_a_proof_is_not_lost_for_what_it_does_not_ask_about(tmp_path):
-    """A temporal property outside the language is of no concern to a proof of the invariants."""
-
+def test_unsupported_temporal_property_does_not_block_proof(tmp_path):
     class Odd(Starts):
         @eventually
         def told(self):
             return self.n.bit_count()
 
-    (found,) = quorate.prove(Odd(), cache_dir=tmp_path).properties
-    assert found.proof.status == "inductive"
+    (result,) = quorate.prove(Odd(), cache_dir=tmp_path).properties
+    assert result.proof.status == "inductive"
 
 
-def test_no_property_is_compiled_where_there_is_nothing_to_prove(tmp_path, monkeypatch):
-    """It took as long as all else that the command does."""
+def test_no_property_is_compiled_when_nothing_is_provable(tmp_path, monkeypatch):
+    """Regression: compiling them took as long as the rest of the command."""
 
     class OnlyInTheEnd(Model):
         x = Int(0, 3, init=0)
@@ -683,8 +682,10 @@ def test_no_property_is_compiled_where_there_is_nothing_to_prove(tmp_path, monke
         properties = [eventually(lambda m: m.x == 3)]
 
     compiled = []
-    system = Build.system
-    monkeypatch.setattr(Build, "system", lambda build, chosen=None: compiled.append(chosen) or system(build, chosen))
+    system = ModelBuild.system
+    monkeypatch.setattr(
+        ModelBuild, "system", lambda build, chosen=None: compiled.append(chosen) or system(build, chosen)
+    )
     result = quorate.prove(OnlyInTheEnd, cache_dir=tmp_path)
     assert not result.properties
     assert compiled
@@ -692,27 +693,27 @@ def test_no_property_is_compiled_where_there_is_nothing_to_prove(tmp_path, monke
     assert None not in compiled
 
 
-def test_what_was_settled_counts_though_it_was_unknown_before(tmp_path):
+def test_settled_proof_resets_cached_wait_time(tmp_path):
     properties = Wheel.model_properties()
-    Beside(Build(Wheel(), tmp_path), properties).proofs(30.0)
+    BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)
     entry = next(tmp_path.glob("*.proof.json"))
     written = json.loads(entry.read_text())
     written["proofs"]["not_bad"]["status"], written["waited"] = "unknown", 5.0
     entry.write_text(json.dumps(written))
-    Beside(Build(Wheel(), tmp_path), properties).proofs(30.0)
+    BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)
     assert json.loads(entry.read_text())["waited"] == 0.0
 
 
-def test_a_proof_settles_what_a_budget_left_open(tmp_path):
+def test_proof_settles_property_after_state_limit(tmp_path):
     result = quorate.check(Steps(), max_states=2, z3_time=30.0, cache_dir=tmp_path)
     assert result.properties[0].verdict.name == "proved"
-    # whether a step can fail, which is not proved, is still open
+    # The absence of runtime errors is not proved, so the overall result stays inconclusive.
     assert result.exit_code == Exit.INCONCLUSIVE
 
 
-def test_a_limit_for_one_question_is_none_for_the_next(tmp_path):
-    """A violation at the smallest sizes was looked for among so many states, and later whether a state is reachable
-    among those alone: a protocol that fails was said to lack a lemma."""
+def test_state_limit_of_one_search_does_not_affect_next(tmp_path):
+    """Regression: a truncated state space was reused to decide reachability, so a real violation was reported as a
+    missing lemma."""
 
     class Up(Model):
         x = Int(0, 40, init=0)
@@ -726,9 +727,9 @@ def test_a_limit_for_one_question_is_none_for_the_next(tmp_path):
         def small(self):
             return self.x < 3
 
-    build = Build(Up, tmp_path)
-    with Spaces(Up.model_properties(), lambda: False) as spaces:
-        assert spaces.of(build, 60.0, 10).first_violated(["small"]) == "small"
-        reachable = spaces.of(build, 60.0)
-        assert reachable.complete
-        assert len(reachable.trace("small").steps) == 4
+    build = ModelBuild(Up, tmp_path)
+    with StateSpaceCache(Up.model_properties(), lambda: False) as spaces:
+        assert spaces.reachable(build, 60.0, 10).first_violated(["small"]) == "small"
+        reachable = spaces.reachable(build, 60.0)
+        assert reachable.is_complete
+        assert len(reachable.violation_trace("small").steps) == 4

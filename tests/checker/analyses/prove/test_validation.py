@@ -31,28 +31,28 @@ from quorate.analyses.prove.parameterized import (
     statements,
     sum_abstraction,
 )
-from quorate.analyses.prove.parameterized.query_solver import AnyAsker
-from quorate.analyses.prove.parameterized.validation.validate import validate
-from quorate.compiler.build import Build
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.verdict import Proved
 from quorate.language.types import SeqType
-from quorate.smt.terms import less
+from quorate.smt.terms import int_lt
 
 
 def attempt(model):
-    return prover.prove_for_any(
-        Build(model), model.model_properties(), (), ["nodes"],
-        query_time=2, workers=1, stopped=lambda: False, told=lambda line: None,
+    return prover.prove_parameterized(
+        ModelBuild(model), model.model_properties(), (), ["nodes"],
+        query_time=2, workers=1, stopped=lambda: False, report=lambda line: None,
     )  # fmt: skip
 
 
 def validated(model):
-    asker = AnyAsker(Build(model), model.model_properties(), ["nodes"])
-    assert not any(asker.without_formula())
+    asker = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    assert not any(asker.step_errors())
     goals = range(len(asker.properties))
-    assert not any(map(asker.refused, goals))
-    return validate(asker, model(), goals)
+    assert not any(map(asker.property_error, goals))
+    return validate_encoding(asker, model(), goals)
 
 
 class Nodes(Model):
@@ -155,19 +155,19 @@ def test_a_false_claim_is_not_proved(model):
 
 
 def drop_factor(monkeypatch):
-    summed_over = cardinality.Count.summed_over
+    summed_over = cardinality.CountExpr.summed_over
     monkeypatch.setattr(
-        cardinality.Count,
+        cardinality.CountExpr,
         "summed_over",
-        lambda self, *domain: summed_over(cardinality.Count(self.groups, self.more), *domain),
+        lambda self, *domain: summed_over(cardinality.CountExpr(self.groups, self.offset), *domain),
     )
 
 
 def skip_sequences(monkeypatch):
     def gathered(variables, kind, before, turn):
-        return before if isinstance(kind, SeqType) else loops.gathered(variables, kind, before, turn)
+        return before if isinstance(kind, SeqType) else loops.merge_set_adds(variables, kind, before, turn)
 
-    monkeypatch.setattr(statements, "gathered", gathered)
+    monkeypatch.setattr(statements, "merge_set_adds", gathered)
 
 
 @pytest.mark.slow_after_first
@@ -182,21 +182,21 @@ def test_validation_alone_catches_a_planted_bug(model, plant, message, monkeypat
     plant(monkeypatch)
     with pytest.raises(InternalError, match=message):
         attempt(model)
-    monkeypatch.setattr(prover, "validate", lambda *_: None)
+    monkeypatch.setattr(prover, "validate_encoding", lambda *_: None)
     assert attempt(model).goals
 
 
 def test_validation_catches_a_false_axiom(monkeypatch):
     def describe(self, total):
-        self.world.note(less(total.number, 3), total.number.decl())
+        self.theory.add_axiom(int_lt(total.constant, 3), total.constant.decl())
 
-    monkeypatch.setattr(sum_abstraction.Totals, "_describe", describe)
+    monkeypatch.setattr(sum_abstraction.SumAbstraction, "_add_bound_axioms", describe)
     with pytest.raises(InternalError, match="the axiom"):
         validated(Power)
 
 
 def test_validation_catches_a_wrong_initial_value(monkeypatch):
-    monkeypatch.setattr(scalar_encodings.AnyBool, "initial", lambda self, value: True)
+    monkeypatch.setattr(scalar_encodings.FirstOrderBool, "initial", lambda self, value: True)
     with pytest.raises(InternalError, match="the initial condition gives on a different value"):
         validated(Power)
 
@@ -209,9 +209,9 @@ class Overflows(Nodes):
         self.count += 1
 
 
-def test_validation_catches_a_lost_failure(monkeypatch):
+def test_validation_catches_a_failure_missing_from_the_encoding(monkeypatch):
     assert validated(Overflows)["failures"]
-    monkeypatch.setattr(statements.AnyExecutor, "fail_if", lambda self, condition, site: None)
+    monkeypatch.setattr(statements.ParameterizedExecutor, "fail_if", lambda self, condition, site: None)
     with pytest.raises(InternalError, match="fails, but not in its formula"):
         validated(Overflows)
 
@@ -258,7 +258,7 @@ class FirstLeader(Leaders):
 
 def test_a_filtered_list_supports_iteration_but_not_indexing():
     assert [goal.name for goal in attempt(Leaders).goals] == ["one_leader"]
-    [refusal] = attempt(FirstLeader).refused
+    [refusal] = attempt(FirstLeader).unsupported
     assert "use a set comprehension" in refusal.message
 
 
@@ -277,7 +277,7 @@ class Highest(Nodes):
 
 
 @pytest.mark.parametrize("for_any", [(), ("nodes",)])
-def test_a_maximum_may_default_to_none(for_any):
+def test_max_with_default_none_is_supported_in_proofs(for_any):
     assert isinstance(quorate.prove(Highest, for_any=for_any, workers=1).verdict, Proved)
 
 
@@ -301,13 +301,13 @@ class CountsPairs(Levels):
         return len(self.levels) <= len(self.Pair)
 
 
-def test_a_model_that_compiles_only_with_values_is_refused_and_not_an_error():
+def test_model_that_needs_concrete_sizes_is_refused_without_an_error():
     assert attempt(Levels).goals
-    [refusal] = attempt(CountsPairs).refused
+    [refusal] = attempt(CountsPairs).unsupported
     assert "how many values Pair has" in refusal.message
 
 
 @pytest.mark.slow
-def test_a_claim_that_is_false_only_from_five_nodes_on_is_found_violated():
+def test_violation_that_needs_five_nodes_is_found():
     result = quorate.prove(Power, for_any=["nodes"])
     assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)

@@ -1,14 +1,14 @@
-"""`too_many = violates(served, ...)` said nothing to a receipt if `served = leads_to(...)` stood in the same class
-body: there the promise has no name yet. Nor did it, if the promise is made for each node."""
+"""Known limits that a model declares with `violates`. Regression: receipts ignored them for per-node properties and for
+properties of the same class body (still unnamed)."""
 
 import pytest
 
 from quorate import Int, Map, Model, Node, Param, action, always, eventually, leads_to, require, violates
 from quorate.analyses.check.check import check
-from quorate.analyses.receipt.larger_instances import at_next_values
-from quorate.compiler.build import Build
+from quorate.analyses.receipt.larger_instances import check_larger_instances
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.receipt_caveats import KnownLimit
-from quorate.data.reasons.receipt_findings import BrokenAt
+from quorate.data.reasons.receipt_findings import ViolatedAtNextValue
 
 
 class Steps(Model):
@@ -55,11 +55,11 @@ class Named(Steps):
 
 
 @pytest.mark.parametrize("model", [Plain, Each, Named])
-def test_a_limit_that_the_model_tells_is_known(model):
-    build = Build(model())
-    found = at_next_values(build, check(build), lambda: False)
-    assert [(name, dict(one.parameters)) for name, one in found.known] == [("three", {"steps": 3})]
-    assert not found.broken
+def test_declared_violation_is_recognized_as_a_known_limit(model):
+    build = ModelBuild(model())
+    result = check_larger_instances(build, check(build), lambda: False)
+    assert [(name, dict(limit.parameters)) for name, limit in result.declared] == [("three", {"steps": 3})]
+    assert not result.violations
 
 
 FAILING = """
@@ -82,14 +82,14 @@ class Room(Model):
 """
 
 
-def test_a_step_that_fails_at_the_next_size_is_a_doubt(receipt_of):
+def test_assertion_failure_at_the_next_size_is_a_finding(receipt_of):
     receipt = receipt_of(FAILING)
-    assert BrokenAt("assertions", {"workers": 2}) in receipt.doubts
+    assert ViolatedAtNextValue("assertions", {"workers": 2}) in receipt.doubts
     assert receipt.proof is None
 
 
 @pytest.mark.slow
-def test_a_failing_step_can_be_a_known_limit(receipt_of):
+def test_assertion_failure_can_be_declared_as_a_known_limit(receipt_of):
     receipt = receipt_of(FAILING + "\n    too_many = violates('assertions', found_at={'workers': 2})\n", seconds=5)
-    assert not any(isinstance(doubt, BrokenAt) for doubt in receipt.doubts)
-    assert KnownLimit("assertions", {"workers": 2}, "too_many") in receipt.unsaid
+    assert not any(isinstance(doubt, ViolatedAtNextValue) for doubt in receipt.doubts)
+    assert KnownLimit("assertions", {"workers": 2}, "too_many") in receipt.caveats

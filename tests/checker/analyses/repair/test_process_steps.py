@@ -1,4 +1,4 @@
-"""A process is mended in its own text, between two yields or in its decorator."""
+"""Repairs of a process edit its own source, either between two yields or in its decorator."""
 
 import pytest
 
@@ -50,18 +50,18 @@ NEVER = """
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("text", "changed"), [(TWICE, "charge"), (NEVER, "fair")])
-def test_the_method_is_changed_where_the_step_is(text, changed, tmp_path):
+def test_repair_edits_the_process_at_the_faulty_step(text, changed, tmp_path):
     file = tmp_path / "queue_model.py"
     file.write_text(QUEUE + text)
     best = mend(find_model(str(file))).changes[0]
     assert {edit.method for edit in best.edits} == {"work"}
     after = best.files[0].after()
-    new = [line for line in after.splitlines() if line not in (QUEUE + text).splitlines()]
-    assert len(new) == 1
+    added = [line for line in after.splitlines() if line not in (QUEUE + text).splitlines()]
+    assert len(added) == 1
     if changed == "charge":
-        assert after.index('yield "charge"') < after.index(new[0].strip())
+        assert after.index('yield "charge"') < after.index(added[0].strip())
     else:
-        assert new[0].strip() == '@process(w=Worker, fair="weak")'
-    other = tmp_path / "mended_model.py"
-    other.write_text(after)
-    assert check(find_model(str(other))).verdict.name == "holds"
+        assert added[0].strip() == '@process(w=Worker, fair="weak")'
+    repaired_file = tmp_path / "mended_model.py"
+    repaired_file.write_text(after)
+    assert check(find_model(str(repaired_file))).verdict.name == "holds"

@@ -1,11 +1,11 @@
-"""What a change asks of those who are to build it decides its price."""
+"""Ranking of repairs by how hard they are to implement."""
 
 import pytest
 
 from quorate.analyses.repair.candidates import Candidate
-from quorate.analyses.repair.ranking import Prices
+from quorate.analyses.repair.ranking import RepairCostModel
 from quorate.analyses.repair.repair import mend
-from quorate.analyses.repair.repair_target import Subject
+from quorate.analyses.repair.repair_target import RepairTarget
 from quorate.language.loading.finder import find_model
 
 PARKING = """\
@@ -39,7 +39,7 @@ class Parking(Model):
     def all_have_paid(self):
         return self.is_full() or all(self.ticket[c] for c in self.Car if self.inside[c])
 """
-# the bank of the one who gets the money is asked twice, and books it twice
+# A duplicated Credit message makes the receiving bank book the amount twice.
 TRANSFER = """\
 from quorate import Int, Message, Model, Network, Node, Set, action, invariant, receive, require
 
@@ -72,25 +72,25 @@ class Transfer(Model):
 """
 
 
-def test_a_step_decides_by_what_its_node_knows(tmp_path):
+def test_guard_on_node_local_state_is_cheapest(tmp_path):
     (tmp_path / "parking.py").write_text(PARKING)
-    subject = Subject(find_model(str(tmp_path / "parking.py")), {}, {})
-    enter, prices = subject.methods["enter"], Prices(subject, subject.cls())
+    subject = RepairTarget(find_model(str(tmp_path / "parking.py")), {}, {})
+    enter, prices = subject.methods["enter"], RepairCostModel(subject, subject.cls())
 
     def price(condition):
         return prices.of(Candidate((enter.edit(enter.body[0], "after", f"require({condition})"),), 1))
 
-    own = price("self.ticket[c]")
+    local_price = price("self.ticket[c]")
     for condition in (
-        "all(self.ticket[k] for k in self.Car)",  # what every car has
-        "not self.is_full()",  # what the promise speaks of, and nobody in the system
-        "self.breakdowns == 0",  # what is there to end the model
+        "all(self.ticket[k] for k in self.Car)",  # reads the state of other nodes
+        "not self.is_full()",  # uses a helper that only the invariant calls
+        "self.breakdowns == 0",  # reads a counter that only bounds the model
     ):
-        assert price(condition) > own, condition
+        assert price(condition) > local_price, condition
 
 
 @pytest.mark.full
-def test_who_asks_twice_is_answered_once(tmp_path):
+def test_best_repair_ignores_a_request_that_was_already_answered(tmp_path):
     (tmp_path / "transfer.py").write_text(TRANSFER)
     best = mend(find_model(str(tmp_path / "transfer.py"))).changes[0]
     assert best.text == "require(self.Done(order=m.order) not in self.network)"

@@ -1,4 +1,4 @@
-"""What mends a transaction, where PostgreSQL's manual says what does: a lock on what is read, or a stricter level."""
+"""Repairs of transactions follow the PostgreSQL manual: lock the rows read, or raise the isolation level."""
 
 import pytest
 
@@ -28,7 +28,7 @@ class Shop(Model):
     def sold_once(self):
         return self.orders.count() <= 1
 """
-# nobody can lock a row that is not there yet, so a lock on what is read does not help
+# A row that does not exist yet cannot be locked, so row locks do not fix this model.
 SEATS = SHOP.replace("item = self.items.first()", "taken = self.orders.exists()").replace(
     "if item.stock > 0:\n            item.update(stock=item.stock - 1)", "if not taken:"
 )
@@ -38,7 +38,7 @@ SEATS = SHOP.replace("item = self.items.first()", "taken = self.orders.exists()"
 @pytest.mark.parametrize(
     ("text", "costs", "level"), [(SHOP, ["waits", "fails"], "repeatable read"), (SEATS, ["fails"], "serializable")]
 )
-def test_a_lock_or_a_stricter_level(tmp_path, text, costs, level):
+def test_transaction_is_repaired_by_row_lock_or_stricter_isolation(tmp_path, text, costs, level):
     path = tmp_path / "shop.py"
     path.write_text(text)
     result = mend(find_model(str(path)))

@@ -1,5 +1,5 @@
-"""A model with versions is mended in its own words. `require(self._given_Ver == 1)` was proposed once: a variable that
-Quorate counts versions with."""
+"""Repair of models that use `Version`. Regression: `require(self._given_Ver == 1)` was proposed, which reads Quorate's
+internal version counter."""
 
 import pytest
 
@@ -43,7 +43,7 @@ class Cache(Model):
 
 
 @pytest.mark.slow
-def test_the_author_knows_every_name_in_a_change(tmp_path):
+def test_repairs_do_not_use_internal_version_variables(tmp_path):
     file = tmp_path / "cache.py"
     file.write_text(CACHE)
     changes = mend(find_model(str(file))).changes

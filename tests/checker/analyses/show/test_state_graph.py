@@ -1,4 +1,4 @@
-"""State graphs: all states and steps, as many as the search counts; what is marked; neighbourhoods; merged states."""
+"""State graphs: agreement with the search, node and edge flags, trace neighborhoods and state grouping."""
 
 from dataclasses import replace
 
@@ -24,12 +24,12 @@ from quorate.analyses.show.state_graph import state_graph
 from quorate.data.errors import Exit, LoadError, UsageError
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_model
-from quorate.search.interpreted_search import TooLargeError
+from quorate.search.interpreted_search import TooManyStatesError
 
 
 @pytest.fixture(autouse=True)
 def _apart(tmp_path_factory, monkeypatch):
-    """What is compiled does not go to the user's cache."""
+    """Keep compiled code out of the user's cache."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path_factory.getbasetemp() / "cache"))
 
 
@@ -122,7 +122,7 @@ def by_x(graph):
 
 
 def ends(graph):
-    """Each edge as the values of x at its ends, its action and its flags."""
+    """Return each edge as (source x, target x, action, flags)."""
     x = {node.id: node.state["x"] for node in graph.nodes if node.state is not None}
     return [(x[e.source], x.get(e.target), e.action, set(e.flags)) for e in graph.edges]
 
@@ -139,7 +139,7 @@ SIZES = [
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "parameters"), SIZES)
-def test_it_has_the_states_and_steps_that_the_search_counts(name, parameters):
+def test_graph_size_matches_the_search_statistics(name, parameters):
     model = find_model(name)(**parameters)
     graph, states = state_graph(model), check(model).states
     flags = [flag for node in graph.nodes for flag in node.flags]
@@ -149,7 +149,7 @@ def test_it_has_the_states_and_steps_that_the_search_counts(name, parameters):
     assert 1 + max(node.depth for node in graph.nodes) == states.depth
 
 
-def test_every_step_is_native():
+def test_edges_match_the_successors_computed_in_python():
     model = find_model("lock-server")(clients=2)
     graph = state_graph(model)
     states = {node.id: model.state_from_data(node.state) for node in graph.nodes}
@@ -159,7 +159,7 @@ def test_every_step_is_native():
         assert [(edge.action, states[edge.target]) for edge in leaving] == taken
 
 
-def test_violating_states_steps_and_ends_are_marked_and_passed():
+def test_violations_and_terminal_states_are_flagged_and_search_continues():
     graph = state_graph(Counter())
     nodes = by_x(graph)
     assert {x: (set(node.flags), node.depth) for x, node in nodes.items()} == {
@@ -175,7 +175,7 @@ def test_violating_states_steps_and_ends_are_marked_and_passed():
     assert [edge.violates for edge in graph.edges if edge.flags] == [("slow",)]
 
 
-def test_bounds_constraints_and_failing_steps_are_marked():
+def test_pruned_and_failing_steps_are_flagged():
     graph = state_graph(Bounded())
     nodes = by_x(graph)
     assert {x: set(node.flags) for x, node in nodes.items()} == {0: {"initial"}, 1: {"cut"}}
@@ -186,7 +186,7 @@ def test_bounds_constraints_and_failing_steps_are_marked():
     assert (graph.states, graph.steps) == (2, 1)
 
 
-def test_a_state_in_which_steps_change_nothing_is_still_and_not_terminal():
+def test_state_with_only_self_loops_is_flagged_still_not_terminal():
     assert set(by_x(state_graph(Still()))[2].flags) == {"still"}
 
 
@@ -199,14 +199,14 @@ def test_the_loop_of_a_lasso_is_marked():
 
 
 @pytest.mark.slow
-def test_a_run_that_stays_somewhere_is_marked_there():
+def test_stuttering_lasso_flags_its_final_state():
     graph = state_graph(find_model("anti-entropy:QuietRounds")(nodes=3))
     staying = [node for node in graph.nodes if "stays" in node.flags]
     assert [set(node.flags) for node in staying] == [{"terminal", "loop", "stays"}]
     assert [edge for edge in graph.edges if "loop" in edge.flags] == []
 
 
-def test_lassos_that_cannot_be_looked_for_are_noted():
+def test_graph_has_a_note_if_the_lasso_search_fails():
     class Failing(Still):
         def turn(self):
             self.x += 9
@@ -223,24 +223,24 @@ def counterexample(model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("radius", [0, 1, 2, 9])
-def test_around_a_trace_are_the_states_that_few_steps_lead_to(radius):
+def test_trace_neighborhood_contains_the_states_within_the_radius(radius):
     model = find_model("lock-server:ImpatientServer")(clients=2)
-    trace, whole = counterexample(model), state_graph(model)
+    trace, full = counterexample(model), state_graph(model)
     graph = state_graph(model, around=trace, radius=radius)
-    # by a brute force over the whole graph
-    near = {node.id for node in whole.nodes if dict(node.state) in [dict(step.state) for step in trace.steps]}
+    # Compute the expected neighborhood by brute force over the full graph.
+    near = {node.id for node in full.nodes if dict(node.state) in [dict(step.state) for step in trace.steps]}
     for _ in range(radius):
-        near |= {edge.target for edge in whole.edges if edge.source in near}
-    states = [node.state for node in whole.nodes if node.id in near]
+        near |= {edge.target for edge in full.edges if edge.source in near}
+    states = [node.state for node in full.nodes if node.id in near]
     assert sorted(map(str, states)) == sorted(str(node.state) for node in graph.nodes)
-    inside = [edge for edge in whole.edges if edge.source in near and edge.target in near]
+    inside = [edge for edge in full.edges if edge.source in near and edge.target in near]
     assert len(graph.edges) == len(inside)
-    leaving = {edge.source for edge in whole.edges if edge.source in near and edge.target not in near}
+    leaving = {edge.source for edge in full.edges if edge.source in near and edge.target not in near}
     assert sum("hidden" in node.flags for node in graph.nodes) == len(leaving)
     assert (graph.around, graph.radius) == ("mutual_exclusion", radius)
 
 
-def test_a_trace_is_marked_with_its_states_and_steps():
+def test_states_and_steps_of_the_trace_are_flagged():
     model = find_model("lock-server:ImpatientServer")(clients=2)
     trace = counterexample(model)
     graph = state_graph(model, around=trace)
@@ -251,7 +251,7 @@ def test_a_trace_is_marked_with_its_states_and_steps():
     assert steps == [(step.action, step.arguments) for step in trace.steps[1:]]
 
 
-def test_a_lasso_is_marked_as_such_around_it():
+def test_neighborhood_of_a_lasso_flags_its_loop():
     model = find_model("raft-liveness:EqualTimeouts")(servers=2)
     trace = counterexample(model)
     graph = state_graph(model, around=trace, radius=0)
@@ -264,7 +264,7 @@ def test_a_trace_of_another_model_is_refused():
     trace = counterexample(find_model("lock-server:ImpatientServer")(clients=2))
     with pytest.raises(UsageError):
         state_graph(find_model("paxos")(), around=trace)
-    # the same variables, and a step that is not taken
+    # This model has the same variables, but one step of the trace is not enabled in it.
     with pytest.raises(UsageError):
         state_graph(find_model("lock-server")(clients=2), around=trace)
     wrong = [replace(step, action="leave") if step.action == "enter" else step for step in trace.steps]
@@ -290,7 +290,7 @@ def test_states_with_equal_values_are_merged_and_counted():
     assert graph.group_by == ("m.role", "m.led()")
 
 
-def test_merged_states_keep_what_is_marked_in_them():
+def test_merged_states_keep_their_flags():
     graph = state_graph(Counter(), group_by=["m.x > 1"])
     assert [(node.group, node.states, dict(node.flags)) for node in graph.nodes] == [
         ((False,), 2, {"initial": 1}),
@@ -301,33 +301,33 @@ def test_merged_states_keep_what_is_marked_in_them():
     }  # fmt: skip
 
 
-def test_a_step_that_fails_is_no_state_that_is_merged():
+def test_fault_node_is_not_merged_with_states():
     graph = state_graph(Bounded(), group_by=["0"])
     assert [(node.states, node.fault is None) for node in graph.nodes] == [(2, True), (0, False)]
     assert {(edge.action, tuple(edge.flags)) for edge in graph.edges} == {("up", ()), ("skip", ("fault",))}
 
 
-def test_it_is_the_same_each_time():
+def test_graph_is_deterministic():
     model = find_model("two-phase-commit")(resource_managers=2)
     assert state_graph(model) == state_graph(model)
     assert state_graph(model, group_by=["m.tm_state"]) == state_graph(model, group_by=["m.tm_state"])
 
 
-def test_the_limit_is_the_largest_space_that_is_kept():
+def test_max_states_is_an_inclusive_limit():
     model = find_model("lock-server")(clients=2)
     size = len(state_graph(model).nodes)
     assert len(state_graph(model, max_states=size).nodes) == size
-    with pytest.raises(TooLargeError) as refused:
+    with pytest.raises(TooManyStatesError) as refused:
         state_graph(model, max_states=size - 1)
     assert refused.value.exit_code == Exit.USAGE
 
 
-def test_it_can_be_interrupted():
+def test_graph_construction_can_be_interrupted():
     with pytest.raises(KeyboardInterrupt):
         state_graph(Counter(), interrupted=lambda: True)
 
 
-def test_a_model_with_a_mistake_is_refused_as_a_whole():
+def test_model_with_a_compile_error_is_refused():
     class Mistaken(Counter):
         def up(self):
             self.y += 1
@@ -337,12 +337,12 @@ def test_a_model_with_a_mistake_is_refused_as_a_whole():
     assert refused.value.diagnostics
 
 
-def test_an_expression_without_a_value_in_some_state_is_refused():
+def test_group_by_expression_that_fails_in_some_state_is_refused():
     with pytest.raises(UsageError):
         state_graph(Counter(), group_by=["1 // (m.x - 3)"])
 
 
-def test_a_ring_comes_back_to_where_it_began():
+def test_token_ring_graph_is_a_cycle():
     graph = state_graph(Ring())
     assert [node.depth for node in graph.nodes] == [0, 1, 2]
     assert [(edge.source, edge.target) for edge in graph.edges] == [("s1", "s2"), ("s2", "s3"), ("s3", "s1")]

@@ -1,5 +1,4 @@
-"""Random walks: the same for a seed however many threads take them, fair, and never a proof. What they find is shorter
-afterwards, and true natively."""
+"""Random simulation: reproducible seeds, unbiased choice of actions, and shrinking of counterexamples."""
 
 import itertools
 from dataclasses import replace
@@ -101,13 +100,13 @@ def without_time(result):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", [Opened, Jumps, Bursts, Locks, Corner])
-def test_a_seed_gives_the_same_whatever_the_threads(model):
+def test_result_for_a_seed_is_independent_of_thread_count(model):
     alone, *others = [quorate.simulate(model, seed=3, walks=5_000, depth=30, threads=threads) for threads in (1, 2, 3)]
     assert [without_time(other) for other in others] == [without_time(alone)] * 2
     assert alone.walks.steps > 1_000
 
 
-def test_another_seed_gives_other_walks_and_none_gives_new_ones():
+def test_seeds_give_different_walks_and_the_default_seed_is_random():
     one, other = (quorate.simulate(Locks, seed=seed, walks=100) for seed in (1, 2))
     assert one.actions != other.actions
     seeds = {quorate.simulate(Locks, walks=1).walks.seed for _ in range(5)}
@@ -117,20 +116,20 @@ def test_another_seed_gives_other_walks_and_none_gives_new_ones():
 @pytest.mark.parametrize(
     ("model", "options", "steps", "code"),
     [
-        # by hand: the turns that are needed, and no noise
+        # Lengths computed by hand: only the necessary turns, with no `hum` steps.
         (Opened, {}, 1 + 2 + 3 + 4, Exit.SAFETY),
         (Jumps, {}, 5, Exit.SAFETY),
         (Bursts, {}, 5, Exit.MODEL_FAULT),
         (Corner, {"deadlock": True}, 6, Exit.DEADLOCK),
     ],
 )
-def test_what_is_found_is_as_short_as_can_be(model, options, steps, code):
+def test_counterexample_is_shrunk_to_minimal_length(model, options, steps, code):
     result = quorate.simulate(model, seed=1, walks=100_000, **options)
     assert result.exit_code == code
     assert len(result.trace) == 1 + steps
 
 
-def test_that_nothing_is_found_proves_nothing():
+def test_simulation_without_a_violation_is_inconclusive():
     result = quorate.simulate(Corner, seed=1, walks=2_000)
     assert (result.exit_code, result.verdict.name) == (Exit.INCONCLUSIVE, "inconclusive")
     assert not result
@@ -138,9 +137,9 @@ def test_that_nothing_is_found_proves_nothing():
     assert result.states.terminal == 2_000
 
 
-def test_what_was_never_seen():
+def test_uncovered_actions_variables_and_conditions_are_reported():
     result = quorate.simulate(Locks, seed=1, walks=3_000, depth=40)
-    assert [one.name for one in result.actions if not one.generated] == ["rest"]
+    assert [stats.name for stats in result.actions if not stats.generated] == ["rest"]
     assert result.unchanged == ("quiet",)
     assert [(item.name, item.verdict.name) for item in result.properties] == [
         ("half_open", "holds"),
@@ -173,12 +172,12 @@ def walker(model, depth):
 
 
 def test_an_action_is_drawn_first_and_then_its_arguments(monkeypatch):
-    """However many choices of arguments an action has, the others are taken too."""
+    """An action with many argument choices must not crowd out the other actions."""
     taker, _, starts = walker(Draws(), 1)
     block = walks.WalkBlock(0, 1, starts)
     ends = [taker.path(block, number, 1)[-1][0] for number in range(8_000)]
     shares = [ends.count(value) / len(ends) for value in range(1, 6)]
-    # the weights are powers of two, drawn alike for both actions
+    # The weights are powers of two, drawn from the same distribution for both actions.
     assert shares == pytest.approx([1 / 2, *[1 / 8] * 4], abs=0.02)
 
 
@@ -189,19 +188,19 @@ class Starts(Corner):
         self.x, self.y = x, y
 
 
-def test_each_walk_is_a_run_of_the_model_and_the_same_by_itself(monkeypatch):
+def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch(monkeypatch):
     model = Starts()
     taker, kernel, initial = walker(model, 4)
-    beside = {}
+    batched = {}
     block = walks.WalkBlock(0, 50, initial)
-    for steps, left in taker._steps(block):
-        for place in range(left):
-            number = taker.walks[place * walks.WalkCell.CELLS]
-            beside[number, steps] = tuple(taker.states[place * taker.words : (place + 1) * taker.words])
+    for steps, active in taker._steps(block):
+        for slot in range(active):
+            number = taker.walks[slot * walks.WalkCell.CELLS]
+            batched[number, steps] = tuple(taker.states[slot * taker.words : (slot + 1) * taker.words])
     starts = set()
     for number in range(50):
         path = taker.path(block, number, 4)
-        assert path == [beside[number, steps] for steps in range(len(path))]
+        assert path == [batched[number, steps] for steps in range(len(path))]
         states = [kernel.codec.decode(words, model.variables) for words in path]
         starts.add(states[0])
         assert states[0] in model.initial_states()
@@ -232,10 +231,10 @@ class Anywhere(Model):
 
 
 @pytest.mark.slow
-def test_walks_begin_anywhere_where_nobody_could_list_the_beginnings():
-    one, again, other = (quorate.simulate(Anywhere, seed=seed, walks=2_000) for seed in (1, 1, 2))
-    assert one.trace == again.trace != other.trace
-    assert one.exit_code == Exit.SAFETY
+def test_initial_states_are_sampled_if_too_many_to_enumerate():
+    first, again, other = (quorate.simulate(Anywhere, seed=seed, walks=2_000) for seed in (1, 1, 2))
+    assert first.trace == again.trace != other.trace
+    assert first.exit_code == Exit.SAFETY
 
 
 class Crowded(Locks):
@@ -246,7 +245,7 @@ class Crowded(Locks):
 
 @pytest.mark.slow
 def test_walks_stay_within_constraints(monkeypatch):
-    monkeypatch.setattr(walks, "ROOM", 2)
+    monkeypatch.setattr(walks, "BUFFER_CAPACITY", 2)
     result = quorate.simulate(Crowded, seed=1, walks=2_000, properties=["half_open"])
     assert result.cuts[0].condition == "calm"
 
@@ -275,7 +274,7 @@ class Arrives(Model):
         return self.x == 3
 
 
-def test_properties_of_runs_are_left_to_a_search():
+def test_temporal_properties_are_not_simulated():
     result = quorate.simulate(Arrives, seed=1, walks=10)
     assert (result.exit_code, result.properties) == (Exit.VACUOUS, ())
     with pytest.raises(ParameterError, match="arrives"):
@@ -298,7 +297,7 @@ class Unborn(Starts):
 
 
 @pytest.mark.parametrize("model", [Stuck, Unborn])
-def test_a_model_in_which_nothing_happens_is_vacuous(model):
+def test_model_without_steps_or_initial_states_is_vacuous(model):
     assert quorate.simulate(model, seed=1, walks=10).exit_code == Exit.VACUOUS
 
 
@@ -308,9 +307,9 @@ def test_bad_input_is_refused():
             quorate.simulate(Corner, **wrong)
 
 
-def test_an_interrupt_ends_it_with_what_there_is():
-    asked = itertools.count()
-    result = quorate.simulate(Locks, seed=1, interrupted=lambda: next(asked) > 20, threads=1)
+def test_interrupt_returns_a_partial_result():
+    polls = itertools.count()
+    result = quorate.simulate(Locks, seed=1, interrupted=lambda: next(polls) > 20, threads=1)
     assert result.exit_code == Exit.INCONCLUSIVE
     assert result.walks.count > 0
 
@@ -334,7 +333,7 @@ class Waiting(Model):
         return self.n == 2
 
 
-def test_what_walks_do_not_look_at_is_named():
+def test_unchecked_temporal_property_is_listed_as_inconclusive():
     result = quorate.simulate(Waiting, seed=1, walks=10)
     assert {item.name: item.verdict.name for item in result.properties} == {
         "small": "inconclusive", "gets_there": "inconclusive",

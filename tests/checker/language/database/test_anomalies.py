@@ -1,15 +1,15 @@
-"""The anomalies of the literature, at exactly the levels at which PostgreSQL and MySQL have them.
+"""Tests that each isolation level allows exactly the anomalies that it allows in PostgreSQL and MySQL.
 
-Berenson et al., A Critique of ANSI SQL Isolation Levels, 1995, names them. PostgreSQL's manual, chapter 13.2, says
-which of them a level has: its repeatable read is snapshot isolation. MySQL's lets an UPDATE change what its transaction
-has not seen (Kleppmann, Hermitage: testing transaction isolation levels, 2014).
+The anomalies are named after Berenson et al., "A Critique of ANSI SQL Isolation Levels" (1995). The expected results
+for PostgreSQL, whose repeatable read is snapshot isolation, come from chapter 13.2 of its manual. In MySQL's repeatable
+read, an UPDATE can change rows outside the snapshot (Kleppmann, "Hermitage", 2014).
 """
 
 import pytest
 
 from quorate import Bool, Int, MariaDB, Model, MySQL, Node, Postgres, Record, check, invariant, table, transaction
-from quorate.compiler.build import build_of
-from quorate.search.symmetry.static_check import told_apart
+from quorate.compiler.build import as_build
+from quorate.search.symmetry.static_check import find_asymmetries
 
 
 class Stock(Model):
@@ -150,7 +150,7 @@ class Twice(Model):
 
 LEVELS = ("read committed", "repeatable read", "serializable")
 ANOMALIES = {Stock: 1, Transfer: 1, OnCall: 2, Booking: 2, Batch: 2, Twice: 0}
-"""At how many of the levels of PostgreSQL there is each."""
+"""For each anomaly, the number of PostgreSQL isolation levels that allow it, counted from the weakest."""
 OF_MYSQL = ANOMALIES | {Stock: 2}
 
 
@@ -161,7 +161,7 @@ def at_level(model, level, system=Postgres):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", ANOMALIES)
-def test_a_level_has_its_anomalies(model, level):
+def test_postgres_isolation_level_allows_exactly_its_anomalies(model, level):
     result = check(at_level(model, level), z3_time=0)
     assert result.verdict.name == ("violated" if level in LEVELS[: ANOMALIES[model]] else "holds")
 
@@ -169,28 +169,28 @@ def test_a_level_has_its_anomalies(model, level):
 @pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", [Stock, *(pytest.param(one, marks=pytest.mark.full) for one in [*ANOMALIES][1:])])
-def test_a_level_of_mysql_has_its_anomalies(model, level):
+def test_mysql_isolation_level_allows_exactly_its_anomalies(model, level):
     result = check(at_level(model, level, MySQL), z3_time=0)
     assert result.verdict.name == ("violated" if level in LEVELS[: OF_MYSQL[model]] else "holds")
 
 
-def test_a_new_mariadb_loses_no_update():
+def test_mariadb_repeatable_read_prevents_lost_updates():
     assert check(at_level(Stock, "repeatable read", MariaDB), z3_time=0).verdict.name == "holds"
 
 
-def test_a_failure_is_told_as_statements_and_what_each_client_saw():
+def test_counterexample_shows_sql_statements_and_their_results():
     trace = check(Stock, z3_time=0).trace
-    told = [(step.node, step.title) for step in trace.steps[1:]]
-    assert [title for node, title in told if title.startswith("SELECT")] == ["SELECT → stock=1"] * 2
-    assert {node for node, _ in told} == {"c1", "c2"}
-    # what the database remembers for itself is nobody's business
+    steps = [(step.node, step.title) for step in trace.steps[1:]]
+    assert [title for node, title in steps if title.startswith("SELECT")] == ["SELECT → stock=1"] * 2
+    assert {node for node, _ in steps} == {"c1", "c2"}
+    # The database's internal bookkeeping variables are hidden.
     assert trace.shown(1).keys() == {"sold", "items"}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("level", ["read committed", "repeatable read"])
-def test_clients_are_interchangeable(level):
-    """A loop that only counted turned every search into one of all orders of the clients."""
+def test_database_clients_are_symmetric(level):
+    """Regression test: a loop that only counted clients disabled symmetry reduction."""
     for model in (Stock, Transfer):
-        apart = told_apart(build_of(at_level(model, level)(), None).system())
-        assert [parts for node, parts in apart.items() if node.name in ("Customer", "Client")] == [{}]
+        asymmetries = find_asymmetries(as_build(at_level(model, level)(), None).system())
+        assert [parts for node, parts in asymmetries.items() if node.name in ("Customer", "Client")] == [{}]

@@ -1,5 +1,5 @@
-"""What statements, waits and errors do, as PostgreSQL's manual has it (13.2, 13.3, SAVEPOINT), and MySQL's where that
-differs (17.7, InnoDB Locking and Transaction Model)."""
+"""Tests for the semantics of SQL statements, lock waits and errors. Expected results follow the PostgreSQL manual
+(13.2, 13.3, SAVEPOINT) and, where it differs, the MySQL manual (17.7)."""
 
 from quorate import (
     Bool,
@@ -24,7 +24,7 @@ from quorate import (
 
 
 def ends(model, see):
-    """What is to be seen wherever nobody is in a transaction; by native Python alone."""
+    """Explore the model in Python and return the set of `see(state)` over the states where all clients are idle."""
     model = model()
     seen = {*model.initial_states()}
     todo = [*seen]
@@ -52,7 +52,7 @@ class Savepoint(Model):
             pass
 
 
-def test_an_error_takes_back_what_the_savepoint_has_done_and_nothing_else():
+def test_error_rolls_back_only_to_the_savepoint():
     rows = ends(Savepoint, lambda state: (state.rows[1].a, state.rows[1].b, state.rows[2]))
     assert rows == {(0, 0, None), (1, 0, None)}
 
@@ -79,12 +79,12 @@ class Crossing(Model):
             self.victims += 1
 
 
-def test_a_deadlock_has_one_victim_and_the_other_client_goes_on():
-    found = ends(
+def test_deadlock_aborts_one_client_and_the_other_commits():
+    finals = ends(
         Crossing, lambda state: (state.tried[1], state.tried[2], state.victims, *(r.by for r in state.rows.values()))
     )
-    # one after the other: the second one wins; in a deadlock whoever is left
-    assert {end for end in found if end[:2] == (True, True)} == {(True, True, n, c, c) for n in (0, 1) for c in (1, 2)}
+    # In a serial execution the second client's writes remain, and after a deadlock the survivor's do.
+    assert {end for end in finals if end[:2] == (True, True)} == {(True, True, n, c, c) for n in (0, 1) for c in (1, 2)}
 
 
 class Payment(Model):
@@ -114,7 +114,7 @@ class KeyedPayment(Payment):
     rows = table(Payment.Row, count=2, rows=None, unique=["key"])
 
 
-def test_a_commit_whose_answer_is_lost_may_be_done():
+def test_commit_may_take_effect_when_its_reply_is_lost():
     def paid(state):
         return sum(row is not None for row in state.rows.values())
 
@@ -148,14 +148,14 @@ class Orders(Model):
             self.errors += 1
 
 
-def test_no_row_refers_to_one_that_is_gone():
+def test_foreign_key_prevents_dangling_references():
     def see(state):
-        there = [any(state[name].values()) for name in ("orders", "items")]
-        return (all(state.done.values()), *there, state.errors)
+        has_rows = [any(state[name].values()) for name in ("orders", "items")]
+        return (all(state.done.values()), *has_rows, state.errors)
 
-    found = ends(Orders, see)
-    # the item came first, and was seen or not; or the order was gone
-    assert {end[1:] for end in found if end[0]} == {(True, True, 0), (True, True, 1), (False, False, 1)}
+    outcomes = ends(Orders, see)
+    # Either the item was inserted first (and the deleting client saw it or not), or the order was deleted first.
+    assert {end[1:] for end in outcomes if end[0]} == {(True, True, 0), (True, True, 1), (False, False, 1)}
 
 
 class Counted(Model):
@@ -180,8 +180,8 @@ class Counted(Model):
         self.rows.create(id=1, number=number, on_conflict="update")
 
 
-def test_a_new_row_may_change_the_one_that_is_there():
-    # a second client inside would leave the range of the variable, and the step would fail
+def test_upsert_under_advisory_lock_updates_the_existing_row():
+    # If both clients held the lock, `inside` would exceed its range and the step would fail.
     assert ends(Counted, lambda state: (sum(state.done.values()), state["rows"][1] and state["rows"][1].number)) == {
         (0, None),
         (1, 1),
@@ -212,7 +212,7 @@ class Billing(Model):
         self.total = 1 + found
 
 
-def test_python_around_statements_means_what_it_says():
+def test_loops_named_queries_and_sums_keep_python_semantics():
     def see(state):
         return state.total, tuple((row.paid, row.tries) for row in state.rows.values() if row is not None)
 
@@ -237,7 +237,7 @@ class Roles(Model):
         self.rows.update(by=2)
 
 
-def test_clients_of_several_types_wait_for_each_other():
+def test_clients_of_different_node_types_block_each_other():
     model = Roles()
     seen, titles = {*model.initial_states()}, set()
     todo = [*seen]
@@ -246,11 +246,11 @@ def test_clients_of_several_types_wait_for_each_other():
         titles |= {(repr(next(iter(step.arguments.values()))), step.title) for step in steps}
         todo += {step.state for step in steps} - seen
         seen |= {step.state for step in steps}
-    waits = {(who, title.rpartition(" ")[2]) for who, title in titles if "waits for" in title}
+    waits = {(client, title.rpartition(" ")[2]) for client, title in titles if "waits for" in title}
     assert waits == {("c1", "c2"), ("c2", "c1"), ("c1", "a1"), ("c2", "a1"), ("a1", "c1"), ("a1", "c2")}
 
 
-def test_a_client_that_crashes_has_nothing_locked():
+def test_crashed_client_releases_its_locks():
     model = with_faults(Roles, crash={"Customer": 1})()
     seen = {*model.initial_states()}
     todo = [*seen]
@@ -291,9 +291,9 @@ class Inner(Model):
             pass
 
 
-def test_an_error_goes_back_to_the_savepoint_that_catches_it():
-    found = ends(Inner, lambda state: state["rows"][1])
-    assert {(row.a, row.b, row.c) for row in found} == {(0, 0, 0), (1, 0, 0), (1, 1, 0)}
+def test_nested_error_rolls_back_to_the_savepoint_that_catches_it():
+    rows = ends(Inner, lambda state: state["rows"][1])
+    assert {(row.a, row.b, row.c) for row in rows} == {(0, 0, 0), (1, 0, 0), (1, 1, 0)}
 
 
 class FirstCome(Model):
@@ -316,7 +316,7 @@ class FirstCome(Model):
             self.failed += 1
 
 
-def test_two_who_look_for_what_is_not_there_end_in_a_deadlock():
+def test_mysql_gap_locks_deadlock_except_at_read_committed():
     assert 1 in ends(FirstCome, lambda state: state["failed"])
 
     class Loose(FirstCome):
@@ -342,12 +342,12 @@ class Careless(Model):
             self.rows.filter(id=2).update(name=3)
 
 
-def test_an_error_of_mysql_takes_back_one_statement():
-    found = ends(Careless, lambda state: tuple((row.name, row.seen) for row in state["rows"].values()))
-    assert found == {((1, False), (2, False)), ((1, True), (3, True))}
+def test_mysql_error_rolls_back_only_the_failing_statement():
+    outcomes = ends(Careless, lambda state: tuple((row.name, row.seen) for row in state["rows"].values()))
+    assert outcomes == {((1, False), (2, False)), ((1, True), (3, True))}
 
 
-def test_an_error_of_sqlite_takes_back_one_statement_too():
+def test_sqlite_error_rolls_back_only_the_failing_statement():
     class OneWriter(Careless):
         db = SQLite()
 
@@ -361,5 +361,5 @@ def test_an_error_of_sqlite_takes_back_one_statement_too():
                 self.rows.filter(id=2).update(name=3)
 
     for model in (OneWriter, AnyError):
-        found = ends(model, lambda state: tuple((row.name, row.seen) for row in state["rows"].values()))
-        assert found == {((1, False), (2, False)), ((1, True), (3, True))}
+        outcomes = ends(model, lambda state: tuple((row.name, row.seen) for row in state["rows"].values()))
+        assert outcomes == {((1, False), (2, False)), ((1, True), (3, True))}

@@ -1,4 +1,4 @@
-"""Mistakes in a model as they are shown, at 80 and 120 columns, in colour and without; and `check --only-read`."""
+"""`check --only-read`, and the rendering of diagnostics at 80 and 120 columns, with and without color."""
 
 import io
 import json
@@ -8,9 +8,9 @@ import pytest
 
 from quorate.compiler.lint import lint
 from quorate.data.errors import Exit
-from quorate.language.loading.finder import shipped_names
-from quorate_reports.text.console import COLOURS, SHADES, TextPage
-from quorate_reports.text.diagnostics import write_lint
+from quorate.language.loading.finder import installed_model_names
+from quorate_reports.text.console import COLOR_ESCAPES, MONOCHROME_ESCAPES, TextPage
+from quorate_reports.text.diagnostics import write_lint_report
 
 MISTAKEN = """\
 from enum import Enum
@@ -77,20 +77,20 @@ class Counter(Model):
 
 @pytest.fixture
 def mistaken(tmp_path):
-    """The name of a file with many mistakes, in the working folder."""
+    """The name of a model file with many errors, in the working directory."""
     (tmp_path / "election.py").write_text(MISTAKEN)
     return "election.py"
 
 
 @pytest.fixture
 def unused(tmp_path):
-    """The name of a file that deserves a warning, in the working folder."""
+    """The name of a model file with an unused variable, in the working directory."""
     (tmp_path / "counter.py").write_text(UNUSED)
     return "counter.py"
 
 
-def on_a_terminal(write, width, escapes=COLOURS):
-    """What a page on a terminal shows, escapes and all."""
+def on_a_terminal(write, width, escapes=COLOR_ESCAPES):
+    """Return the output of `write` on a terminal, including escape sequences."""
     page = TextPage(io.StringIO(), width, escapes)
     write(page)
     return page.text()
@@ -98,31 +98,31 @@ def on_a_terminal(write, width, escapes=COLOURS):
 
 @pytest.mark.parametrize("width", [80, 120])
 @pytest.mark.parametrize("name", ["mistaken", "unused"])
-def test_rendered(request, golden, name, width):
+def test_diagnostics_match_golden_files(request, golden, name, width):
     file = request.getfixturevalue(name)
-    found = lint(file)
+    diagnostics = lint(file)
 
     def write(page):
-        write_lint(page, file, found)
+        write_lint_report(page, file, diagnostics)
 
-    coloured = on_a_terminal(write, width)
-    plain = on_a_terminal(write, width, SHADES)
-    golden(f"lint-{name}-{width}-colour.txt", coloured)
+    colored = on_a_terminal(write, width)
+    plain = on_a_terminal(write, width, MONOCHROME_ESCAPES)
+    golden(f"lint-{name}-{width}-colour.txt", colored)
     golden(f"lint-{name}-{width}.txt", plain)
     page = TextPage.in_memory(width)
     write(page)
-    # a terminal without colours may still have bold and dim letters; a pipe has neither
-    assert "\x1b" in coloured
-    assert "\x1b[1;31m" in coloured or "\x1b[33m" in coloured
+    # A terminal without colors may still use bold and dim text; a pipe uses neither.
+    assert "\x1b" in colored
+    assert "\x1b[1;31m" in colored or "\x1b[33m" in colored
     assert "31m" not in plain
     assert "33m" not in plain
     assert "\x1b" not in page.text()
 
 
 @pytest.mark.parametrize("width", [80, 120])
-def test_the_mark_stands_under_the_expression(mistaken, width):
+def test_carets_underline_offending_expression(mistaken, width):
     page = TextPage.in_memory(width)
-    write_lint(page, mistaken, lint(mistaken))
+    write_lint_report(page, mistaken, lint(mistaken))
     lines = page.text().splitlines()
     marks = [n for n, line in enumerate(lines) if set(line.partition("| ")[2]) == {" ", "^"}]
     marked = []
@@ -145,22 +145,22 @@ NEWCOMER = sorted((Path(__file__).parent / "newcomer").glob("*.txt"), key=lambda
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("path", NEWCOMER, ids=lambda path: path.stem)
-def test_first_attempts_at_protocols(quorate, golden, tmp_path, path):
-    """What was really written by one who had only read the README and the page of the language."""
+def test_newcomer_diagnostics_match_golden_files(quorate, golden, tmp_path, path):
+    """The models are real first attempts by an author who had read only the README and the language reference."""
     (tmp_path / f"{path.stem}.py").write_text(path.read_text())
     outcome = quorate("check", "--only-read", f"{path.stem}.py")
     assert outcome.code == Exit.LOAD
     golden(f"newcomer-{path.stem}.txt", outcome.out)
 
 
-def test_lint_of_a_file(quorate, mistaken):
+def test_only_read_reports_errors_on_stdout(quorate, mistaken):
     outcome = quorate("check", mistaken, "--only-read")
     assert outcome.code == Exit.LOAD
     assert outcome.out.rstrip().endswith("mistakes in election.py")
     assert outcome.err == ""
 
 
-def test_lint_as_json(quorate, mistaken):
+def test_only_read_reports_diagnostics_as_json(quorate, mistaken):
     outcome = quorate("check", "--only-read", mistaken, "--format", "json")
     data = json.loads(outcome.out)
     assert (outcome.code, data["exit_code"], data["model"]) == (Exit.LOAD, Exit.LOAD, mistaken)
@@ -169,7 +169,7 @@ def test_lint_as_json(quorate, mistaken):
     assert first["place"]["line"] == MISTAKEN.splitlines().index("    def campaign(self, i, j):") + 1
 
 
-def test_warnings_stop_nothing(quorate, unused):
+def test_warnings_do_not_fail_check(quorate, unused):
     outcome = quorate("check", unused, "--only-read")
     assert outcome.code == Exit.HOLDS
     assert "warning[Q902]" in outcome.out
@@ -179,24 +179,24 @@ def test_warnings_stop_nothing(quorate, unused):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", shipped_names())
-def test_the_shipped_models_and_their_variants_have_no_mistakes(quorate, name):
+@pytest.mark.parametrize("name", installed_model_names())
+def test_shipped_models_and_variants_lint_cleanly(quorate, name):
     outcome = quorate("check", name, "--only-read")
     assert outcome.code == Exit.HOLDS
     assert outcome.out.startswith("no mistakes")
 
 
-def test_a_file_is_linted_with_all_its_models(quorate, models):
+def test_only_read_accepts_multi_model_file_and_rejects_missing_one(quorate, models):
     assert quorate("check", models, "--only-read").code == Exit.HOLDS
     assert quorate("check", "--only-read", "missing.py").code == Exit.LOAD
     assert quorate("check", "--only-read", "rafft").code == Exit.LOAD
 
 
-def test_a_check_shows_the_first_ten_mistakes_and_counts_the_others(quorate):
+def test_check_shows_first_ten_errors_and_counts_rest(quorate):
     steps = "".join(f"        self.missing_{number} = 0\n" for number in range(12))
     head = "from quorate import Int, Model, action\n\nclass Many(Model):\n    n = Int(0, 1, init=0)\n\n"
     Path("many.py").write_text(f"{head}    @action()\n    def up(self):\n{steps}")
-    told = quorate("check", "many.py").err
-    assert [f"missing_{number}" in told for number in (0, 9, 10)] == [True, True, False]
-    assert "and 2 more" in told
+    stderr = quorate("check", "many.py").err
+    assert [f"missing_{number}" in stderr for number in (0, 9, 10)] == [True, True, False]
+    assert "and 2 more" in stderr
     assert "missing_11" in quorate("check", "many.py", "--only-read").out

@@ -1,5 +1,7 @@
-"""The number of nodes is given as a parameter is. `quorate check -p Worker=2` ended in an internal error: what
-to do next was looked for with the default of Worker, which has none."""
+"""Setting the size of a node type with `-p`.
+
+Regression: `check -p Worker=2` crashed, because the next-step hints looked up a default that `Worker` does not have.
+"""
 
 import pytest
 
@@ -33,7 +35,7 @@ class Crew(Model):
         (["Worker=2", "--max-states", "2"], Exit.INCONCLUSIVE),
     ],
 )
-def test_a_check_with_other_nodes_says_what_to_do_next(quorate, tmp_path, options, code):
+def test_node_count_override_appears_in_suggested_commands(quorate, tmp_path, options, code):
     (tmp_path / "crew.py").write_text(MODEL)
     outcome = quorate("check", "crew.py", "--no-z3", "-p", *options)
     assert outcome.code == code

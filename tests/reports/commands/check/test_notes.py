@@ -1,4 +1,4 @@
-"""A broken variant that is not caught at its parameters says where it is."""
+"""When a deliberately broken variant passes a check, a note gives the parameters at which it fails."""
 
 import json
 from pathlib import Path
@@ -52,24 +52,24 @@ def notes(outcome):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("switch", [[], ["--quiet"]])
-def test_a_variant_that_holds_says_where_it_does_not(quorate, variants, switch):
+def test_passing_variant_notes_failing_parameters(quorate, variants, switch):
     outcome = quorate("check", f"{variants}:Tight", "-p", "limit=3", *switch)
     assert outcome.code == Exit.HOLDS
     assert notes(outcome) == ["Tight is broken on purpose: it violates tight at limit=4"]
 
 
-def test_what_it_does_not_name_it_means_at_its_default(quorate, variants):
-    """Hidden by a parameter that `found_at` leaves out, a bug was said not to be found where it is claimed."""
+def test_parameters_missing_from_found_at_take_defaults(quorate, variants):
+    """Regression: if such a parameter hid the bug, the note said that the bug was absent at `found_at`."""
     outcome = quorate("check", f"{variants}:Offset", "-p", "limit=4", "-p", "first=5")
     assert notes(outcome) == ["Offset is broken on purpose: it violates tight at limit=4"]
 
 
-def test_it_is_in_the_json_too(quorate, variants):
+def test_note_is_included_in_json(quorate, variants):
     data = json.loads(quorate("check", f"{variants}:Tight", "-p", "limit=3", "--format", "json").out)
     assert data["notes"] == ["Tight is broken on purpose: it violates tight at limit=4"]
 
 
-def test_at_its_own_parameters_it_says_that_they_do_not_do(quorate, variants):
+def test_variant_passing_at_found_at_is_flagged(quorate, variants):
     [note] = notes(quorate("check", f"{variants}:Innocent"))
     assert note == "Innocent is said to violate tight at these parameters, and does not"
 
@@ -77,21 +77,21 @@ def test_at_its_own_parameters_it_says_that_they_do_not_do(quorate, variants):
 @pytest.mark.parametrize(
     "arguments", [["Tight", "-p", "limit=4"], ["Tight", "--only", "full"], ["Tight", "--max-states", "2"]]
 )
-def test_there_is_no_note_where_it_is_caught_or_was_not_looked_for(quorate, variants, arguments):
+def test_no_note_if_violation_is_found_or_not_fully_checked(quorate, variants, arguments):
     name, *options = arguments
     assert notes(quorate("check", f"{variants}:{name}", *options)) == []
 
 
-def test_a_sound_model_has_no_note(quorate, models):
+def test_correct_model_has_no_note(quorate, models):
     assert notes(quorate("check", f"{models}:Counter")) == []
 
 
-def test_a_sweep_says_it_once(quorate, variants):
+def test_sweep_prints_note_once(quorate, variants):
     outcome = quorate("check", f"{variants}:Tight", "-p", "limit=1..3")
     assert notes(outcome) == ["Tight is broken on purpose: it violates tight at limit=4"]
 
 
-def test_without_parameters_a_variant_is_checked_where_its_bug_shows(quorate, variants):
+def test_variant_defaults_to_found_at_parameters(quorate, variants):
     outcome = quorate("check", f"{variants}:Tight")
     assert outcome.code == Exit.SAFETY
     assert "with limit=4" in outcome.out

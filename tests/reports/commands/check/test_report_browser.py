@@ -1,4 +1,4 @@
-"""The report of a check as its reader has it: in a browser, from disk, with the keyboard, on a phone, in the dark."""
+"""The HTML report of `check` in a browser: navigation, keyboard access, small screens, and dark mode."""
 
 import json
 import re
@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 from playwright.sync_api import expect
 
-from quorate.data.reasons.coverage_warnings import NeverChanges
+from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.trace import StepData
 from quorate.data.verdict import Violated
-from quorate_reports.commands.check.html import report_html
+from quorate_reports.commands.check.html import check_to_html
 
 PHONE = {"width": 390, "height": 844}
 DESK = {"width": 1280, "height": 900}
@@ -19,34 +19,34 @@ LAST = 3
 
 @pytest.fixture
 def report(tmp_path, violated):
-    """The address of the report of a violation after three steps."""
+    """The URL of a report with a three-step counterexample."""
     return saved(tmp_path, violated)
 
 
 def saved(folder, result):
     path = folder / "out.html"
-    path.write_text(report_html(result, reproduce="quorate check raft"))
+    path.write_text(check_to_html(result, reproduce="quorate check raft"))
     return path.as_uri()
 
 
 @pytest.fixture
 def loop_report(tmp_path, violated, lasso):
-    """The address of the report of a lasso."""
+    """The URL of a report with a lasso counterexample."""
     return saved(tmp_path, replace(violated, verdict=Violated(lasso), properties=()))
 
 
 def shown(page):
-    """The numbers of the steps that can be seen."""
+    """Return the indices of the visible steps."""
     return [int(step.get_attribute("data-index")) for step in page.locator(".step").all() if step.is_visible()]
 
 
 def variables(page):
-    """The variables that can be seen in the table of the state."""
+    """Return the names of the variables that are visible in the state table."""
     return [row.get_attribute("data-variable") for row in page.locator("tr[data-variable]").all() if row.is_visible()]
 
 
 @pytest.mark.slow
-def test_it_opens_at_the_violation_and_steps_with_the_arrow_keys(visit, report):
+def test_report_opens_at_violation_and_steps_with_arrow_keys(visit, report):
     page = visit(report)
     assert shown(page) == [LAST]
     for key, number in (("Left", 2), ("Left", 1), ("Right", 2), ("Left", 1), ("Left", 0), ("Left", 0), ("Right", 1)):
@@ -58,7 +58,7 @@ def test_it_opens_at_the_violation_and_steps_with_the_arrow_keys(visit, report):
 
 
 @pytest.mark.slow
-def test_the_slider_and_the_buttons_step_too(visit, report):
+def test_slider_and_buttons_change_step(visit, report):
     page = visit(report)
     slider = page.get_by_role("slider")
     slider.focus()
@@ -74,11 +74,11 @@ def test_the_slider_and_the_buttons_step_too(visit, report):
 
 
 @pytest.mark.slow
-def test_a_step_has_an_address(visit, report):
+def test_url_fragment_tracks_current_step(visit, report):
     page = visit(f"{report}#p=election_safety&s=2")
     assert shown(page) == [2]
     page.keyboard.press("ArrowRight")
-    # the browser tells of the new address a moment later
+    # The browser updates the URL asynchronously.
     expect(page).to_have_url(re.compile("#p=election_safety&s=3$"))
     page.reload()
     assert shown(page) == [3]
@@ -88,7 +88,7 @@ def test_a_step_has_an_address(visit, report):
 
 
 @pytest.mark.slow
-def test_an_address_that_means_no_step_does_no_harm(visit, report):
+def test_invalid_url_fragment_falls_back_to_valid_step(visit, report):
     page = visit(report)
     for fragment, number in {
         "p=nothing&s=2": LAST,
@@ -110,7 +110,7 @@ def test_variables_are_filtered_by_name(visit, report, trace):
     assert variables(page) == ["term"]
     page.get_by_role("searchbox").fill("role, log")
     assert variables(page) == ["role", "log"]
-    # the keys of a text field are its own
+    # Arrow keys in a text field do not change the step.
     page.keyboard.press("ArrowLeft")
     assert shown(page) == [LAST]
     page.get_by_role("searchbox").fill("")
@@ -120,7 +120,7 @@ def test_variables_are_filtered_by_name(visit, report, trace):
 
 
 @pytest.mark.slow
-def test_a_state_is_copied_as_json(visit, report, trace):
+def test_copy_button_copies_state_as_json(visit, report, trace):
     page = visit(f"{report}#p=election_safety&s=1", permissions=["clipboard-read", "clipboard-write"])
     page.get_by_role("button", name="Copy").click()
     page.get_by_role("status").get_by_text("copied").wait_for()
@@ -136,7 +136,7 @@ def test_changed_values_are_marked(visit, report):
 
 
 @pytest.mark.slow
-def test_the_drawing_shows_the_step_and_chooses_one(visit, report):
+def test_diagram_click_selects_and_highlights_step(visit, report):
     page = visit(report)
     rows = page.locator(".drawing [data-row]")
     assert rows.count() == LAST + 1
@@ -149,7 +149,7 @@ def test_the_drawing_shows_the_step_and_chooses_one(visit, report):
 
 
 @pytest.mark.slow
-def test_a_loop_goes_round(visit, loop_report, lasso):
+def test_lasso_navigation_wraps_around_loop(visit, loop_report, lasso):
     page = visit(loop_report)
     first, last = lasso.loop + 1, len(lasso.steps) - 1
     assert shown(page) == [first]
@@ -163,7 +163,7 @@ def test_a_loop_goes_round(visit, loop_report, lasso):
 
 
 @pytest.mark.slow
-def test_without_a_script_all_of_it_can_be_read(visit, report, trace):
+def test_report_is_readable_without_javascript(visit, report, trace):
     page = visit(report, java_script_enabled=False)
     assert page.locator(".step:visible").count() == len(trace.steps)
     assert page.locator(".controls:visible, .tools:visible").count() == 0
@@ -173,21 +173,21 @@ def test_without_a_script_all_of_it_can_be_read(visit, report, trace):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("result", ["violated", "beside", "stopped", "bounded"])
-def test_nothing_is_wider_than_the_screen(visit, tmp_path, request, result):
+def test_report_has_no_horizontal_overflow(visit, tmp_path, request, result):
     page = visit(saved(tmp_path, request.getfixturevalue(result)))
     for size in (DESK, PHONE):
         page.set_viewport_size(size)
         assert page.evaluate("document.documentElement.scrollWidth") <= size["width"]
 
 
-def test_long_texts_are_no_wider_than_a_phone(visit, tmp_path, violated, trace):
+def test_long_names_fit_phone_width(visit, tmp_path, violated, trace):
     word = "an_uncommonly_long_name_" * 8
     state = {word: {"#map": [[word, word], ["s2", [word]]]}, "seen": {"#set": [word, word + "2"]}}
     steps = (StepData(None, {}, state), StepData(word, {word: word}, state))
     wide = replace(trace, property=word, reasons=(word,), steps=steps)
     properties = (replace(violated.properties[0], name=word, doc=word, verdict=Violated(wide)),)
     result = replace(
-        violated, model=word, verdict=Violated(wide), properties=properties, suspicions=(NeverChanges(word),)
+        violated, model=word, verdict=Violated(wide), properties=properties, suspicions=(ConstantVariable(word),)
     )
     page = visit(saved(tmp_path, result), viewport=PHONE)
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
@@ -197,19 +197,19 @@ def luminance(colour):
     return sum(map(int, re.findall(r"\d+", colour)[:3])) / 3
 
 
-def test_it_is_light_or_dark_as_the_reader_prefers_with_texts_that_stand_out(visit, report):
+def test_light_and_dark_themes_have_contrast(visit, report):
     page = visit(report)
-    colours = "[getComputedStyle(document.body).backgroundColor, getComputedStyle(document.body).color]"
+    colors = "[getComputedStyle(document.body).backgroundColor, getComputedStyle(document.body).color]"
     page.emulate_media(color_scheme="light")
-    ground, ink = map(luminance, page.evaluate(colours))
-    assert (ground > 200, ink < 60) == (True, True)
+    background, foreground = map(luminance, page.evaluate(colors))
+    assert (background > 200, foreground < 60) == (True, True)
     page.emulate_media(color_scheme="dark")
-    ground, ink = map(luminance, page.evaluate(colours))
-    assert (ground < 60, ink > 200) == (True, True)
+    background, foreground = map(luminance, page.evaluate(colors))
+    assert (background < 60, foreground > 200) == (True, True)
 
 
 @pytest.mark.slow
-def test_every_control_can_be_reached_and_seen_with_the_keyboard(visit, report):
+def test_controls_are_keyboard_reachable_with_visible_focus(visit, report):
     page = visit(report)
     page.evaluate("document.body.focus()")
     reached = []
@@ -228,7 +228,7 @@ def test_every_control_can_be_reached_and_seen_with_the_keyboard(visit, report):
     assert {outline for _, _, outline in reached} == {"solid"}
 
 
-def test_every_control_has_a_name(visit, report):
+def test_controls_have_accessible_names(visit, report):
     page = visit(report)
     nameless = page.evaluate(
         "[...document.querySelectorAll('button, input, select, a, [role=region]')].filter((e) => "

@@ -77,7 +77,7 @@ def groups_in(text):
     return {title: dict(re.split(r"  +", row.strip())[:2] for row in rows.splitlines()) for title, rows in blocks}
 
 
-def test_each_kind_of_property_is_in_its_group_on_one_line(quorate):
+def test_properties_are_grouped_by_kind_one_per_line(quorate):
     out = quorate("check", "counter.py:Live", "--no-z3").out
     assert groups_in(out) == {
         "Invariants": {"small": "holds", "grows": "holds"},
@@ -92,23 +92,23 @@ def test_each_kind_of_property_is_in_its_group_on_one_line(quorate):
     assert "watch it" in " ".join(quorate("check", "counter.py:Live", "--no-z3", "-v").out.split())
 
 
-def test_deadlock_freedom_is_an_invariant(quorate):
+def test_deadlock_freedom_is_listed_as_invariant(quorate):
     out = quorate("check", "heartbeats", "--deadlock", "--no-z3").out
     assert groups_in(out)["Invariants"]["no deadlock"] == "holds"
 
 
 @pytest.mark.parametrize(("name", "code", "word"), [("full", 0, "reached"), ("negative", Exit.VACUOUS, "not reached")])
-def test_a_reachability_check_never_holds(quorate, name, code, word):
-    ended = quorate("check", "counter.py:Wrong", "--only", name)
-    assert (ended.code, groups_in(ended.out)) == (code, {"Reachability": {name: word}})
-    assert "hold" not in ended.out
+def test_reachability_verdict_is_not_worded_as_holds(quorate, name, code, word):
+    outcome = quorate("check", "counter.py:Wrong", "--only", name)
+    assert (outcome.code, groups_in(outcome.out)) == (code, {"Reachability": {name: word}})
+    assert "hold" not in outcome.out
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     "words", [["counter.py:Counter"], ["counter.py:Wrong"], ["counter.py:Counter", "--max-states", "2"]], ids=" ".join
 )
-def test_the_statistics_are_those_of_the_json(quorate, words):
+def test_text_statistics_match_json(quorate, words):
     states = json.loads(quorate("check", *words, "--no-z3", "--format", "json").out)["states"]
     queued = f", {states['left_on_queue']} queued" if states["left_on_queue"] else ""
     line = f"{states['distinct']} distinct states, {states['generated']} generated{queued}, depth {states['depth']}, "
@@ -116,14 +116,14 @@ def test_the_statistics_are_those_of_the_json(quorate, words):
 
 
 @pytest.mark.slow
-def test_a_vacuous_invariant_is_flagged_until_the_hint_is_followed(quorate):
-    ended = quorate("check", "counter.py:Counter", "--report", "report.html")
-    assert (ended.code, groups_in(ended.out)["Invariants"]["small"]) == (0, "cannot fail")
+def test_vacuous_invariant_is_flagged_until_hint_is_followed(quorate):
+    outcome = quorate("check", "counter.py:Counter", "--report", "report.html")
+    assert (outcome.code, groups_in(outcome.out)["Invariants"]["small"]) == (0, "cannot fail")
     assert "cannot fail" in Path("report.html").read_text()
     properties = json.loads(quorate("check", "counter.py:Counter", "--format", "json").out)["properties"]
     flags = {prop["name"]: prop["cannot_fail"] for prop in properties}
     assert flags == {"full": None, "small": {"unless": {"top": 3}}, "grows": None}
-    command = shlex.split(ended.out.rpartition("quorate ")[2])
+    command = shlex.split(outcome.out.rpartition("quorate ")[2])
     assert "top=3" in command
     assert "cannot fail" not in quorate(*command).out
     assert "cannot fail" not in quorate("check", "counter.py:Counter", "--no-z3").out
@@ -133,21 +133,21 @@ def commands_in(text):
     return re.findall(r"  quorate (.*)", text)
 
 
-def test_a_model_without_liveness_points_to_the_subclass_that_has_it(quorate):
+def test_model_without_liveness_suggests_subclass_with_liveness(quorate):
     assert "check counter.py:Live" in commands_in(quorate("check", "counter.py:Counter", "--no-z3").out)
     assert len(commands_in(quorate("check", "counter.py:Live", "--no-z3").out)) == 1
 
 
-def test_gossip_does_not_pass_reachability_off_as_convergence(quorate):
+def test_gossip_does_not_present_reachability_as_convergence(quorate):
     out = quorate("check", "gossip", "--no-z3").out
     assert groups_in(out)["Reachability"] == {"converged": "reached"}
     assert commands_in(out) == ["check gossip:Convergence", "test gossip"]
 
 
 @pytest.mark.slow
-def test_only_a_protocol_with_a_suite_of_its_own_points_to_it(quorate):
+def test_suite_is_suggested_only_for_protocols_that_ship_one(quorate):
     assert commands_in(quorate("check", "paxos", "--no-z3").out)[-1] == "test paxos"
     assert "quorate test" not in quorate("check", "two-phase-commit", "--no-z3").out
-    # a file of the user's own comes before the shipped name
+    # A user's file takes precedence over a shipped protocol with the same name.
     Path("paxos.py").write_text(MODEL)
     assert "quorate test" not in quorate("check", "paxos.py:Counter", "--no-z3").out

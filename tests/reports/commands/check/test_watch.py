@@ -1,4 +1,4 @@
-"""`check --watch`: an answer after each edit, whatever file of the model it was in, until Ctrl-C."""
+"""`check --watch` reruns after each edit to the model or its imports, until Ctrl-C."""
 
 import signal
 from pathlib import Path
@@ -27,7 +27,7 @@ class Counter(Model):
 
 @pytest.fixture
 def answer(start):
-    """The next answer of a check that goes on, as text: it ends with the line that says so."""
+    """A function that returns the next report of a running `check --watch`, up to its "Watching" line."""
     Path("limits.py").write_text("MOST = 3")
     Path("counter.py").write_text(MODEL)
     process = start("check", "counter.py", "--watch")
@@ -43,12 +43,12 @@ def answer(start):
 
 
 @pytest.mark.slow
-def test_each_edit_is_answered(answer):
+def test_watch_reruns_after_each_edit(answer):
     assert "violate" not in answer()
-    # a file that the model imports
+    # Edit a file that the model imports.
     Path("limits.py").write_text("MOST = 2")
     assert "m.x <= MOST" in answer()
-    # a text that does not load, half written; what it would import may be mended first
+    # Imported files stay watched while the model is half written and fails to load.
     Path("counter.py").write_text(MODEL[:-20])
     answer()
     Path("limits.py").write_text("MOST = 1")
@@ -57,5 +57,5 @@ def test_each_edit_is_answered(answer):
     assert "m.x < MOST" in answer()
 
 
-def test_a_report_for_programs_is_not_written_again_and_again(quorate, models):
+def test_watch_rejects_json_format(quorate, models):
     assert quorate("check", f"{models}:Counter", "--watch", "--format", "json").code == Exit.USAGE

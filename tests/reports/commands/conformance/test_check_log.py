@@ -1,4 +1,4 @@
-"""The command `check-log`: a program's log, an adapter, and where the model leaves it."""
+"""`quorate check-log`: validating a program's log against a model through an adapter."""
 
 import json
 from pathlib import Path
@@ -46,7 +46,7 @@ LOG = [
 
 @pytest.fixture
 def folder(tmp_path, monkeypatch):
-    """A folder with a log and adapters, the current one."""
+    """A working directory that contains a log and its adapters."""
     monkeypatch.chdir(tmp_path)
     Path("adapters.py").write_text(ADAPTERS)
     write(LOG)
@@ -59,7 +59,7 @@ def write(events):
 FOLLOW = ["check-log", "adapters.py:Log", "run.ndjson"]
 
 
-def test_a_log_that_conforms(folder, quorate):
+def test_conforming_log_passes_and_lists_unseen_actions(folder, quorate):
     assert quorate(*FOLLOW).code == 0
     data = json.loads(quorate(*FOLLOW, "--format", "json").out)
     assert (data["conforms"], data["events"]) == (True, 3)
@@ -68,7 +68,7 @@ def test_a_log_that_conforms(folder, quorate):
     assert json.loads(quorate(*FOLLOW, "--format", "json").out)["never"] == ["become_leader"]
 
 
-def test_a_log_that_does_not_is_located(folder, quorate):
+def test_nonconforming_log_reports_line_and_failed_guard(folder, quorate):
     write([*LOG[:2], LOG[3]])
     result = quorate(*FOLLOW, "--format", "json")
     data = json.loads(result.out)
@@ -82,7 +82,7 @@ def test_a_log_that_does_not_is_located(folder, quorate):
     assert "line 3" in text.out
 
 
-def test_a_log_may_be_text(folder, quorate):
+def test_plain_text_log_is_accepted(folder, quorate):
     Path("run.log").write_text("time_out s1\n\non_request_vote s2\n")
     data = json.loads(quorate("check-log", "adapters.py:Text", "run.log", "--format", "json").out)
     assert (data["conforms"], data["events"]) == (True, 2)
@@ -104,18 +104,18 @@ def test_a_log_may_be_text(folder, quorate):
         ([], "Missing", Exit.PARAMETER),
     ],
 )
-def test_what_cannot_be_followed_is_told(folder, quorate, lines, adapter, code):
+def test_invalid_log_or_adapter_is_reported(folder, quorate, lines, adapter, code):
     Path("run.ndjson").write_text("\n".join(lines))
     result = quorate("check-log", f"adapters.py:{adapter}", "run.ndjson")
     assert result.code == code
     assert result.err.startswith("error: ")
 
 
-def test_an_adapter_has_to_be_chosen_if_there_are_several(folder, quorate):
+def test_ambiguous_adapter_is_rejected(folder, quorate):
     assert quorate("check-log", "adapters.py", "run.ndjson").code == Exit.PARAMETER
 
 
-def test_a_log_that_is_not_there_is_told(folder, quorate):
+def test_missing_log_is_usage_error(folder, quorate):
     assert quorate("check-log", "adapters.py:Own", "nothing.ndjson").code == Exit.USAGE
 
 
@@ -154,7 +154,7 @@ class Words(Adapter):
 
 @pytest.fixture
 def follow(tmp_path, monkeypatch, quorate):
-    """Holds a log against a model that may charge once: the exit code, and how many events there were."""
+    """A function that checks a log against a charge-once model and returns (exit code, event count)."""
     monkeypatch.chdir(tmp_path)
     Path("counter.py").write_text(COUNTER)
 
@@ -169,8 +169,8 @@ def follow(tmp_path, monkeypatch, quorate):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "cp1252"])
 @pytest.mark.parametrize(("adapter", "line"), [("Objects", '{{"event": "{}", "by": "Jörg"}}'), ("Words", "{}")])
-def test_no_event_is_passed_over_for_the_encoding_of_the_log(follow, encoding, adapter, line):
-    """A log that charges twice once conformed, since its first line began with a byte order mark."""
+def test_no_event_is_skipped_in_any_log_encoding(follow, encoding, adapter, line):
+    """Regression: a log with a double charge conformed, because its first line began with a byte order mark."""
 
     def log(*events):
         return "\r\n".join(["Grüße", *map(line.format, events)]).encode(encoding)
@@ -182,12 +182,12 @@ def test_no_event_is_passed_over_for_the_encoding_of_the_log(follow, encoding, a
 @pytest.mark.parametrize(
     "line", ['{"event": "charge", "file": "C:\\jobs"}', '{"event": "char', ' { "event": "charge"},']
 )
-def test_a_broken_object_is_no_text_to_pass_over(follow, line):
+def test_malformed_json_line_is_rejected_not_skipped(follow, line):
     assert follow("Objects", f'{{"event": "charge"}}\n{line}\n'.encode()) == (Exit.USAGE, None)
 
 
 @pytest.mark.parametrize("value", ["1", '"1"', "1.0", '"1.0"'])
-def test_a_number_is_the_same_however_a_program_writes_it(follow, value):
+def test_integer_may_be_logged_as_string_or_float(follow, value):
     log = '{"event": "charge", "more": {"state": {"charges": %s}}}'
     assert follow("Objects", (log % value).encode()) == (0, 1)
     assert follow("Objects", (log % value.replace("1", "0")).encode()) == (Exit.SAFETY, 0)
@@ -195,15 +195,15 @@ def test_a_number_is_the_same_however_a_program_writes_it(follow, value):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("value", ["null", '"n/a"', "NaN", "1.5", "[1]", '{"a": 1}', "true"])
-def test_a_value_that_is_none_of_its_kind_is_a_mistake_of_the_log(follow, value):
-    """The program did nothing wrong there: the adapter has read something else than the number."""
+def test_wrongly_typed_value_is_log_error_not_violation(follow, value):
+    """A wrong type means that the adapter misread the log, not that the program misbehaved."""
     log = f'{{"event": "charge", "more": {{"state": {{"charges": {value}}}}}}}'
     assert follow("Objects", log.encode()) == (Exit.PARAMETER, None)
     assert follow("Objects", log.replace(value, "7").encode()) == (Exit.SAFETY, 0)
 
 
-def test_a_log_that_grows_is_followed_to_where_it_does_not_fit(tmp_path, monkeypatch, quorate):
-    """The line comes while the command waits, in two parts."""
+def test_follow_option_reads_growing_log_until_violation(tmp_path, monkeypatch, quorate):
+    """The offending line arrives in two parts while the command waits."""
     monkeypatch.chdir(tmp_path)
     Path("counter.py").write_text(COUNTER)
     log = Path("run.log")
@@ -219,12 +219,12 @@ def test_a_log_that_grows_is_followed_to_where_it_does_not_fit(tmp_path, monkeyp
     assert (result.code, json.loads(result.out)["line"]) == (Exit.SAFETY, 2)
 
 
-def test_spans_are_counted_by_themselves(tmp_path, monkeypatch, quorate):
-    """All of them may stand in one line of the file."""
+def test_spans_are_reported_by_span_number(tmp_path, monkeypatch, quorate):
+    """Line numbers would not help, because all spans may be on one line."""
     monkeypatch.chdir(tmp_path)
     Path("counter.py").write_text(COUNTER.replace('line["event"]', 'line["name"]'))
     spans = [{"name": "charge", "startTimeUnixNano": str(n), "endTimeUnixNano": str(n)} for n in (1, 5)]
     Path("run.log").write_text(json.dumps({"resourceSpans": [{"scopeSpans": [{"spans": spans}]}]}))
-    done = quorate("check-log", "counter.py:Objects", "run.log", "--explain")
-    assert "span 2 is no step of the model" in done.out
-    assert "between spans 1 and 2: refund()" in done.out
+    result = quorate("check-log", "counter.py:Objects", "run.log", "--explain")
+    assert "span 2 is no step of the model" in result.out
+    assert "between spans 1 and 2: refund()" in result.out

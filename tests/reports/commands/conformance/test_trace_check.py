@@ -1,4 +1,4 @@
-"""The command `trace-check` of the first release: a log, a model, and options for what an adapter says today."""
+"""The legacy `trace-check` command, which takes options instead of an adapter."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ class Lock(Model):
 """
 
 
-def test_its_json_counts_the_possible_states_after_each_event(quorate, tmp_path):
-    """Whether the second client has looked is open after the first line, and settled by the second."""
+def test_json_counts_possible_states_after_each_event(quorate, tmp_path):
+    """The first event leaves open whether the second client has looked; the second event settles it."""
     (tmp_path / "lock.py").write_text(LOCK)
     lines = [{"action": "take", "arguments": {"c": client}} for client in ("c1", "c2")]
     (tmp_path / "run.ndjson").write_text("".join(f"{json.dumps(line)}\n" for line in lines))

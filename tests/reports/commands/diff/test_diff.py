@@ -1,4 +1,4 @@
-"""The command `diff`, and the day of somebody who edits a protocol: diff, verify, and all green again."""
+"""`quorate diff` between models and git revisions, and the workflow of editing, diffing, and retesting."""
 
 import inspect
 import json
@@ -14,7 +14,7 @@ from quorate.language.loading.finder import find_model
 
 @pytest.fixture
 def repository(tmp_path, monkeypatch):
-    """A git repository with Raft's elections in a file of their own, and a suite; the current folder."""
+    """A git repository with the Raft election model and a suite, as the working directory."""
     monkeypatch.chdir(tmp_path)
     Path("raft.py").write_text(Path(inspect.getsourcefile(find_model("raft-election"))).read_text())
     Path("quorate.toml").write_text('[[check]]\nmodel = "raft.py:RaftElection"\nparameters = { max_term = 1 }\n')
@@ -38,22 +38,22 @@ GUARD = "return self.voted_for[i] in (None, candidate)"
 
 
 @pytest.mark.slow
-def test_a_guard_is_changed_and_restored(repository, quorate):
-    here = "raft.py:RaftElection"
-    diff = ("diff", f"HEAD:{here}", here, "-p", "max_term=1", "--format", "json")
+def test_diff_and_suite_fail_until_removed_guard_is_restored(repository, quorate):
+    spec = "raft.py:RaftElection"
+    diff = ("diff", f"HEAD:{spec}", spec, "-p", "max_term=1", "--format", "json")
     verify = ("test", "--workers", "1", "--format", "json")
     assert quorate(*verify, "--update").code == 0
     assert quorate(*diff).code == 0
 
     edit(GUARD, "return True")
     result = quorate(*diff)
-    found = json.loads(result.out)
-    assert result.code == found["exit_code"] == Exit.SAFETY
-    changed = {one["property"]: one["new"] for one in found["verdicts"]}
+    report = json.loads(result.out)
+    assert result.code == report["exit_code"] == Exit.SAFETY
+    changed = {row["property"]: row["new"] for row in report["verdicts"]}
     assert [name for name, verdict in changed.items() if verdict == "violated"] == ["election_safety"]
-    assert list(found["gained"]["actions"]) == ["on_request_vote"]
-    assert found["gained"]["trace"]["steps"][-1]["action"] == "on_request_vote"
-    assert not found["refines"]
+    assert list(report["gained"]["actions"]) == ["on_request_vote"]
+    assert report["gained"]["trace"]["steps"][-1]["action"] == "on_request_vote"
+    assert not report["refines"]
     assert quorate(*(word for word in diff if word not in ("--format", "json"))).code == Exit.SAFETY
     assert list(Path("quorate-out/diff/gained").glob("*.svg"))
     result = quorate(*verify)
@@ -68,21 +68,21 @@ def test_a_guard_is_changed_and_restored(repository, quorate):
 
 
 @pytest.mark.slow
-def test_revisions_are_found_from_a_folder_below_too(repository, quorate, monkeypatch):
+def test_revisions_resolve_from_subdirectory(repository, quorate, monkeypatch):
     Path("models").mkdir()
     Path("raft.py").rename("models/raft.py")
     git("add", "-A")
     git("commit", "-q", "-m", "moved")
-    same = ("--format", "json", "-p", "max_term=1")
-    assert quorate("diff", "HEAD~1:raft.py:RaftElection", "models/raft.py:RaftElection", *same).code == 0
+    options = ("--format", "json", "-p", "max_term=1")
+    assert quorate("diff", "HEAD~1:raft.py:RaftElection", "models/raft.py:RaftElection", *options).code == 0
     monkeypatch.chdir("models")
-    assert quorate("diff", "HEAD:raft.py:RaftElection", "raft.py:RaftElection", *same).code == 0
-    assert quorate("diff", "HEAD:models/raft.py:RaftElection", "raft.py:RaftElection", *same).code == 0
+    assert quorate("diff", "HEAD:raft.py:RaftElection", "raft.py:RaftElection", *options).code == 0
+    assert quorate("diff", "HEAD:models/raft.py:RaftElection", "raft.py:RaftElection", *options).code == 0
 
 
 @pytest.mark.slow
-def test_what_a_revision_imports_is_of_the_revision(repository, quorate):
-    same = ("--format", "json", "-p", "max_term=1")
+def test_revision_imports_modules_from_same_revision(repository, quorate):
+    options = ("--format", "json", "-p", "max_term=1")
     text = Path("raft.py").read_text().replace(GUARD, "return may(self.voted_for[i], candidate)")
     Path("raft.py").write_text(text.replace("from quorate ", "from rules.votes import may\nfrom quorate ", 1))
     Path("rules").mkdir()
@@ -90,20 +90,20 @@ def test_what_a_revision_imports_is_of_the_revision(repository, quorate):
     Path("rules/votes.py").write_text("def may(voted, candidate):\n    return voted in (None, candidate)\n")
     git("add", "-A")
     git("commit", "-q", "-m", "a rule of its own")
-    here = "raft.py:RaftElection"
-    # the file stays as it is, what it imports does not
+    spec = "raft.py:RaftElection"
+    # Change only the imported module, not the model file.
     Path("rules/votes.py").write_text("def may(voted, candidate):\n    return True\n")
-    assert quorate("diff", f"HEAD~1:{here}", f"HEAD:{here}", *same).code == 0
-    assert quorate("diff", f"HEAD:{here}", here, *same).code == Exit.SAFETY
-    assert quorate("diff", here, f"HEAD:{here}", *same).code == Exit.VACUOUS
+    assert quorate("diff", f"HEAD~1:{spec}", f"HEAD:{spec}", *options).code == 0
+    assert quorate("diff", f"HEAD:{spec}", spec, *options).code == Exit.SAFETY
+    assert quorate("diff", spec, f"HEAD:{spec}", *options).code == Exit.VACUOUS
     git("commit", "-q", "-a", "-m", "votes are free")
-    assert quorate("diff", f"HEAD~1:{here}", f"HEAD:{here}", *same).code == Exit.SAFETY
-    assert quorate("diff", f"HEAD:{here}", here, *same).code == 0
+    assert quorate("diff", f"HEAD~1:{spec}", f"HEAD:{spec}", *options).code == Exit.SAFETY
+    assert quorate("diff", f"HEAD:{spec}", spec, *options).code == 0
 
 
 @pytest.mark.slow
-def test_an_installed_package_of_the_repository_is_of_the_revision(repository, quorate, monkeypatch):
-    same = ("--format", "json", "-p", "max_term=1")
+def test_revision_imports_editable_package_from_same_revision(repository, quorate, monkeypatch):
+    options = ("--format", "json", "-p", "max_term=1")
     for folder in ("models", "src/ballots"):
         Path(folder).mkdir(parents=True)
     Path("src/ballots/__init__.py").write_text("from ballots.votes import may\n")
@@ -112,17 +112,17 @@ def test_an_installed_package_of_the_repository_is_of_the_revision(repository, q
     Path("models/raft.py").write_text(text.replace("from quorate ", "from ballots import may\nfrom quorate ", 1))
     git("add", "-A")
     git("commit", "-q", "-m", "a package")
-    # as an editable installation has it
+    # Mimic an editable install.
     monkeypatch.syspath_prepend(str(repository / "src"))
     Path("src/ballots/votes.py").write_text("def may(voted, candidate):\n    return True\n")
-    here = "models/raft.py:RaftElection"
+    spec = "models/raft.py:RaftElection"
     try:
-        assert quorate("diff", f"HEAD:{here}", here, *same).code == Exit.SAFETY
-        now = sys.modules["ballots.votes"]
-        assert Path(now.__file__).is_relative_to(repository)
-        # also once what is now has been imported, which then is as it was
-        assert quorate("diff", here, f"HEAD:{here}", *same).code == Exit.VACUOUS
-        assert sys.modules["ballots.votes"] is now
+        assert quorate("diff", f"HEAD:{spec}", spec, *options).code == Exit.SAFETY
+        current_module = sys.modules["ballots.votes"]
+        assert Path(current_module.__file__).is_relative_to(repository)
+        # This also works after the working copy's module is imported, and leaves that module in place.
+        assert quorate("diff", spec, f"HEAD:{spec}", *options).code == Exit.VACUOUS
+        assert sys.modules["ballots.votes"] is current_module
     finally:
         for name in ("ballots", "ballots.votes"):
             sys.modules.pop(name, None)
@@ -142,7 +142,7 @@ def test_an_installed_package_of_the_repository_is_of_the_revision(repository, q
         ("lock-server", [], Exit.USAGE),
     ],
 )
-def test_what_cannot_be_compared_is_told(repository, quorate, old, options, code):
+def test_invalid_diff_arguments_are_reported(repository, quorate, old, options, code):
     result = quorate("diff", old, "raft.py:RaftElection", *options)
     assert result.code == code
     assert result.err.startswith("error: ")
@@ -175,7 +175,7 @@ def rounded(m):
 """
 
 
-def test_a_mapping_is_named_as_a_function_in_a_file(tmp_path, monkeypatch, quorate):
+def test_map_option_loads_refinement_mapping_from_file(tmp_path, monkeypatch, quorate):
     monkeypatch.chdir(tmp_path)
     Path("count.py").write_text(MAPPED)
     result = quorate("diff", "count.py:Coarse", "count.py:Fine", "--map", "count.py:rounded", "--format", "json")

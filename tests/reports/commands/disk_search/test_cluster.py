@@ -1,4 +1,4 @@
-"""A search on the workers of a Dask cluster, which are processes of their own, finds what a search alone finds."""
+"""A search on the worker processes of a Dask cluster gives the same results as a local search."""
 
 import json
 import os
@@ -20,14 +20,14 @@ MODEL = find_model("two-phase-commit")(resource_managers=5)
 
 @pytest.fixture(autouse=True)
 def small_tasks(monkeypatch):
-    """Many tasks, although the model is small. How large the blocks are is told to the workers."""
-    monkeypatch.setattr(stored, "BLOCK", 256)
-    monkeypatch.setattr(results, "LEAST_BLOCKS", 1)
+    """Split even a small model into many tasks. The block size is passed on to the workers."""
+    monkeypatch.setattr(stored, "BLOCK_STATES", 256)
+    monkeypatch.setattr(results, "MIN_TASK_BLOCKS", 1)
 
 
 @pytest.fixture(scope="module")
 def cluster():
-    """A scheduler and two workers on this machine."""
+    """A local Dask scheduler with two workers."""
     distributed = pytest.importorskip("distributed")
     with (
         warnings.catch_warnings(action="ignore"),
@@ -37,16 +37,16 @@ def cluster():
 
 
 def counts(result):
-    """What must not depend on who did the work."""
+    """Return the parts of a result that must not depend on how the work was distributed."""
     return result.states, result.levels, result.actions, result.coverage, result.digest
 
 
 @pytest.mark.slow
-def test_a_worker_that_is_killed_changes_nothing(cluster, tmp_path):
+def test_killed_worker_does_not_change_result(cluster, tmp_path):
     import dask
     from distributed import Client
 
-    # if the worker had a result, Dask tries to reach it for half a minute
+    # If the killed worker held a result, Dask would try to reach it for 30 seconds by default.
     with dask.config.set({"distributed.comm.timeouts.connect": "10s"}), Client(cluster) as client:
         executor = client.get_executor(pure=False)
         killed = []
@@ -58,14 +58,14 @@ def test_a_worker_that_is_killed_changes_nothing(cluster, tmp_path):
                 os.kill(killed[0], signal.SIGKILL)
             return future
 
-        executor_with_accident = type("Accident", (), {"submit": staticmethod(submit)})()
-        result = check(MODEL, store=tmp_path, executor=executor_with_accident, with_digest=True, symmetry=False)
+        faulty_executor = type("Accident", (), {"submit": staticmethod(submit)})()
+        result = check(MODEL, store=tmp_path, executor=faulty_executor, with_digest=True, symmetry=False)
     assert killed
     assert counts(result) == counts(check(MODEL, with_digest=True))
 
 
 @pytest.mark.slow
-def test_the_command_takes_the_address_of_a_scheduler(cluster, quorate, tmp_path):
+def test_cluster_option_connects_to_scheduler(cluster, quorate, tmp_path):
     words = [
         "check",
         "two-phase-commit",
@@ -81,22 +81,22 @@ def test_the_command_takes_the_address_of_a_scheduler(cluster, quorate, tmp_path
     assert json.loads(outcome.out)["states"]["distinct"] == 8_832
 
 
-def test_nobody_answers(quorate, tmp_path, monkeypatch):
-    monkeypatch.setattr(cluster_option, "PATIENCE", 0.1)
+def test_unreachable_scheduler_is_usage_error(quorate, tmp_path, monkeypatch):
+    monkeypatch.setattr(cluster_option, "CONNECT_TIMEOUT", 0.1)
     outcome = quorate("check", "two-phase-commit", "--store", tmp_path / "levels", "--cluster", "tcp://127.0.0.1:1")
     assert outcome.code == Exit.USAGE
 
 
 @pytest.mark.full
-def test_a_search_that_loses_its_workers_can_be_resumed(tmp_path):
-    """The workers of this executor end when they get a task of the ninth level."""
+def test_search_resumes_after_losing_all_workers(tmp_path):
+    """The workers exit when they receive a task for level 9."""
     with ProcessPoolExecutor(2) as executor:
 
         def submit(*call):
             return executor.submit(os._exit, 1) if b"level-9-" in call[1] else executor.submit(*call)
 
-        executor_with_accident = type("Accident", (), {"submit": staticmethod(submit)})()
-        result = check(MODEL, store=tmp_path, executor=executor_with_accident, symmetry=False)
+        faulty_executor = type("Accident", (), {"submit": staticmethod(submit)})()
+        result = check(MODEL, store=tmp_path, executor=faulty_executor, symmetry=False)
     assert result.exit_code is Exit.INCONCLUSIVE
     assert len(result.levels) == 9
     assert check(MODEL, store=tmp_path, resume=True, symmetry=False).states == check(MODEL).states

@@ -1,4 +1,4 @@
-"""What the command says of searches in a folder."""
+"""Disk-based search on the command line: `--store`, `--resume`, and spilling to disk when memory runs out."""
 
 import itertools
 import json
@@ -12,7 +12,7 @@ from quorate.host import cache
 TWO = ["check", "two-phase-commit", "-p", "resource_managers=3", "--no-z3"]
 
 
-def test_a_search_that_was_ended_names_the_command_that_goes_on(quorate, tmp_path):
+def test_stopped_search_prints_resume_command(quorate, tmp_path):
     stopped = quorate(*TWO, "--store", tmp_path, "--max-depth", "5")
     assert stopped.code == Exit.INCONCLUSIVE
     command = stopped.out.splitlines()[-1].split("quorate ")[1].split()
@@ -38,25 +38,25 @@ def test_a_search_that_was_ended_names_the_command_that_goes_on(quorate, tmp_pat
         ["check", "paxos", "--store", "{new}"],
     ],
 )
-def test_what_cannot_be_is_refused_before_anything_is_searched(quorate, tmp_path, words):
-    places = {name: tmp_path / name for name in ("there", "other", "new")}
-    places["other"].mkdir()
-    (places["other"] / "file").write_text("mine")
-    assert quorate(*TWO, "--store", places["there"]).code == Exit.HOLDS
-    outcome = quorate(*(word.format_map(places) for word in words))
+def test_invalid_store_options_are_rejected_before_search(quorate, tmp_path, words):
+    folders = {name: tmp_path / name for name in ("there", "other", "new")}
+    folders["other"].mkdir()
+    (folders["other"] / "file").write_text("mine")
+    assert quorate(*TWO, "--store", folders["there"]).code == Exit.HOLDS
+    outcome = quorate(*(word.format_map(folders) for word in words))
     assert outcome.code == Exit.USAGE
     assert len(outcome.err.splitlines()) == 2
-    assert (places["other"] / "file").read_text() == "mine"
+    assert (folders["other"] / "file").read_text() == "mine"
 
 
-def test_a_search_that_was_begun_with_other_source_text_goes_on(quorate, tmp_path, monkeypatch):
-    """A comment in the checker once made every stored search unreadable."""
+def test_search_resumes_after_checker_source_changes(quorate, tmp_path, monkeypatch):
+    """Regression: editing a comment in the checker made every stored search unreadable."""
     assert quorate(*TWO, "--store", tmp_path, "--max-depth", "5").code == Exit.INCONCLUSIVE
     monkeypatch.setattr(cache, "source_digest", lambda *folders: "".join(folders))
     assert quorate(*TWO, "--store", tmp_path, "--resume").code == Exit.HOLDS
 
 
-def test_two_searches_do_not_share_a_folder(quorate, tmp_path):
+def test_locked_store_rejects_second_search(quorate, tmp_path):
     import fcntl
 
     assert quorate(*TWO, "--store", tmp_path).code == Exit.HOLDS
@@ -68,23 +68,23 @@ def test_two_searches_do_not_share_a_folder(quorate, tmp_path):
 
 @pytest.fixture
 def little_memory(tmp_path, monkeypatch):
-    """So much that a search of 50,816 states does not fit; files go to an empty folder."""
+    """The arguments of a 50,816-state check that exceeds a patched memory limit, in an empty directory."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("quorate.search.limits.memory_to_use", lambda: 1_500_000)
+    monkeypatch.setattr("quorate.search.limits.default_memory_limit", lambda: 1_500_000)
     return ["check", "two-phase-commit", "-p", "resource_managers=6", "--no-z3", "--no-symmetry"]
 
 
 @pytest.mark.slow
-def test_a_search_that_outgrows_the_memory_goes_on_in_files(quorate, little_memory, tmp_path):
-    done = quorate(*little_memory, "--format", "json")
-    assert done.code == Exit.HOLDS
-    # TLC's counts
-    assert json.loads(done.out)["states"]["distinct"] == 50_816
-    assert "quorate-out/two-phase-commit/levels" in done.err
+def test_search_spills_to_disk_when_memory_runs_out(quorate, little_memory, tmp_path):
+    outcome = quorate(*little_memory, "--format", "json")
+    assert outcome.code == Exit.HOLDS
+    # The expected count comes from TLC.
+    assert json.loads(outcome.out)["states"]["distinct"] == 50_816
+    assert "quorate-out/two-phase-commit/levels" in outcome.err
     assert not (tmp_path / "quorate-out/two-phase-commit/levels").exists()
 
 
-def test_if_it_does_not_end_its_files_are_left_for_the_next_command(quorate, little_memory):
+def test_stopped_spilled_search_can_be_resumed(quorate, little_memory):
     stopped = quorate(*little_memory, "--max-states", "50k")
     assert stopped.code == Exit.INCONCLUSIVE
     command = stopped.out.splitlines()[-1].split("quorate ", 1)[1].split()
@@ -93,15 +93,15 @@ def test_if_it_does_not_end_its_files_are_left_for_the_next_command(quorate, lit
 
 
 @pytest.mark.parametrize("limit", [("--max-time", "10m"), ("--max-memory", "1500kB")])
-def test_a_search_with_a_limit_ends_where_memory_does(quorate, little_memory, tmp_path, limit):
+def test_search_with_explicit_limit_does_not_spill(quorate, little_memory, tmp_path, limit):
     assert quorate(*little_memory, *limit).code == Exit.INCONCLUSIVE
     assert not (tmp_path / "quorate-out").exists()
 
 
-def test_a_search_leaves_room_on_the_disk(quorate, tmp_path, monkeypatch):
-    """It went on until there was none, also for others."""
-    left = itertools.chain([10**12] * 4, itertools.repeat(10**8))
-    monkeypatch.setattr("shutil.disk_usage", lambda path: SimpleNamespace(free=next(left)))
+def test_search_stops_before_disk_is_full(quorate, tmp_path, monkeypatch):
+    """Regression: the search used all free space, leaving none for other programs."""
+    free_bytes = itertools.chain([10**12] * 4, itertools.repeat(10**8))
+    monkeypatch.setattr("shutil.disk_usage", lambda path: SimpleNamespace(free=next(free_bytes)))
     stopped = quorate(*TWO, "--store", tmp_path)
     assert stopped.code == Exit.INCONCLUSIVE
     assert "the disk is full" in stopped.out

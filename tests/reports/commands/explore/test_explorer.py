@@ -1,4 +1,4 @@
-"""The explorer as its reader has it: a server of one's own, and a browser that walks through a model."""
+"""`quorate explore`: the local server, and stepping through a model in a browser."""
 
 import http.server
 import os
@@ -19,8 +19,8 @@ from playwright.sync_api import expect
 
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.explore.server import HostNames
-from quorate_reports.html.interactive_walk import ModelExplorer, written
+from quorate_reports.commands.explore.server import AllowedHosts
+from quorate_reports.html.interactive_walk import ModelExplorer, format_path
 
 LOCKS = '''
 from quorate import Bool, Bound, Int, Map, Model, Node, Set, action, init, invariant, require, within
@@ -69,7 +69,7 @@ PHONE = {"width": 390, "height": 844}
 
 
 def started(folder, model, *arguments):
-    """The explorer of a model in `locks.py`, as a process, with its `address`."""
+    """Start an explorer for a model in `locks.py` and return the process, with its URL as `address`."""
     (folder / "locks.py").write_text(LOCKS)
     program = "from quorate_reports.cli.main import main; main()"
     command = [sys.executable, "-c", program, "explore", f"locks.py:{model}", "--port", "0", *arguments]
@@ -84,7 +84,7 @@ def started(folder, model, *arguments):
 
 
 def ended(process):
-    """Press Ctrl-C, and see that it ends without a complaint."""
+    """Send SIGINT and assert that the process exits cleanly."""
     process.send_signal(signal.SIGINT)
     out, err = process.communicate()
     assert (process.returncode, err) == (0, ""), out
@@ -92,7 +92,7 @@ def ended(process):
 
 @pytest.fixture
 def serve(tmp_path):
-    """Starts explorers, and ends them."""
+    """A function that starts an explorer and returns its URL. Teardown stops every explorer."""
     processes = []
 
     def run(*arguments):
@@ -106,7 +106,7 @@ def serve(tmp_path):
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    """The address of an explorer that all tests may look at, for no request changes it."""
+    """The URL of an explorer that tests can share, because requests do not change its state."""
     process = started(tmp_path_factory.mktemp("explorer"), "Lock", "--no-check")
     yield process.address
     ended(process)
@@ -114,13 +114,13 @@ def server(tmp_path_factory):
 
 @pytest.fixture
 def address(server):
-    """Its address, with its model in the working folder."""
+    """The URL of the shared explorer, with its model also written to the working directory."""
     Path("locks.py").write_text(LOCKS)
     return server
 
 
 def get(url, **headers):
-    """The status and the text that a server answers."""
+    """Send a GET request and return the status and body."""
     request = urllib.request.Request(url, headers={name.replace("_", "-"): value for name, value in headers.items()})
     try:
         with urllib.request.urlopen(request) as answer:
@@ -132,25 +132,25 @@ def get(url, **headers):
 
 # -- in a browser
 #
-# A click on a link is over before the page behind it is: what is seen there is expected, which waits, not asserted.
+# A click returns before the next page has loaded, so use `expect`, which waits, instead of `assert`.
 
 
 def path_after(*calls):
-    """The path of the walk that takes the steps with these calls."""
+    """Return the explorer path that takes the given action calls."""
     walker, path = ModelExplorer(find_model("locks.py:Lock")()), (0,)
     for call in calls:
-        state = walker.follow(path).last
+        state = walker.follow(path).last_state
         path = next(choice.path for choice in walker.next(path, state).choices if choice.path and choice.call == call)
     return path
 
 
 def expect_path(page, path):
-    """Wait until the page is that of a walk."""
-    expect(page).to_have_url(re.compile(rf"[?&]path={re.escape(written(path))}(&|$)"))
+    """Wait until the page's URL has the given explorer path."""
+    expect(page).to_have_url(re.compile(rf"[?&]path={re.escape(format_path(path))}(&|$)"))
 
 
 @pytest.mark.slow
-def test_a_walk_has_an_address_that_can_be_loaded_again(visit, address):
+def test_path_is_kept_in_url_across_reload_and_back(visit, address):
     page = visit(address)
     page.get_by_role("link", name="look(c2)").click()
     page.get_by_role("link", name="take(c2)").click()
@@ -169,7 +169,7 @@ def test_a_walk_has_an_address_that_can_be_loaded_again(visit, address):
 
 
 @pytest.mark.slow
-def test_the_drawing_and_the_steps_grow_with_the_walk(visit, address):
+def test_diagram_and_step_list_grow_with_path(visit, address):
     page = visit(address)
     for length, path in enumerate(("0", "0.0", "0.0.0"), start=1):
         page.goto(f"{address}?path={path}")
@@ -177,13 +177,13 @@ def test_the_drawing_and_the_steps_grow_with_the_walk(visit, address):
 
 
 @pytest.mark.slow
-def test_steps_that_are_cut_fail_or_are_not_enabled_are_shown_as_such(visit, address):
+def test_pruned_failing_and_disabled_steps_are_marked(visit, address):
     def after(*calls):
-        return f"{address}?path={written(path_after(*calls))}"
+        return f"{address}?path={format_path(path_after(*calls))}"
 
     page = visit(after("count()"))
     assert page.locator(".choice.cut").all_inner_texts()[0].split()[0] == "count()"
-    # nothing that leads on comes after it
+    # Pruned steps are listed after the enabled ones.
     assert page.locator(".choice").last.get_attribute("class") == "choice cut"
     expect(page.locator("a.choice", has_text="count()")).to_have_count(0)
     page.goto(after("look(c1)", "look(c2)", "take(c1)", "take(c2)"))
@@ -193,15 +193,15 @@ def test_steps_that_are_cut_fail_or_are_not_enabled_are_shown_as_such(visit, add
 
 
 @pytest.mark.slow
-def test_a_violating_state_is_red_and_says_what_fails(visit, address):
-    page = visit(f"{address}?path={written(path_after('look(c1)', 'look(c2)', 'take(c1)', 'take(c2)'))}")
+def test_violating_state_is_highlighted_and_explained(visit, address):
+    page = visit(f"{address}?path={format_path(path_after('look(c1)', 'look(c2)', 'take(c1)', 'take(c2)'))}")
     expect(page.locator(".moment.bad")).to_have_text(re.compile(r"mutual_exclusion fails here: .* <= 1 \(it is 2\)"))
     expect(page.locator(".drawing .band.bad")).to_have_count(1)
     expect(page.locator(".good")).to_have_count(0)
 
 
 @pytest.mark.slow
-def test_an_expression_is_evaluated_and_stays_while_one_walks(visit, address):
+def test_expression_is_reevaluated_after_each_step(visit, address):
     page = visit(address)
     page.get_by_text("All variables").click()
     page.get_by_label("Evaluate here").fill("all(not m.saw[c] for c in m.Client)")
@@ -217,7 +217,7 @@ def test_an_expression_is_evaluated_and_stays_while_one_walks(visit, address):
     "text",
     ["__import__('os').getcwd()", "m.nothing", "1 +", "m.holders.add(c1)", "open('locks.py')", "1 // 0", "x" * 1001],
 )
-def test_what_is_outside_the_language_is_refused(address, text):
+def test_invalid_expression_shows_error(address, text):
     status, page = get(f"{address}?{urlencode({'path': '0', 'eval': text})}")
     assert status == 200
     assert 'class="answer bad"' in page
@@ -225,23 +225,23 @@ def test_what_is_outside_the_language_is_refused(address, text):
 
 
 @pytest.mark.slow
-def test_one_jumps_to_the_counterexample_of_the_check_beside(visit, serve):
+def test_marked_steps_and_link_lead_to_background_counterexample(visit, serve):
     page = visit(serve("Lock"))
-    way = page.locator(".choice:has(.badge:not([hidden]))")
-    expect(way).to_have_count(1)
-    # the steps that are marked lead to the same place as the link
+    marked_step = page.locator(".choice:has(.badge:not([hidden]))")
+    expect(marked_step).to_have_count(1)
+    # Following the marked steps must reach the same URL as the link.
     for _ in range(4):
-        way.click()
+        marked_step.click()
     expect(page.locator(".moment.bad")).to_have_count(1)
-    place = page.url
+    violation_url = page.url
     page.get_by_role("link", name="start again").click()
     page.get_by_role("link", name="mutual_exclusion").click()
-    expect(page).to_have_url(place)
+    expect(page).to_have_url(violation_url)
     expect(page.locator(".trail li")).to_have_count(5)
 
 
 @pytest.mark.slow
-def test_with_several_initial_states_one_chooses(visit, serve):
+def test_multiple_initial_states_are_offered_as_choices(visit, serve):
     page = visit(serve("Anywhere", "--no-check"))
     wanted = [f"Start {number} saw = {{c1: {saw}, c2: {saw}}}" for number, saw in ((1, False), (2, True))]
     expect(page.locator(".choice")).to_have_text(wanted)
@@ -251,7 +251,7 @@ def test_with_several_initial_states_one_chooses(visit, serve):
 
 
 @pytest.mark.slow
-def test_it_can_be_walked_without_a_script(visit, address):
+def test_explorer_works_without_javascript(visit, address):
     page = visit(address, java_script_enabled=False)
     page.get_by_role("link", name="look(c1)").click()
     expect(page.locator("h1")).to_have_text("After 1 step")
@@ -262,7 +262,7 @@ def test_it_can_be_walked_without_a_script(visit, address):
 
 
 @pytest.mark.slow
-def test_variables_are_filtered_here_too(visit, address):
+def test_variables_are_filtered_by_name(visit, address):
     page = visit(address)
     page.get_by_text("All variables").click()
     page.get_by_role("searchbox").fill("hold")
@@ -270,25 +270,25 @@ def test_variables_are_filtered_here_too(visit, address):
     assert rows == ["holders"]
 
 
-def test_nothing_is_wider_than_the_screen(visit, address):
+def test_page_has_no_horizontal_overflow(visit, address):
     page = visit(f"{address}?path=0.0.2&eval=m.saw")
     for size in (DESK, PHONE):
         page.set_viewport_size(size)
         assert page.evaluate("document.documentElement.scrollWidth") <= size["width"]
 
 
-# -- what it refuses
+# -- rejected requests
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("asked", ["sum(range(1 << 40))", "sorted(range(1 << 40))"])
-def test_an_address_that_asks_for_too_much_is_refused_and_the_next_one_answered(address, asked):
-    """Any page could link to such an address, which hung the server for good: Python cannot be interrupted in there."""
+def test_expensive_expression_does_not_hang_server(address, asked):
+    """Regression: any page could link to such a URL and hang the server in an uninterruptible builtin."""
     assert get(f"{address}?{urlencode({'eval': asked})}", Sec_Fetch_Site="none")[0] in (200, 503)
     assert get(address)[0] == 200
 
 
-def test_other_names_and_origins_are_refused(address):
+def test_foreign_hosts_and_origins_are_forbidden(address):
     assert get(address)[0] == 200
     assert get(address, Origin=address.rstrip("/"))[0] == 200
     for headers in (
@@ -305,13 +305,13 @@ def test_other_names_and_origins_are_refused(address):
         assert get(address, **headers)[0] == 403, headers
 
 
-def test_a_link_from_elsewhere_can_be_followed(address):
+def test_cross_site_navigation_is_allowed(address):
     headers = {"Sec_Fetch_Site": "cross-site", "Sec_Fetch_Mode": "navigate", "Sec_Fetch_Dest": "document"}
     assert get(address, **headers)[0] == 200
 
 
 class Other(http.server.BaseHTTPRequestHandler):
-    """Another server of this machine, with one page."""
+    """A one-page server that provides a second origin."""
 
     def do_GET(self):
         self.send_response(200)
@@ -322,7 +322,7 @@ class Other(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def test_a_page_of_another_origin_gets_nothing(chromium, address):
+def test_cross_origin_fetch_is_blocked(chromium, address):
     context = chromium.new_context()
     page = context.new_page()
     with http.server.HTTPServer(("127.0.0.1", 0), Other) as other:
@@ -330,20 +330,20 @@ def test_a_page_of_another_origin_gets_nothing(chromium, address):
         thread.start()
         page.goto(f"http://127.0.0.1:{other.server_port}/")
         thread.join()
-    # not even an answer that it could not read
-    asked = f"fetch({address!r}, {{ mode: 'no-cors' }}).then(() => 'answered', () => 'refused')"
-    assert page.evaluate(asked) == "refused"
+    # The page must not even receive an opaque response.
+    script = f"fetch({address!r}, {{ mode: 'no-cors' }}).then(() => 'answered', () => 'refused')"
+    assert page.evaluate(script) == "refused"
     context.close()
 
 
 @pytest.mark.parametrize("path", ["1", "0.99", "x", "-1", "0..1", "0." * 2000 + "0", "٣", "9" * 20])
-def test_a_path_that_leaves_the_model_is_told(address, path):
+def test_invalid_path_returns_404(address, path):
     status, text = get(f"{address}?{urlencode({'path': path})}")
     assert status == 404
     assert 'id="refused"' in text
 
 
-def test_it_answers_only_to_reading(address):
+def test_post_and_unknown_routes_are_rejected(address):
     request = urllib.request.Request(address, data=b"path=0", method="POST")
     with pytest.raises(urllib.error.HTTPError) as refused:
         urllib.request.urlopen(request)
@@ -352,7 +352,7 @@ def test_it_answers_only_to_reading(address):
     assert get(f"{address}nothing")[0] == 404
 
 
-def test_pages_are_not_kept_and_not_framed(address):
+def test_headers_forbid_caching_framing_and_sniffing(address):
     with urllib.request.urlopen(address) as answer:
         headers = answer.headers
     assert headers["Cache-Control"] == "no-store"
@@ -361,24 +361,24 @@ def test_pages_are_not_kept_and_not_framed(address):
     assert headers["Server"] is None
 
 
-def test_names_of_a_server():
-    here = HostNames.of("127.0.0.1", "127.0.0.1")
-    # a port that is forwarded is another one outside
-    assert [here.has(name) for name in ("127.0.0.1:8765", "LOCALHOST:9000", "[::1]:8765", "127.0.0.1")] == [True] * 4
-    assert [here.has(name) for name in ("10.0.0.1:8765", "evil.example:8765", "", ":8765")] == [False] * 4
-    everywhere = HostNames.of("0.0.0.0", "0.0.0.0")
-    assert [everywhere.has(name) for name in ("10.0.0.1", "10.0.0.1:80", "[fe80::1]")] == [True] * 3
-    assert not everywhere.has("evil.example")
+def test_allowed_host_names_depend_on_bind_address():
+    here = AllowedHosts.for_listener("127.0.0.1", "127.0.0.1")
+    # Any port is accepted, because port forwarding changes it.
+    assert [here.allows(name) for name in ("127.0.0.1:8765", "LOCALHOST:9000", "[::1]:8765", "127.0.0.1")] == [True] * 4
+    assert [here.allows(name) for name in ("10.0.0.1:8765", "evil.example:8765", "", ":8765")] == [False] * 4
+    everywhere = AllowedHosts.for_listener("0.0.0.0", "0.0.0.0")
+    assert [everywhere.allows(name) for name in ("10.0.0.1", "10.0.0.1:80", "[fe80::1]")] == [True] * 3
+    assert not everywhere.allows("evil.example")
 
 
 # -- the command
 
 
-def test_a_port_that_is_taken_is_told(quorate, models):
+def test_port_in_use_is_usage_error(quorate, models):
     with socket.create_server(("127.0.0.1", 0)) as taken:
-        done = quorate("explore", f"{models}:Counter", "--port", taken.getsockname()[1])
-    assert done.code == Exit.USAGE
-    assert done.out == ""
+        outcome = quorate("explore", f"{models}:Counter", "--port", taken.getsockname()[1])
+    assert outcome.code == Exit.USAGE
+    assert outcome.out == ""
 
 
 @pytest.mark.parametrize(
@@ -392,35 +392,35 @@ def test_a_port_that_is_taken_is_told(quorate, models):
         (("counters.py:Nothing",), Exit.LOAD),
     ],
 )
-def test_what_cannot_be_explored_is_refused(quorate, models, arguments, code):
+def test_invalid_explore_arguments_are_rejected(quorate, models, arguments, code):
     assert quorate("explore", *arguments).code == code
 
 
 @pytest.mark.slow
-def test_ctrl_c_ends_it_at_once(tmp_path):
-    # the address is said before the server runs, and while a check does
+def test_ctrl_c_during_startup_exits_cleanly(tmp_path):
+    # The URL is printed before the server starts, while the background check is running.
     ended(started(tmp_path, "Lock"))
 
 
-# -- the walk
+# -- following paths
 
 
-def test_a_path_is_followed_in_the_order_of_native_transitions(models):
+def test_path_indices_follow_native_transition_order(models):
     walker = ModelExplorer(find_model(f"{models}:Unsafe")())
     run = walker.follow((0, 0, 0))
     assert [state.x for state in run.states] == [0, 1, 2]
-    assert walker.path_of(walker.trace(run)) == (0, 0, 0)
+    assert walker.find_path(walker.trace(run)) == (0, 0, 0)
     with pytest.raises(UsageError):
         walker.follow((0, 0, 0, 0, 0))
     assert Counter(step.action for step in run.steps) == {"count": 2}
 
 
-def test_every_path_of_a_check_is_found_again():
+def test_counterexample_round_trips_through_path():
     import quorate as library
 
     Path("locks.py").write_text(LOCKS)
     model = find_model("locks.py:Lock")()
     trace = library.check(model).verdict.trace
     walker = ModelExplorer(model)
-    path = walker.path_of(trace)
+    path = walker.find_path(trace)
     assert [state.to_data() for state in walker.follow(path).states] == [step.state for step in trace.steps]

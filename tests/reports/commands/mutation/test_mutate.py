@@ -1,11 +1,11 @@
-"""The command `mutate`: which changes of a model's text its properties notice."""
+"""`quorate mutate`: mutant generation, mutation scores, and the file of accepted survivors."""
 
 import json
 from pathlib import Path
 
 import pytest
 
-from quorate.analyses.mutation.mutants import mutants
+from quorate.analyses.mutation.mutants import generate_mutants
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 
@@ -53,7 +53,7 @@ class Till(Model):
         return sum(1 for c in self.Clerk if self.held[c] > 0)
 '''
 
-# few mutants, for the tests of what is said of them
+# A model with few mutants, for testing the report.
 WHEEL = """\
 from quorate import Int, Model, action, invariant
 
@@ -78,7 +78,7 @@ def write_till(folder):
 
 @pytest.fixture
 def till(tmp_path, monkeypatch):
-    """The model in a file that imports another beside it; the current folder."""
+    """A working directory with the `Till` model and a module that it imports."""
     monkeypatch.chdir(tmp_path)
     write_till(tmp_path)
     return tmp_path
@@ -86,14 +86,14 @@ def till(tmp_path, monkeypatch):
 
 @pytest.fixture
 def wheel(tmp_path, monkeypatch):
-    """The small model in a file of the current folder."""
+    """A working directory with the `Wheel` model."""
     monkeypatch.chdir(tmp_path)
     Path("wheel.py").write_text(WHEEL)
 
 
 @pytest.fixture(scope="module")
 def mutate(quorate):
-    """The command, and its report as JSON."""
+    """A function that runs `quorate mutate` and returns the exit code and JSON report."""
 
     def run(*arguments):
         result = quorate("mutate", *arguments, "--format", "json")
@@ -104,7 +104,7 @@ def mutate(quorate):
 
 @pytest.fixture(scope="module")
 def whole(tmp_path_factory, mutate):
-    """The report on all mutants of the model, which several tests read."""
+    """The report on all mutants of `Till`, shared by several tests."""
     folder = tmp_path_factory.mktemp("till")
     write_till(folder)
     with pytest.MonkeyPatch.context() as patch:
@@ -116,7 +116,7 @@ def whole(tmp_path_factory, mutate):
 
 @pytest.fixture(scope="module")
 def turned(tmp_path_factory, mutate):
-    """The report on all mutants of the small model."""
+    """The report on all mutants of `Wheel`."""
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(tmp_path_factory.mktemp("wheel"))
         Path("wheel.py").write_text(WHEEL)
@@ -127,10 +127,10 @@ def fates(report):
     return {(one["method"], one["operator"], one["diff"].split("\n")[-1].strip("+ ")): one for one in report["mutants"]}
 
 
-def test_the_mutants_are_those_of_the_steps_and_their_helpers(till):
-    found = mutants(find_model("till.py"))
-    assert {one.method for one in found} == {"take", "may_take", "tell", "hear"}
-    operators = {(one.method, one.operator) for one in found}
+def test_mutants_cover_actions_and_their_helpers(till):
+    generated = generate_mutants(find_model("till.py"))
+    assert {mutant.method for mutant in generated} == {"take", "may_take", "tell", "hear"}
+    operators = {(mutant.method, mutant.operator) for mutant in generated}
     assert operators >= {
         ("take", "guard dropped"),
         ("take", "guard negated"),
@@ -141,13 +141,13 @@ def test_the_mutants_are_those_of_the_steps_and_their_helpers(till):
         ("tell", "nodes swapped"),
         ("hear", "nodes swapped"),
     }
-    assert len({(one.start, one.end, one.replacement) for one in found}) == len(found)
+    assert len({(mutant.start, mutant.end, mutant.replacement) for mutant in generated}) == len(generated)
 
 
-def test_each_mutant_is_one_change_of_the_text(till):
+def test_each_mutant_changes_one_line_and_compiles(till):
     text = Path("till.py").read_text()
-    for one in mutants(find_model("till.py")):
-        source = one.source()
+    for mutant in generate_mutants(find_model("till.py")):
+        source = mutant.source()
         assert source != text
         compile(source, "till.py", "exec")
         assert len(source.splitlines()) == len(text.splitlines())
@@ -155,19 +155,19 @@ def test_each_mutant_is_one_change_of_the_text(till):
 
 
 @pytest.mark.slow
-def test_what_kills_a_mutant_is_what_it_breaks(whole):
-    # the number is given, and never counted: both clerks get the same
-    changed = [one for one in whole["mutants"] if "-        self.given += 1" in one["diff"]]
-    assert {one["operator"]: one["by"] for one in changed if "2" not in one["diff"]} == {
+def test_killed_mutant_names_violated_property(whole):
+    # If the counter is not incremented, both clerks get the same number.
+    changed = [row for row in whole["mutants"] if "-        self.given += 1" in row["diff"]]
+    assert {row["operator"]: row["by"] for row in changed if "2" not in row["diff"]} == {
         "assignment skipped": "given_once",
         "off by one": "given_once",
     }
-    # the sender and the receiver mixed up: the receiver holds another number
-    swapped = [one for one in whole["mutants"] if one["operator"] == "nodes swapped"]
-    assert {one["by"] for one in swapped} == {"hear: assert"}
-    # nobody takes anything
-    negated = [one for one in whole["mutants"] if (one["method"], one["operator"]) == ("take", "guard negated")]
-    assert [one["by"].startswith("vacuous") for one in negated] == [True]
+    # With sender and receiver swapped, the assertion sees the wrong clerk's number.
+    swapped = [row for row in whole["mutants"] if row["operator"] == "nodes swapped"]
+    assert {row["by"] for row in swapped} == {"hear: assert"}
+    # With the guard negated, no clerk takes a number.
+    negated = [row for row in whole["mutants"] if (row["method"], row["operator"]) == ("take", "guard negated")]
+    assert [row["by"].startswith("vacuous") for row in negated] == [True]
     total = whole["killed"] + whole["survived"] + whole["unknown"]
     assert whole["score"] == whole["killed"] / total
     assert sum(whole[fate] for fate in ("killed", "survived", "unknown", "equivalent", "invalid")) == len(
@@ -176,7 +176,7 @@ def test_what_kills_a_mutant_is_what_it_breaks(whole):
 
 
 @pytest.mark.slow
-def test_what_a_model_inherits_from_another_file_is_changed_too(tmp_path, monkeypatch, mutate):
+def test_actions_inherited_from_other_file_are_mutated(tmp_path, monkeypatch, mutate):
     monkeypatch.chdir(tmp_path)
     Path("base.py").write_text(
         """
@@ -194,46 +194,46 @@ class Count(Model):
     small = "class Small(Count):\n    @invariant\n    def small(self):\n        return self.n <= 3\n"
     Path("small.py").write_text(f"from base import Count\nfrom quorate import invariant\n\n{small}")
     _, report = mutate("small.py:Small")
-    assert {one["file"] for one in report["mutants"]} == {"base.py"}
-    changed = {one["diff"].split("\n")[-1]: one["by"] for one in report["mutants"]}
+    assert {row["file"] for row in report["mutants"]} == {"base.py"}
+    changed = {row["diff"].split("\n")[-1]: row["by"] for row in report["mutants"]}
     assert changed["+        require(self.n <= 3)"] == "small"
 
 
 @pytest.mark.slow
-def test_what_no_property_speaks_of_survives_and_what_changes_nothing_is_equivalent(whole):
-    # whether a number is told at all, no property asks
-    silent = [one for one in whole["mutants"] if one["operator"] == "send skipped"]
-    assert [one["fate"] for one in silent] == ["survived"]
-    # no clerk takes a second number, so the third is never reached
-    assert any(one["fate"] == "equivalent" and "< 3" in one["diff"] for one in whole["mutants"])
+def test_unchecked_change_survives_and_no_op_is_equivalent(whole):
+    # No property depends on whether a message is sent.
+    silent = [row for row in whole["mutants"] if row["operator"] == "send skipped"]
+    assert [row["fate"] for row in silent] == ["survived"]
+    # Each clerk takes only one number, so the limit of 3 is never reached.
+    assert any(row["fate"] == "equivalent" and "< 3" in row["diff"] for row in whole["mutants"])
 
 
 @pytest.mark.slow
-def test_a_property_of_its_own_kills_the_survivor(wheel, turned, mutate):
+def test_added_property_kills_survivor(wheel, turned, mutate):
     def backwards(report):
-        return [one["fate"] for one in report["mutants"] if "self.angle + 2" in one["diff"]]
+        return [row["fate"] for row in report["mutants"] if "self.angle + 2" in row["diff"]]
 
-    asked = "\n    @step_invariant\n    def forwards(old, new):\n        return new.angle in (old.angle + 1, 0)\n"
-    Path("wheel.py").write_text(WHEEL.replace("invariant\n", "invariant, step_invariant\n", 1) + asked)
+    addition = "\n    @step_invariant\n    def forwards(old, new):\n        return new.angle in (old.angle + 1, 0)\n"
+    Path("wheel.py").write_text(WHEEL.replace("invariant\n", "invariant, step_invariant\n", 1) + addition)
     assert (backwards(turned), backwards(mutate("wheel.py")[1])) == (["survived"], ["killed"])
 
 
 @pytest.mark.slow
-def test_the_least_score_that_is_asked_for_decides_the_exit_code(wheel, mutate):
+def test_minimum_score_determines_exit_code(wheel, mutate):
     assert mutate("wheel.py", "--least", "1")[0] == 0
     assert mutate("wheel.py", "--least", "100%")[0] == Exit.VACUOUS
 
 
 @pytest.mark.slow
-def test_some_mutants_only(till, whole, mutate):
+def test_at_most_option_limits_number_of_mutants(till, whole, mutate):
     _, part = mutate("till.py", "--at-most", "5")
     assert 1 <= len(part["mutants"]) <= 5
     assert part["left_out"] == len(whole["mutants"]) - len(part["mutants"])
-    assert [one for one in fates(part) if one not in fates(whole)] == []
+    assert [key for key in fates(part) if key not in fates(whole)] == []
 
 
 @pytest.mark.slow
-def test_the_text_report_shows_survivors_with_their_change(wheel, quorate):
+def test_text_report_shows_survivor_diffs(wheel, quorate):
     result = quorate("mutate", "wheel.py")
     assert result.code == 0
     assert "+        self.angle = (self.angle + 2) % 3" in result.out
@@ -241,31 +241,30 @@ def test_the_text_report_shows_survivors_with_their_change(wheel, quorate):
 
 
 @pytest.mark.slow
-def test_a_shipped_model_is_mutated_where_it_stands(mutate):
+def test_shipped_model_is_mutated_from_its_source_file(mutate):
     _, report = mutate("lock-server", "--at-most", "8")
     assert report["killed"] > 0
     assert all(one["file"].endswith("lock_server.py") for one in report["mutants"])
 
 
 @pytest.mark.slow
-def test_a_mutant_that_takes_the_same_steps_is_equivalent_however_often_it_takes_them(mutate):
+def test_mutant_with_same_transition_relation_is_equivalent(mutate):
     _, report = mutate("gossip", "-p", "nodes=2", "-p", "max_version=1")
-    # a node that calls itself learns nothing: more is generated, and no step is new
-    itself = [one for one in report["mutants"] if one["operator"] == "guard dropped"]
-    assert [one["fate"] for one in itself] == ["equivalent"]
-    assert "i != j" in itself[0]["diff"]
+    # A node that gossips with itself learns nothing: more successors are generated, but no transition is new.
+    unguarded = [row for row in report["mutants"] if row["operator"] == "guard dropped"]
+    assert [row["fate"] for row in unguarded] == ["equivalent"]
+    assert "i != j" in unguarded[0]["diff"]
 
 
 @pytest.mark.slow
-def test_a_mutant_that_takes_as_many_steps_between_the_same_states_need_not_be_equivalent(turned):
-    """A step that was put in place of another left all counts as they were, and so was taken for the same: a wheel
-    that turns the other way."""
+def test_mutant_with_same_counts_is_not_assumed_equivalent(turned):
+    """Regression: a wheel that turns backward was classed as equivalent, because all its counts are the same."""
     backwards = [one for one in turned["mutants"] if "self.angle + 2" in one["diff"]]
     assert [one["fate"] for one in backwards] == ["survived"]
 
 
 @pytest.mark.slow
-def test_a_parameter_that_is_a_member_of_an_enum_is_one_of_the_mutants_enum(mutate):
+def test_enum_parameter_is_mapped_to_mutant_enum(mutate):
     _, report = mutate("gossip", "-p", "nodes=2", "-p", "max_version=1", "-p", "mode=push")
     assert report["killed"] > 0
     killers = {one["by"].partition(":")[0] for one in report["mutants"] if one["fate"] == "killed"}
@@ -283,7 +282,7 @@ def test_a_parameter_that_is_a_member_of_an_enum_is_one_of_the_mutants_enum(muta
         (["gossip", "--faults", "flood=1"], Exit.PARAMETER),
     ],
 )
-def test_what_cannot_be_mutated_is_told(quorate, arguments, code):
+def test_invalid_mutate_arguments_are_reported(quorate, arguments, code):
     result = quorate("mutate", *arguments)
     assert result.code == code
     assert result.err.startswith("error: ")
@@ -300,7 +299,7 @@ why = "nobody asks"
 
 @pytest.fixture
 def known(wheel, turned):
-    """The survivors of the model, as a file that explains all of them."""
+    """The entries of `known.toml`, which is written with a reason for every survivor of `Wheel`."""
     changes = {
         (
             one["method"],
@@ -316,24 +315,24 @@ def known(wheel, turned):
 
 
 @pytest.mark.slow
-def test_survivors_that_are_known_are_no_findings(known, mutate):
+def test_accepted_survivors_do_not_fail(known, mutate):
     code, report = mutate("wheel.py", "--survivors", "known.toml")
     assert code == 0
-    assert {one["why"] for one in report["mutants"] if one["fate"] == "survived"} == {"nobody asks"}
-    assert {one["why"] for one in report["mutants"] if one["fate"] != "survived"} == {None}
+    assert {row["why"] for row in report["mutants"] if row["fate"] == "survived"} == {"nobody asks"}
+    assert {row["why"] for row in report["mutants"] if row["fate"] != "survived"} == {None}
     assert report["stale"] == []
 
 
 @pytest.mark.slow
-def test_a_survivor_without_a_reason_is_a_finding(known, mutate):
+def test_unlisted_survivor_fails(known, mutate):
     Path("known.toml").write_text("\n".join(known[1:]))
     code, report = mutate("wheel.py", "--survivors", "known.toml")
     assert code == Exit.VACUOUS
-    assert None in {one["why"] for one in report["mutants"] if one["fate"] == "survived"}
+    assert None in {row["why"] for row in report["mutants"] if row["fate"] == "survived"}
 
 
 @pytest.mark.slow
-def test_a_reason_for_what_does_not_survive_is_stale(known, mutate, quorate):
+def test_entry_without_matching_survivor_is_stale(known, mutate, quorate):
     dead = KNOWN.format(method="turn", was="self.angle = 0", now="pass")
     Path("known.toml").write_text("\n".join([*known, dead]))
     code, report = mutate("wheel.py", "--survivors", "known.toml")
@@ -343,7 +342,7 @@ def test_a_reason_for_what_does_not_survive_is_stale(known, mutate, quorate):
 
 
 @pytest.mark.slow
-def test_the_file_of_survivors_says_how_to_mutate(till, mutate):
+def test_survivors_file_supplies_default_options(till, mutate):
     Path("gossip.toml").write_text("at_most = 3\n[parameters]\nnodes = 2\nmax_version = 2\n")
     _, report = mutate("gossip", "-p", "max_version=1", "--survivors", "gossip.toml")
     assert (report["parameters"]["nodes"], report["parameters"]["max_version"]) == (2, 1)
@@ -364,7 +363,7 @@ def test_the_file_of_survivors_says_how_to_mutate(till, mutate):
         "what is this",
     ],
 )
-def test_a_file_of_survivors_that_is_wrong_is_told(till, quorate, text):
+def test_invalid_survivors_file_is_usage_error(till, quorate, text):
     Path("known.toml").write_text(text)
     result = quorate("mutate", "till.py", "--survivors", "known.toml")
     assert result.code == Exit.USAGE
@@ -372,10 +371,10 @@ def test_a_file_of_survivors_that_is_wrong_is_told(till, quorate, text):
 
 
 @pytest.mark.slow
-def test_nothing_is_left_behind(wheel, quorate, tmp_path, monkeypatch):
-    """A process that had told its fate was ended before it had removed the text that it was of."""
-    place = tmp_path / "temporary"
-    place.mkdir()
-    monkeypatch.setattr("tempfile.tempdir", str(place))
+def test_temporary_files_are_removed(wheel, quorate, tmp_path, monkeypatch):
+    """Regression: a worker was killed after reporting its result but before deleting the mutant's source."""
+    temp_dir = tmp_path / "temporary"
+    temp_dir.mkdir()
+    monkeypatch.setattr("tempfile.tempdir", str(temp_dir))
     assert quorate("mutate", "wheel.py").code in (Exit.HOLDS, Exit.VACUOUS)
-    assert not list(place.iterdir())
+    assert not list(temp_dir.iterdir())

@@ -7,15 +7,15 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
-from quorate.language.loading.finder import find_model, shipped_names
+from quorate.language.loading.finder import find_model, installed_model_names
 from quorate_reports.commands.new.protocol_copy import protocol_files
 from quorate_reports.commands.suite.config import read_suite
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", shipped_names())
-def test_a_copy_of_each_protocol_takes_all_its_code_from_its_own_folder(name, tmp_path):
-    """A copy of Raft used to import the installed files, so that edits to it were ignored."""
+@pytest.mark.parametrize("name", installed_model_names())
+def test_protocol_copy_is_self_contained(name, tmp_path):
+    """Regression: a copy of Raft imported the installed files, so edits to the copy were ignored."""
     files = protocol_files(name)
     for path, text in files.items():
         assert "quorate_models" not in text
@@ -31,7 +31,7 @@ def test_a_copy_of_each_protocol_takes_all_its_code_from_its_own_folder(name, tm
 
 
 @pytest.mark.slow
-def test_an_edit_to_a_copy_is_noticed(quorate):
+def test_suite_detects_bug_introduced_in_copy(quorate):
     assert quorate("new", "mine", "--like", "lock-server").code == Exit.HOLDS
     assert tomllib.loads(Path("mine/quorate.lock").read_text())["check"]
     assert quorate("test", "mine", "--workers", "1").code == Exit.HOLDS
@@ -54,7 +54,7 @@ def test_an_edit_to_a_copy_is_noticed(quorate):
         (["taken/notes.txt/mine", "--like", "gossip"], "cannot write"),
     ],
 )
-def test_a_bad_target_or_name_is_refused_and_nothing_is_written(words, hint, quorate):
+def test_invalid_target_or_name_is_rejected_without_writing(words, hint, quorate):
     Path("taken").mkdir()
     Path("taken/notes.txt").write_text("mine")
     result = quorate("new", *words)
@@ -63,7 +63,7 @@ def test_a_bad_target_or_name_is_refused_and_nothing_is_written(words, hint, quo
     assert [str(path) for path in Path().rglob("*.*")] == ["taken/notes.txt"]
 
 
-def test_a_shipped_name_beside_a_copy_says_which_one_is_checked(quorate):
+def test_shipped_name_matching_local_file_prints_note(quorate):
     assert "shipped" not in quorate("check", "gossip", "--only-read").err
     Path("gossip.py").write_text("")
     assert "gossip.py" in quorate("check", "gossip", "--only-read").err

@@ -1,4 +1,4 @@
-"""The command `chance`: its exit codes, its JSON, and the answer in its first line."""
+"""`quorate chance`: exit codes, text and JSON output, plots, and HTML reports."""
 
 import json
 from pathlib import Path
@@ -42,13 +42,13 @@ def dice(tmp_path, monkeypatch):
     return "dice.py:Dice"
 
 
-def test_the_answer_comes_first(quorate, dice):
+def test_probability_is_on_first_line(quorate, dice):
     result = quorate("chance", dice, "--only", "lucky")
     assert result.code == 0
     assert "1/6" in result.out.splitlines()[0]
 
 
-def test_json_has_the_bounds_and_the_fraction(quorate, dice):
+def test_json_has_bounds_and_exact_fraction(quorate, dice):
     result = quorate("chance", dice, "--only", "lucky", "--schedule", "uniform", "--format", "json")
     assert result.code == 0
     [answer] = json.loads(result.out)["answers"]
@@ -57,7 +57,7 @@ def test_json_has_the_bounds_and_the_fraction(quorate, dice):
     assert answer["least"]["low"] <= 1 / 6 <= answer["least"]["high"]
 
 
-def test_the_likeliest_run_is_shown_and_saved(quorate, dice):
+def test_most_likely_execution_is_shown_and_saved(quorate, dice):
     result = quorate("chance", dice, "--only", "lucky", "--run", "--format", "json")
     [answer] = json.loads(result.out)["answers"]
     assert answer["run"]["chance"] == pytest.approx(1 / 6)
@@ -66,34 +66,34 @@ def test_the_likeliest_run_is_shown_and_saved(quorate, dice):
 
 
 @pytest.mark.slow
-def test_a_sweep_is_a_table_and_a_curve(quorate, dice):
+def test_sweep_prints_table_and_plots_curve(quorate, dice):
     result = quorate("chance", "gossip-rounds", "-p", "nodes=2..3", "--only", "all_know", "--plot", "out/curve.svg")
     assert result.code == 0
     assert [line.split()[0] for line in result.out.splitlines()[:3]] == ["nodes", "2", "3"]
     drawn = ElementTree.parse("out/curve.svg").getroot()
     assert len(drawn.findall(".//{*}circle")) == 2
-    # two parameters have no common axis, and nothing is written
+    # A sweep over two parameters has no single axis, so no plot is written.
     swept = ["-p", "nodes=2..3", "-p", "mode=push,pull", "--plot", "out/other.svg"]
     assert quorate("chance", "gossip-rounds", *swept).code == Exit.USAGE
     assert not Path("out/other.svg").exists()
 
 
 @pytest.mark.slow
-def test_the_page_has_each_answer_its_curve_and_its_run(quorate, dice):
-    asked = ["--only", "all_know", "--only", "all_know_in_time", "-p", "nodes=3"]
-    assert quorate("chance", "gossip-rounds", *asked, "--run", "--report", "out/page.html").code == 0
+def test_html_report_has_curves_and_execution(quorate, dice):
+    options = ["--only", "all_know", "--only", "all_know_in_time", "-p", "nodes=3"]
+    assert quorate("chance", "gossip-rounds", *options, "--run", "--report", "out/page.html").code == 0
     page = Path("out/page.html").read_text()
     assert page.count('class="c"') == 2
     assert page.count('class="step') >= 2
-    # a sweep has no such page, and is refused before anything is searched
+    # A sweep has no HTML report and is rejected before the search.
     assert quorate("chance", "gossip-rounds", "-p", "nodes=2..3", "--report", "page.html").code == Exit.USAGE
 
 
-def test_what_never_happens_is_no_success(quorate, dice):
+def test_impossible_event_is_vacuous(quorate, dice):
     assert quorate("chance", dice).code == Exit.VACUOUS
 
 
-def test_a_search_that_stops_early_is_no_success(quorate, dice):
+def test_incomplete_search_is_inconclusive(quorate, dice):
     result = quorate("chance", dice, "--only", "lucky", "--max-states", "1", "--format", "json")
     assert result.code == Exit.INCONCLUSIVE
     data = json.loads(result.out)
@@ -102,7 +102,7 @@ def test_a_search_that_stops_early_is_no_success(quorate, dice):
     assert data["stopped"]
 
 
-def test_a_model_without_questions_is_no_success(quorate, dice):
+def test_model_without_probabilistic_properties_is_vacuous(quorate, dice):
     result = quorate("chance", "dice.py:Silent")
     assert result.code == Exit.VACUOUS
     assert "@chance" in result.err
@@ -132,8 +132,8 @@ class Machine(Model):
 """
 
 
-def test_times_of_a_log_say_who_acts_next(quorate, tmp_path, monkeypatch):
-    """Using takes half as long as stealing. By hand: it is not stolen in three turns with (2/3) ** 3."""
+def test_measured_durations_weight_scheduler(quorate, tmp_path, monkeypatch):
+    """`use` takes half as long as `steal`, so by hand the probability of no theft in three steps is (2/3) ** 3."""
     monkeypatch.chdir(tmp_path)
     Path("thief.py").write_text(THIEF)
     seen = {"steal": {"count": 1, "seconds": 3.0}, "use": {"count": 9, "seconds": 1.5}}

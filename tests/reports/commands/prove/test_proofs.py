@@ -1,4 +1,4 @@
-"""Proofs as a person and a script see them: the report as text and JSON, the files, the exit codes."""
+"""`quorate prove`: text and JSON reports, saved files, and exit codes."""
 
 import json
 from dataclasses import replace
@@ -10,45 +10,45 @@ import pytest
 import quorate as library
 from quorate import Int, Model, Param
 from quorate.data.errors import Exit
-from quorate.data.reasons.inconclusive import in_words
-from quorate.data.reasons.unproved import QueryTimedOut, RestsOnUnproved
+from quorate.data.reasons.inconclusive import describe_reason
+from quorate.data.reasons.unproved import DependsOnUnproved, QueryTimedOut
 from quorate.data.results import FoundLemma
 from quorate.data.verdict import Inconclusive, Proved
 from quorate_reports.cli.load_trace import read_trace
 from quorate_reports.commands.prove.command import ProveCommand, ProveOptions
-from quorate_reports.commands.prove.lemmas import write_search
+from quorate_reports.commands.prove.lemmas import write_lemma_search
 from quorate_reports.commands.prove.text import proof_to_text
 from quorate_reports.formats.proof_json import proof_result_to_data
 from quorate_reports.text.console import TextPage
 
-# What the design promises to scripts.
+# The keys that the JSON output of `prove` guarantees.
 KEYS = {"model", "parameters", "unbounded", "verdict", "properties", "lemmas", "seconds", "reproduce"}
 PROPERTY = {"name", "kind", "verdict", "proof", "trace"}
 PROOF = {"status", "k", "seconds", "lemmas", "cti", "actions", "reason"}
 CTI = {"property", "action", "reachable", "contradicts", "finding", "trace"}
 
 
-# -- made by hand
+# -- handwritten results
 
 
 @pytest.mark.parametrize("width", [40, 80, 120])
-def test_the_report_of_a_proof(golden, proving, width):
+def test_proof_report_matches_golden_file(golden, proving, width):
     golden(f"proving-{width}.txt", proof_to_text(proving, reproduce="quorate prove raft -p servers=3", width=width))
 
 
-def test_what_is_not_proved_is_listed_by_how_far_the_proofs_came(proving):
+def test_headline_lists_unproved_properties_by_progress(proving):
     safety, one_vote, *_ = proving.properties
-    left = (safety, one_vote, *proving.lemmas, replace(safety, name="other"))
+    unproved = (safety, one_vote, *proving.lemmas, replace(safety, name="other"))
     text = proof_to_text(
-        replace(proving, properties=left, verdict=Inconclusive(RestsOnUnproved())), reproduce="x", width=400
+        replace(proving, properties=unproved, verdict=Inconclusive(DependsOnUnproved())), reproduce="x", width=400
     )
     long = "leaders_have_a_majority_of_the_votes"
     assert text.splitlines()[0] == f"? Not proved, 4 of 6: election_safety, {long}, votes and other"
-    assert f"votes (unknown: {in_words(QueryTimedOut())})" in text
+    assert f"votes (unknown: {describe_reason(QueryTimedOut())})" in text
 
 
 @pytest.mark.parametrize("width", [40, 60, 80, 120, 200])
-def test_no_line_of_a_proof_is_wider_than_the_page(proving, width):
+def test_proof_report_fits_page_width(proving, width):
     lines = proof_to_text(proving, reproduce="x", width=width).splitlines()
     assert len(lines) > 40
     assert max(map(len, lines)) <= width
@@ -62,7 +62,7 @@ def test_no_line_of_a_proof_is_wider_than_the_page(proving, width):
         (["typed", "no_leader", "elsewhere"], "4, 5, elsewhere"),
     ],
 )
-def test_what_a_proof_rests_on_is_told_by_number(proving, lemmas, shown):
+def test_proof_dependencies_are_listed_by_number(proving, lemmas, shown):
     _, one_vote, *others = proving.properties
     first = replace(one_vote, proof=replace(one_vote.proof, lemmas=tuple(lemmas)))
     text = proof_to_text(replace(proving, properties=(proving.properties[0], first, *others)), reproduce="x", width=120)
@@ -70,7 +70,7 @@ def test_what_a_proof_rests_on_is_told_by_number(proving, lemmas, shown):
     assert row.endswith(f" {shown}")
 
 
-def test_json_of_a_proof_has_the_keys_of_the_design(proving):
+def test_proof_json_has_required_keys(proving):
     data = json.loads(json.dumps(proof_result_to_data(proving, reproduce="quorate prove raft")))
     assert data.keys() >= KEYS
     assert (data["verdict"], data["exit_code"], data["unbounded"]) == ("violated", 12, ["max_term"])
@@ -89,11 +89,11 @@ def test_json_of_a_proof_has_the_keys_of_the_design(proving):
     ]  # fmt: skip
 
 
-# -- by the command line
+# -- the command line
 
 
 def proved(quorate, *arguments):
-    """A proof as JSON: its exit code, the whole, and the status of each property and lemma."""
+    """Run `quorate prove` and return the exit code, the JSON, and the status of each property and lemma."""
     outcome = quorate("prove", *arguments, "--format", "json")
     data = json.loads(outcome.out)
     assert data["exit_code"] == outcome.code
@@ -101,7 +101,7 @@ def proved(quorate, *arguments):
 
 
 @pytest.mark.slow
-def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
+def test_property_is_inductive_only_with_its_lemma(quorate, pairs):
     code, data, status = proved(quorate, f"{pairs}:Pair")
     assert (code, data["verdict"]) == (Exit.HOLDS, "proved")
     assert status == {"five_together": "inductive", "same": "inductive"}
@@ -110,7 +110,7 @@ def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
     assert (code, data["verdict"]) == (Exit.INCONCLUSIVE, "inconclusive")
     assert status == {"five_together": "not inductive"}
     cti = data["properties"][0]["proof"]["cti"]
-    # 4, not 4 → 5, not 5: no such state is reachable, as the lemma that was left out knows
+    # The CTI starts at x = 4, y != 4, an unreachable state that the omitted lemma excludes.
     before, after = (step["state"] for step in cti["trace"]["steps"])
     assert before["x"] == 4
     assert (after["x"], after["y"]) == (5, before["y"] + 1)
@@ -120,7 +120,7 @@ def test_a_property_is_proved_by_its_lemma_and_not_without(quorate, pairs):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("spec", ["lemmas_of_pairs.py:equal", "lemmas_of_pairs:equal"])
-def test_a_lemma_may_come_from_a_file_or_a_module(quorate, pairs, spec):
+def test_lemma_is_loaded_from_file_or_module(quorate, pairs, spec):
     lemma = "from quorate import invariant\n\n@invariant\ndef equal(m):\n    return m.x == m.y\n"
     Path("lemmas_of_pairs.py").write_text(lemma)
     code, data, status = proved(quorate, f"{pairs}:Pair", "--without", "same", "--with", spec)
@@ -129,19 +129,19 @@ def test_a_lemma_may_come_from_a_file_or_a_module(quorate, pairs, spec):
 
 
 @pytest.mark.slow
-def test_another_property_may_be_a_lemma(quorate, pairs):
+def test_other_property_can_serve_as_lemma(quorate, pairs):
     code, data, status = proved(quorate, f"{pairs}:Two", "--only", "five_together", "--with", "same_pair")
     assert (code, status) == (Exit.HOLDS, {"five_together": "inductive", "same_pair": "inductive"})
     assert [item["name"] for item in data["lemmas"]] == ["same_pair"]
 
 
-def test_what_no_value_of_the_types_can_break_is_trivial(quorate, pairs):
+def test_property_implied_by_types_is_trivial(quorate, pairs):
     code, _, status = proved(quorate, f"{pairs}:Typed", "--without", "same")
     assert (code, status) == (Exit.HOLDS, {"five_together": "trivial"})
 
 
 @pytest.mark.slow
-def test_hypotheses_about_two_states_can_prove_more(quorate, pairs):
+def test_k_induction_proves_non_inductive_property(quorate, pairs):
     code, _, status = proved(quorate, f"{pairs}:Late")
     assert (code, status) == (Exit.INCONCLUSIVE, {"not_three": "not inductive"})
     code, data, status = proved(quorate, f"{pairs}:Late", "--k", "2")
@@ -151,7 +151,7 @@ def test_hypotheses_about_two_states_can_prove_more(quorate, pairs):
 
 
 @pytest.mark.slow
-def test_a_bound_that_is_lifted_is_named(quorate, pairs):
+def test_unbounded_parameter_is_reported(quorate, pairs):
     code, data, _ = proved(quorate, f"{pairs}:Climb", "-p", "most=any")
     assert (code, data["unbounded"]) == (Exit.HOLDS, ["most"])
     first = quorate("prove", f"{pairs}:Climb", "-p", "most=any").out.splitlines()[0]
@@ -159,17 +159,17 @@ def test_a_bound_that_is_lifted_is_named(quorate, pairs):
 
 
 @pytest.mark.slow
-def test_a_violation_is_one_and_saved_as_one(quorate, pairs):
+def test_violation_is_reported_and_saved(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Small")
     assert outcome.code == Exit.SAFETY
     assert outcome.out.startswith("✗ small fails after 5 steps")
     trace = read_trace(Path("quorate-out/pairs-Small/small.trace.json"))
-    # 5 + 5 is the first sum beyond 8
+    # 5 + 5 is the first sum above 8.
     assert [step.state["x"] for step in trace.steps] == [0, 1, 2, 3, 4, 5]
 
 
 @pytest.mark.slow
-def test_a_counterexample_to_induction_is_saved_and_can_be_shown(quorate, pairs):
+def test_cti_is_saved_and_can_be_shown(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Pair", "--without", "same", "--out", "here")
     saved = Path("here/five_together-induction.trace.json")
     assert saved.name in outcome.out
@@ -185,7 +185,7 @@ def test_a_counterexample_to_induction_is_saved_and_can_be_shown(quorate, pairs)
     assert quorate("show", saved, "--model", f"{pairs}:Pair", "--why", "both", "--at", "0").code == 0
 
 
-def test_the_command_of_a_proof_does_it_again(quorate, pairs):
+def test_reproduce_command_keeps_all_options(quorate, pairs):
     arguments = ["--with", f"{pairs}:small", "--without", "same", "--k", "2", "--query-time", "5s", "--max-time", "1h"]
     out = quorate("prove", f"{pairs}:Pair", "-p", "top=7", "--only", "five_together", *arguments).out
     *_, line = out.splitlines()
@@ -217,7 +217,7 @@ def test_the_command_of_a_proof_does_it_again(quorate, pairs):
         (["Nothing"], Exit.VACUOUS, ""),
     ],
 )
-def test_what_cannot_be_meant_is_refused_with_its_cure(quorate, pairs, arguments, code, text):
+def test_invalid_prove_arguments_are_rejected_with_hint(quorate, pairs, arguments, code, text):
     name, *options = arguments
     outcome = quorate("prove", f"{pairs}:{name}", *options)
     assert outcome.code == code
@@ -225,13 +225,13 @@ def test_what_cannot_be_meant_is_refused_with_its_cure(quorate, pairs, arguments
     assert "Traceback" not in outcome.out + outcome.err
 
 
-def test_a_quiet_proof_is_short(quorate, pairs):
+def test_quiet_proof_prints_one_line(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Pair", "--quiet")
     assert len(outcome.out.splitlines()) == 1
     assert outcome.err == ""
 
 
-def test_the_options_reach_the_proof(quorate, pairs, proving, monkeypatch):
+def test_options_are_forwarded_to_prove(quorate, pairs, proving, monkeypatch):
     seen = {}
     monkeypatch.setattr(library, "prove", lambda model, **options: seen.update(options) or proving)
     times = ["--query-time", "5s", "--max-time", "2m", "--workers", "3", "--k", "2"]
@@ -242,7 +242,7 @@ def test_the_options_reach_the_proof(quorate, pairs, proving, monkeypatch):
     }  # fmt: skip
 
 
-def test_an_interrupted_proof_is_inconclusive_with_what_it_has(pairs):
+def test_interrupted_proof_is_inconclusive_with_partial_result(pairs):
     page, errors = TextPage.in_memory(80), TextPage.in_memory(80)
     options = ProveOptions(model=f"{pairs}:Pair", format="json")
     assert ProveCommand(options, page, errors, interrupted=lambda: True).run() == Exit.INCONCLUSIVE
@@ -252,7 +252,7 @@ def test_an_interrupted_proof_is_inconclusive_with_what_it_has(pairs):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("format", ["text", "json"])
-def test_an_unwritable_folder_costs_a_proof_its_files_only(quorate, pairs, format):
+def test_unwritable_default_folder_keeps_verdict(quorate, pairs, format):
     Path("quorate-out").write_text("in the way")
     outcome = quorate("prove", f"{pairs}:Pair", "--without", "same", "--format", format)
     assert outcome.code == Exit.INCONCLUSIVE
@@ -260,10 +260,10 @@ def test_an_unwritable_folder_costs_a_proof_its_files_only(quorate, pairs, forma
     assert len(outcome.err.strip().splitlines()) == 1
 
 
-# -- a bounded search
+# -- bounded model checking
 
 
-def test_a_bounded_search_finds_a_shortest_violation(quorate, pairs):
+def test_bmc_finds_shortest_counterexample(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Small", "--engine", "bmc", "--format", "json")
     data = json.loads(outcome.out)
     assert outcome.code == data["exit_code"] == Exit.SAFETY
@@ -274,7 +274,7 @@ def test_a_bounded_search_finds_a_shortest_violation(quorate, pairs):
     assert text.out.startswith("✗ small fails after 5 steps")
 
 
-def test_a_bounded_search_that_finds_nothing_knows_nothing_of_longer_runs(quorate, pairs):
+def test_bmc_without_violation_is_inconclusive(quorate, pairs):
     outcome = quorate("prove", f"{pairs}:Small", "--engine", "bmc", "--max-depth", "5")
     assert outcome.code == Exit.INCONCLUSIVE
     assert outcome.out.startswith("? Nothing fails in runs of up to 4 steps")
@@ -282,12 +282,12 @@ def test_a_bounded_search_that_finds_nothing_knows_nothing_of_longer_runs(quorat
     assert outcome.out.splitlines()[-1].endswith("--engine bmc --max-depth 5")
 
 
-# -- a search for lemmas
+# -- lemma inference
 
 
 @pytest.fixture
 def search(proving):
-    """What a search for lemmas found."""
+    """A fake result of successful lemma inference."""
     sources = {
         "at_most_one_vote": "@invariant\ndef at_most_one_vote(m):\n    return len(m.votes) < 2\n",
         "terms_are_ordered": "@invariant\ndef terms_are_ordered(m):\n    return True\n",
@@ -300,17 +300,17 @@ def search(proving):
 
 
 @pytest.mark.parametrize("width", [40, 80, 120])
-def test_the_report_of_a_search_for_lemmas(golden, search, width):
+def test_lemma_inference_report_matches_golden_file(golden, search, width):
     class Votes(Model):
         servers = Param(3)
         votes = Int(0, 3, init=0)
 
     page = TextPage.in_memory(width)
-    write_search(page, Votes(), search, reproduce="quorate prove raft --find-lemmas")
+    write_lemma_search(page, Votes(), search, reproduce="quorate prove raft --find-lemmas")
     golden(f"search-{width}.txt", page.text())
 
 
-def test_lemmas_that_were_found_can_be_pasted(quorate, pairs, search, monkeypatch):
+def test_inferred_lemmas_are_printed_as_valid_python(quorate, pairs, search, monkeypatch):
     monkeypatch.setattr(library, "find_lemmas", lambda model, **options: search, raising=False)
     outcome = quorate("prove", f"{pairs}:Pair", "--find-lemmas", "--quiet")
     assert outcome.code == Exit.HOLDS
@@ -361,32 +361,30 @@ class Queue(Model):
 
 
 @pytest.mark.slow
-def test_what_a_proof_needs_is_found_kept_and_saved(quorate):
-    """A model whose author knows nothing of induction is proved by one command."""
+def test_needed_lemmas_are_inferred_cached_and_saved(quorate):
+    """One command proves a model that declares no lemmas."""
     Path("queue_of_jobs.py").write_text(QUEUE.format(more="", lemmas="[]"))
     code, data, _ = proved(quorate, "queue_of_jobs.py", "--save", "facts.py")
     assert (code, data["unbounded"]) == (Exit.HOLDS, ["Worker"])
     assert data["found"]
     names = [lemma["name"] for lemma in data["found"]]
     assert [item["name"] for item in data["lemmas"]] == names
-    # the next proof looks for nothing, and a check knows of it
-    again = quorate("prove", "queue_of_jobs.py")
-    assert again.err == ""
-    [shown] = json.loads(quorate("check", "queue_of_jobs.py", "--format", "json").out)["properties"]
-    assert shown["proof"]["for_any"]
-    # what was saved can be listed in the model, though it names the enum beside it
+    # The next proof reuses the cached lemmas, and `check` reports the cached proof.
+    second_proof = quorate("prove", "queue_of_jobs.py")
+    assert second_proof.err == ""
+    [prop] = json.loads(quorate("check", "queue_of_jobs.py", "--format", "json").out)["properties"]
+    assert prop["proof"]["for_any"]
+    # The model can import the saved lemmas even though they refer to its enum.
     Path("queue_of_jobs.py").write_text(QUEUE.format(more="from facts import found\n\n\n", lemmas="found"))
     code, data, status = proved(quorate, "queue_of_jobs.py")
     assert (code, data["found"]) == (Exit.HOLDS, [])
     assert {*names} <= status.keys()
-    # another file is left alone
+    # --save does not overwrite an unrelated file.
     assert quorate("prove", "queue_of_jobs.py", "--save", "queue_of_jobs.py").code == Exit.USAGE
     assert "class Queue" in Path("queue_of_jobs.py").read_text()
 
 
-def test_a_search_for_lemmas_that_finds_none_is_inconclusive_and_says_how_far_it_came(
-    quorate, pairs, search, monkeypatch
-):
+def test_failed_lemma_inference_is_inconclusive_with_statistics(quorate, pairs, search, monkeypatch):
     seen = {}
     vars(search).update(found=False, lemmas=(), proof=None, reason="no candidate excludes x = 4")
     monkeypatch.setattr(library, "find_lemmas", lambda model, **options: seen.update(options) or search, raising=False)

@@ -1,4 +1,4 @@
-"""What `quorate receipt` shows and saves, and what `--verify` says of it."""
+"""The output and saved file of `quorate receipt`, and their verification with `--verify`."""
 
 import json
 
@@ -11,7 +11,7 @@ MENDED = "require(self.busy[w] and self.job != Job.DONE)"
 
 @pytest.fixture
 def jobs(quorate, tmp_path, monkeypatch):
-    """The first model of everybody, mended, in the current folder."""
+    """The default starter model with its bug fixed, in the working directory."""
     monkeypatch.chdir(tmp_path)
     assert quorate("new", "jobs.py").code == Exit.HOLDS
     path = tmp_path / "jobs.py"
@@ -20,10 +20,10 @@ def jobs(quorate, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
-    made = quorate("receipt", "jobs.py", "--format", "json")
-    assert made.code == Exit.HOLDS
-    data = json.loads(made.out)
+def test_verify_fails_after_forgery_or_file_change(quorate, jobs):
+    outcome = quorate("receipt", "jobs.py", "--format", "json")
+    assert outcome.code == Exit.HOLDS
+    data = json.loads(outcome.out)
     assert data["clean"]
     assert data["design"] == {
         "verdict": "holds",
@@ -35,7 +35,7 @@ def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
     assert json.loads((jobs.parent / "quorate-out/jobs/receipt.json").read_text()) == data
     assert quorate("receipt", "--verify").code == Exit.HOLDS
 
-    # somebody would like it to say more
+    # Forge a larger state count.
     forged = jobs.parent / "forged.json"
     forged.write_text(json.dumps(data | {"design": data["design"] | {"states": 1204}}))
     assert quorate("receipt", "--verify", forged).code == Exit.VACUOUS
@@ -47,7 +47,7 @@ def test_a_receipt_is_true_until_a_file_changes(quorate, jobs):
 
 
 @pytest.mark.slow
-def test_a_doubt_is_shown_in_each_format(quorate, jobs):
+def test_finding_is_shown_in_every_format(quorate, jobs):
     jobs.write_text(jobs.read_text().replace("return self.charges <= 1", "return self.charges >= 0"))
     for form in ("text", "markdown", "json"):
         shown = quorate("receipt", "jobs.py", "--format", form)
@@ -57,13 +57,13 @@ def test_a_doubt_is_shown_in_each_format(quorate, jobs):
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"model": "jobs.py", "clean": true}', "\0"])
-def test_what_is_no_receipt_is_refused(quorate, jobs, text):
+def test_verify_rejects_malformed_receipt(quorate, jobs, text):
     (jobs.parent / "other.json").write_text(text)
     assert quorate("receipt", "--verify", "other.json").code == Exit.USAGE
 
 
-def test_no_file_from_elsewhere_is_run(quorate, jobs, tmp_path_factory):
-    """A receipt is a file like any other, and may come from a stranger."""
+def test_verify_never_runs_model_outside_project(quorate, jobs, tmp_path_factory):
+    """A receipt may come from an untrusted source."""
     elsewhere = tmp_path_factory.mktemp("elsewhere") / "model.py"
     elsewhere.write_text("raise SystemExit('it was run')")
     receipt = {"model": "jobs.py", "clean": True, "design": {}, "doubts": [], "files": {}}
@@ -74,7 +74,7 @@ def test_no_file_from_elsewhere_is_run(quorate, jobs, tmp_path_factory):
         assert "it was run" not in refused.err
 
 
-def test_there_must_be_something_to_speak_of(quorate, jobs):
+def test_missing_model_missing_receipt_or_sweep_is_usage_error(quorate, jobs):
     assert quorate("receipt").code == Exit.USAGE
     assert quorate("receipt", "--verify").code == Exit.USAGE
     assert quorate("receipt", "jobs.py", "-p", "Worker=1..3").code == Exit.USAGE

@@ -1,4 +1,4 @@
-"""The command `mend`: what it proposes, and what it does to the file."""
+"""`quorate mend`: the proposed repairs, and how `--apply` edits the file."""
 
 import json
 from html import escape
@@ -60,7 +60,7 @@ class Till(Model):
 
 @pytest.fixture
 def till(tmp_path, monkeypatch):
-    """The model in the current folder."""
+    """The path of the `Till` model, in the working directory."""
     monkeypatch.chdir(tmp_path)
     path = Path("till.py")
     path.write_text(TILL)
@@ -68,7 +68,7 @@ def till(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_it_lists_changes_and_keeps_them_for_apply(till, quorate):
+def test_repairs_are_listed_and_each_applied_repair_passes(till, quorate):
     shown = quorate("mend", "till.py")
     assert shown.code == Exit.HOLDS
     report = json.loads(quorate("mend", "till.py", "--format", "json").out)
@@ -84,33 +84,33 @@ def test_it_lists_changes_and_keeps_them_for_apply(till, quorate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("encoding", "newline"), [("utf-8-sig", "\r\n"), ("latin-1", "\n")])
-def test_the_rest_of_the_file_stays_as_it_is(till, quorate, encoding, newline):
-    # an editor on Windows writes both; a change that touched every line could not be reviewed
+def test_apply_preserves_encoding_newlines_and_other_lines(till, quorate, encoding, newline):
+    # Windows editors write a BOM and CRLF. A diff that touched every line could not be reviewed.
     cookie = "# -*- coding: latin-1 -*-\n" if encoding == "latin-1" else ""
     before = (cookie + TILL).replace("\n", newline).encode(encoding)
     till.write_bytes(before)
     assert quorate("mend", "till.py", "--apply", 1).code == Exit.HOLDS
     old, new = before.splitlines(keepends=True), till.read_bytes().splitlines(keepends=True)
-    gone, made = [line for line in old if line not in new], [line for line in new if line not in old]
-    assert len(gone) <= 1
-    assert 1 <= len(made) <= 2
+    removed, added = [line for line in old if line not in new], [line for line in new if line not in old]
+    assert len(removed) <= 1
+    assert 1 <= len(added) <= 2
     assert all(line.endswith(newline.encode()) for line in new)
     assert quorate("check", "till.py").code == Exit.HOLDS
 
 
-def test_there_is_nothing_to_mend_in_a_model_that_holds(till, quorate):
+def test_correct_model_is_usage_error(till, quorate):
     till.write_text(TILL.replace("left >= 0", "left >= -2"))
     assert quorate("mend", "till.py").code == Exit.USAGE
 
 
 @pytest.mark.slow
-def test_a_change_that_there_is_not_is_refused(till, quorate):
+def test_unknown_repair_number_is_rejected(till, quorate):
     assert quorate("mend", "till.py", "--apply", 99).code == Exit.USAGE
     assert till.read_text() == TILL
 
 
 @pytest.mark.slow
-def test_a_page_and_a_notebook_show_the_lines_that_change(till, quorate):
+def test_html_report_and_notebook_show_diffs(till, quorate):
     assert quorate("mend", "till.py", "--report", "mend.html").code == Exit.HOLDS
     result = mend(find_model("till.py"))
     for shown in (Path("mend.html").read_text(), result._repr_html_()):
@@ -119,8 +119,8 @@ def test_a_page_and_a_notebook_show_the_lines_that_change(till, quorate):
 
 
 @pytest.mark.slow
-def test_it_is_mended_under_the_faults_that_break_it(till, quorate):
-    # without a crash nobody forgets whom it has charged
+def test_repair_accounts_for_injected_faults(till, quorate):
+    # The model charges twice only if a crash erases `done`.
     till.write_text(ONCE)
     assert quorate("mend", "till.py").code == Exit.USAGE
     report = json.loads(quorate("mend", "till.py", "--faults", "crash=1", "--format", "json").out)

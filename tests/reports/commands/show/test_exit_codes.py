@@ -1,4 +1,4 @@
-"""`show TRACE --model MODEL` tells by its exit code whether the failure still happens, however it is shown."""
+"""The exit code of `show TRACE --model MODEL` indicates whether the failure still reproduces."""
 
 import pytest
 
@@ -32,14 +32,14 @@ def trace(tmp_path, monkeypatch, quorate):
     return tmp_path / "saved" / "small.trace.json"
 
 
-def test_in_all_formats(trace, quorate):
+def test_exit_code_is_same_in_all_formats(trace, quorate):
     for form in ("text", "json", "svg", "dot", "mermaid", "itf", "apalache"):
         assert quorate("show", trace, "--model", "counter.py:Later", "--format", form).code == 12, form
 
 
-def test_a_variant_is_checked_where_its_bug_shows_also_in_python(trace):
+def test_python_api_checks_variant_at_found_at_parameters(trace):
     from quorate.language.loading.finder import find_model
     from quorate_reports.cli.load_trace import read_trace
 
-    found = package.check(find_model("counter.py:Later")).trace
-    assert found.parameters == read_trace(trace).parameters == {"most": 2}
+    api_trace = package.check(find_model("counter.py:Later")).trace
+    assert api_trace.parameters == read_trace(trace).parameters == {"most": 2}

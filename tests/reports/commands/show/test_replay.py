@@ -1,4 +1,4 @@
-"""Traces that are run again as they are shown: exit codes, keys, and what is said of an edited model."""
+"""Replaying a trace with `quorate show`: exit codes, JSON keys, and reports about an edited model."""
 
 import json
 import random
@@ -10,8 +10,8 @@ from quorate import rerun
 from quorate.data.errors import Exit
 from quorate.data.trace import StepData, Trace
 from quorate.execution.rerun_outcome import Gone, Still
-from quorate.language.loading.finder import find_model, shipped_names, split_spec
-from quorate.language.state import data_of
+from quorate.language.loading.finder import find_model, installed_model_names, split_spec
+from quorate.language.state import value_to_data
 from quorate_reports.formats.itf import trace_to_itf
 from quorate_reports.formats.itf_reader import trace_from_itf
 
@@ -47,7 +47,7 @@ KEYS = {"outcome", "exit_code", "reason", "blocked", "gained", "lost", "lost_par
 
 @pytest.fixture
 def edit(quorate):
-    """Save a trace of a lock, then change its text."""
+    """Save a counterexample of the lock, and return a function that edits the model and returns the trace path."""
     path = Path("lock.py")
     path.write_text(LOCK)
     assert quorate("check", path, "-p", "clients=3", "--out", "out").code == Exit.SAFETY
@@ -64,7 +64,7 @@ def edit(quorate):
 
 
 def replayed(quorate, trace, model, *options):
-    """What came of a trace in a model, as JSON; the exit code is what it says, and that of the text too."""
+    """Replay a trace and return the JSON result, asserting that text and JSON output have the same exit code."""
     arguments = ("show", trace, "--model", model, *options)
     result = quorate(*arguments, "--format", "json")
     data = json.loads(result.out)["again"]
@@ -82,25 +82,25 @@ def replayed(quorate, trace, model, *options):
         ([RENAMED], "undecided", Exit.INCONCLUSIVE),
     ],
 )
-def test_outcomes(edit, quorate, golden, change, outcome, code):
+def test_replay_outcome_after_model_edit(edit, quorate, golden, change, outcome, code):
     trace = edit(*change)
     data = replayed(quorate, trace, "lock.py")
     assert set(data) == KEYS
     assert (data["outcome"], data["exit_code"]) == (outcome, code)
     assert (data["reason"] is None) == (outcome == "still")
     text = quorate("show", trace, "--model", "lock.py").out.replace(str(Path.cwd()), "FOLDER")
-    # the trace itself, as any other is shown, follows
+    # Compare only the first paragraph; the rest is the usual trace output.
     golden(f"replay-{outcome}.txt", text.partition("\n\n")[0] + "\n")
 
 
-def test_a_blocked_step(edit, quorate):
+def test_blocked_step_is_reported_with_guard_location(edit, quorate):
     blocked = replayed(quorate, edit(GUARD), "lock.py")["blocked"]
-    place = blocked.pop("place")
+    location = blocked.pop("place")
     assert blocked == {"step": 4, "action": "take", "arguments": {"c": "c2"}, "cut": False}
-    assert Path("lock.py").read_text().splitlines()[place["line"] - 1][place["column"] - 1 :] == GUARD[1]
+    assert Path("lock.py").read_text().splitlines()[location["line"] - 1][location["column"] - 1 :] == GUARD[1]
 
 
-def test_what_the_model_has_gained_and_lost(edit, quorate):
+def test_added_and_removed_variables_are_reported(edit, quorate):
     trace = edit(
         ("    spare = Param(1)\n", "    shut = Bool(init=False)\n"),
         ("    looked = Map(Client, Bool(), init=False)\n", "    seen = Map(Client, Bool(), init=False)\n"),
@@ -112,11 +112,11 @@ def test_what_the_model_has_gained_and_lost(edit, quorate):
     assert data["divergence"] is None
 
 
-def test_where_the_run_becomes_another(edit, quorate):
+def test_divergence_reports_step_and_variables(edit, quorate):
     assert replayed(quorate, edit(GONE), "lock.py")["divergence"] == {"step": 4, "variables": ["holders"]}
 
 
-def test_the_model_is_the_one_named(edit, quorate):
+def test_replay_uses_model_given_by_option(edit, quorate):
     trace = edit()
     assert replayed(quorate, trace, "lock.py")["outcome"] == "still"
     Path("other.py").write_text(LOCK.replace(*GUARD))
@@ -124,41 +124,41 @@ def test_the_model_is_the_one_named(edit, quorate):
 
 
 @pytest.mark.slow
-def test_a_file_that_only_a_trace_names_is_never_run(edit, quorate):
-    """A trace from a stranger could have any Python file of the disk run."""
+def test_model_named_only_by_trace_is_never_run(edit, quorate):
+    """Regression: an untrusted trace could run any Python file on the disk."""
     trace = edit()
     data = json.loads(trace.read_text())
     Path("trap.py").write_text(f"open('ran', 'w')\n{LOCK}")
     Path("traces").mkdir()
     Path("quorate.toml").write_text('[[check]]\nmodel = "lock-server"\nallow = "ask"\n')
-    for named in ("trap.py", "./trap.py:Trap", "trap", "trap:Trap", "trap.Trap", "HEAD:trap.py"):
+    for spec in ("trap.py", "./trap.py:Trap", "trap", "trap:Trap", "trap.Trap", "HEAD:trap.py"):
         data |= {
-            "source": dict(zip(("place", "name"), split_spec(named), strict=True), faults={}),
-            "reproduce": f"quorate check {named}",
+            "source": dict(zip(("place", "name"), split_spec(spec), strict=True), faults={}),
+            "reproduce": f"quorate check {spec}",
         }
         trace.write_text(json.dumps(data))
         Path("traces/kept.json").write_text(trace.read_text())
         Path("trace.itf.json").write_text(quorate("show", trace, "--format", "itf").out)
         for arguments in (["--why", "look"], ["--eval", "m.looked"]):
-            for kept in (trace, "trace.itf.json"):
-                outcome = quorate("show", kept, *arguments)
+            for trace_file in (trace, "trace.itf.json"):
+                outcome = quorate("show", trace_file, *arguments)
                 assert outcome.code == Exit.USAGE
-                # the command to type is told
-                assert named in outcome.err.partition("help: ")[2]
-                assert quorate("show", kept).code == 0
+                # The hint gives the command that names the model explicitly.
+                assert spec in outcome.err.partition("help: ")[2]
+                assert quorate("show", trace_file).code == 0
         assert quorate("test", "--workers", "1").code == Exit.USAGE
     assert not Path("ran").exists()
 
 
-def test_a_trace_that_names_no_model_asks_for_one(edit, quorate):
+def test_trace_without_source_requires_model_option(edit, quorate):
     trace = edit()
     trace.write_text(json.dumps(json.loads(trace.read_text()) | {"source": None}))
     assert quorate("show", trace, "--why", "look").code == Exit.USAGE
     assert quorate("show", trace, "--model", "lock.py").code == Exit.SAFETY
 
 
-def test_a_trace_of_diff_is_one_of_the_version_that_does_it(edit, quorate):
-    """It was taken again in the old version, which by its nature does not do it."""
+def test_diff_trace_refers_to_version_that_allows_it(edit, quorate):
+    """Regression: the trace was replayed in the old version, which by definition cannot take it."""
     edit()
     Path("safe.py").write_text(LOCK.replace(*GUARD))
     assert quorate("diff", "safe.py", "lock.py").code == Exit.SAFETY
@@ -171,7 +171,7 @@ def test_a_trace_of_diff_is_one_of_the_version_that_does_it(edit, quorate):
     assert "lock.py" in quorate("show", lost, "--why", "look").err
 
 
-def test_the_faults_are_those_of_the_command_that_found_it(quorate):
+def test_replay_uses_faults_of_original_check(quorate):
     arguments = ("--faults", "crash=1", "--deadlock", "--no-z3", "--out", "out", "--only", "quorum_up")
     Path("up.py").write_text(
         """
@@ -198,14 +198,14 @@ class Up(Model):
     assert (data["outcome"], data["lost"], data["exit_code"]) == ("still", [], Exit.SAFETY)
 
 
-def test_a_trace_in_itf_is_replayed_as_well(edit, quorate):
+def test_itf_trace_replays_like_native_trace(edit, quorate):
     trace = edit()
     Path("t.itf.json").write_text(quorate("show", trace, "--format", "itf").out)
     again, itf = replayed(quorate, trace, "lock.py"), replayed(quorate, "t.itf.json", "lock.py")
     assert itf == again
 
 
-def test_a_trace_of_another_tool_is_held_against_the_model(edit, quorate):
+def test_apalache_trace_is_replayed_against_model(edit, quorate):
     edit()
 
     def state(looked, holders):
@@ -224,7 +224,7 @@ def test_a_trace_of_another_tool_is_held_against_the_model(edit, quorate):
     assert quorate("show", "apalache.itf.json").code == Exit.HOLDS
 
 
-def test_what_is_no_trace_is_refused(edit, quorate):
+def test_invalid_or_missing_trace_is_usage_error(edit, quorate):
     edit()
     Path("lock.json").write_text(LOCK)
     assert quorate("show", "lock.json").code == Exit.USAGE
@@ -236,7 +236,7 @@ def test_what_is_no_trace_is_refused(edit, quorate):
     "variant",
     ["paxos:ForgetfulAcceptor", "raft-liveness:EqualTimeouts", "lock-server:ImpatientServer"],
 )
-def test_shipped_counterexamples_still_happen(quorate, variant):
+def test_shipped_counterexamples_reproduce(quorate, variant):
     assert quorate("check", variant, "--no-z3", "--out", "out").code in (Exit.SAFETY, Exit.LIVENESS)
     traces = list(Path("out").glob("*.trace.json"))
     assert traces
@@ -248,7 +248,7 @@ def test_shipped_counterexamples_still_happen(quorate, variant):
 
 
 def walk(model, steps, seed):
-    """A run of a model, as a trace of which nothing is said."""
+    """Return a random walk of the model as a trace without a property."""
     choose = random.Random(seed)
     state = choose.choice(model.initial_states())
     taken = [StepData(None, {}, state.to_data())]
@@ -257,18 +257,18 @@ def walk(model, steps, seed):
         if step is None:
             break
         state = step.state
-        arguments = {name: data_of(value) for name, value in step.arguments.items()}
+        arguments = {name: value_to_data(value) for name, value in step.arguments.items()}
         taken.append(StepData(step.action, arguments, state.to_data()))
     return Trace(type(model).__name__, model.parameter_values, "run", None, tuple(taken))
 
 
 def kept(model, state):
-    """The steps from a state to those that no constraint drops."""
+    """Return the steps from `state` whose targets satisfy all constraints."""
     return [step for step in model.successors(state) if all(one(model.at(step.state)) for one in model.constraints())]
 
 
 def of_another_tool(itf):
-    """A trace in ITF without what only Quorate writes there: neither actions nor the kind of trace."""
+    """Strip the action names and Quorate's metadata from an ITF trace, in place, and return it."""
     itf["#meta"] = {}
     for state in itf["states"]:
         state["#meta"] = {"index": state["#meta"]["index"]}
@@ -277,19 +277,19 @@ def of_another_tool(itf):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("name", shipped_names())
+@pytest.mark.parametrize("name", installed_model_names())
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.full) for seed in (1, 2))])
-def test_a_run_of_a_shipped_model_is_one_again_also_by_way_of_itf(name, seed):
+def test_random_walk_replays_directly_and_through_itf(name, seed):
     model = find_model(name)()
     trace = walk(model, 12, f"{name} {seed}")
-    # in `consensus` a single step is all that happens
+    # `consensus` takes only one step.
     assert len(trace.steps) > 1
     views = [model.at(model.state_from_data(dict(step.state))) for step in trace.steps]
     fails = any(prop.kind == "invariant" and not prop(view) for prop in model.model_properties() for view in views)
-    for read in (trace, trace_from_itf(trace_to_itf(trace)), trace_from_itf(of_another_tool(trace_to_itf(trace)))):
-        again = rerun(model, read)
-        # some models show what fails in a design, at their defaults
-        ends = (Gone, Still) if fails else (Gone,)
-        assert isinstance(again.outcome, ends), again.outcome
-        assert again.divergence is None
-        assert len(again.outcome.trace.steps) == len(trace.steps) or fails
+    for loaded in (trace, trace_from_itf(trace_to_itf(trace)), trace_from_itf(of_another_tool(trace_to_itf(trace)))):
+        replay = rerun(model, loaded)
+        # Some models deliberately violate an invariant at their default parameters.
+        expected_outcomes = (Gone, Still) if fails else (Gone,)
+        assert isinstance(replay.outcome, expected_outcomes), replay.outcome
+        assert replay.divergence is None
+        assert len(replay.outcome.trace.steps) == len(trace.steps) or fails

@@ -1,4 +1,4 @@
-"""`quorate show --format sql`: a failure to be typed into a real database."""
+"""`quorate show --format sql`: a counterexample as a script for a real database."""
 
 from pathlib import Path
 
@@ -28,7 +28,7 @@ class Shop(Model):
 """
 
 
-def test_each_line_can_be_pasted(quorate, tmp_path, monkeypatch):
+def test_each_line_is_complete_statement_or_comment(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("shop.py").write_text(SHOP)
     assert quorate("check", "shop.py").code == Exit.SAFETY
@@ -38,10 +38,10 @@ def test_each_line_can_be_pasted(quorate, tmp_path, monkeypatch):
     assert all(";" in line for line in lines if not line.startswith("--"))
     assert statements.count("COMMIT") == 2
     assert "INSERT INTO items VALUES (1, 1)" in statements
-    assert sum(one.startswith("INSERT INTO orders") for one in statements) == 2
+    assert sum(statement.startswith("INSERT INTO orders") for statement in statements) == 2
 
 
-def test_a_model_without_a_database_has_no_sql(quorate, tmp_path, monkeypatch):
+def test_sql_format_requires_database_model(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     quorate("new", "jobs.py")
     quorate("check", "jobs.py")

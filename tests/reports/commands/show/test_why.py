@@ -1,4 +1,4 @@
-"""`quorate show --why`: exit codes, and the outcome of steps in a saved trace."""
+"""`quorate show --why`: the outcome of a step at a state of a saved trace, and exit codes."""
 
 import json
 
@@ -43,29 +43,29 @@ def saved(tmp_path, quorate):
     ("step", "at", "outcome"),
     [("turn", 0, "taken"), ("back", 2, "blocked"), ("jump()", 1, "fails"), ("jump()", 0, "taken")],
 )
-def test_the_outcome_of_a_step(saved, quorate, step, at, outcome):
+def test_why_reports_step_outcome(saved, quorate, step, at, outcome):
     path, trace = saved
     result = quorate("show", trace, "--model", path, "--why", step, "--at", at, "--format", "json")
     assert result.code == 0
-    [found] = json.loads(result.out)
-    assert found["outcome"] == outcome
-    assert (found["reason"] is None) == (outcome == "taken")
+    [explanation] = json.loads(result.out)
+    assert explanation["outcome"] == outcome
+    assert (explanation["reason"] is None) == (outcome == "taken")
     assert quorate("show", trace, "--model", path, "--why", step, "--at", at).code == 0
 
 
-def test_what_is_not_there_is_refused(saved, quorate):
+def test_unknown_step_bad_index_and_wrong_model_are_rejected(saved, quorate):
     path, trace = saved
-    asked = ("show", trace, "--model", path, "--why")
-    assert quorate(*asked, "turm").code == 151
-    assert quorate(*asked, "turn", "--at", 9).code == 2
+    command = ("show", trace, "--model", path, "--why")
+    assert quorate(*command, "turm").code == 151
+    assert quorate(*command, "turn", "--at", 9).code == 2
     assert quorate("show", trace, "--model", "paxos", "--why", "prepare").code == 2
 
 
 @pytest.mark.usefixtures("saved")
-def test_the_model_is_enough_where_its_last_failure_is_meant(quorate):
+def test_model_argument_selects_its_last_counterexample(quorate):
     assert quorate("check", "spinner.py").code != 0
     assert quorate("show", "spinner.py", "--why", "turn").code == 0
-    # a trace may come from anybody: the file that it names is run only if the user names it
+    # Traces are untrusted, so the model file that a trace refers to runs only if the user names it.
     refused = quorate("show", "--why", "turn")
     assert refused.code == 2
     assert "spinner.py" in refused.err

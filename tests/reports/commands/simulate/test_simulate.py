@@ -1,4 +1,4 @@
-"""`quorate simulate` as a script sees it."""
+"""`quorate simulate`: exit codes, saved counterexamples and coverage warnings."""
 
 import json
 from pathlib import Path
@@ -32,16 +32,16 @@ def test_exit_codes(quorate, models, arguments, code, shown):
     assert "Traceback" not in outcome.out + outcome.err
 
 
-def test_a_failure_is_saved_as_by_check_and_found_again(quorate, models):
-    found = json.loads(quorate("simulate", f"{models}:Unsafe", "--format", "json", "--out", "walks").out)
+def test_counterexample_is_saved_like_check_and_is_reproducible(quorate, models):
+    report = json.loads(quorate("simulate", f"{models}:Unsafe", "--format", "json", "--out", "walks").out)
     quorate("check", f"{models}:Unsafe", "--out", "search")
     assert {path.name for path in Path("walks").iterdir()} == {path.name for path in Path("search").iterdir()}
-    again = json.loads(quorate(*found["reproduce"].split()[1:], "--format", "json").out)
-    assert again["trace"] == found["trace"]
-    assert again["walks"]["seed"] == found["walks"]["seed"]
+    rerun = json.loads(quorate(*report["reproduce"].split()[1:], "--format", "json").out)
+    assert rerun["trace"] == report["trace"]
+    assert rerun["walks"]["seed"] == report["walks"]["seed"]
     assert quorate("show", "walks/small.trace.json").code == 0
 
 
-def test_what_was_never_seen_is_said(quorate, models):
+def test_unreached_property_is_reported(quorate, models):
     outcome = quorate("simulate", f"{models}:Unreached", "--walks", "50", "--seed", "1")
     assert "Never reached: " in outcome.out

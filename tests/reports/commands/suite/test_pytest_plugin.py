@@ -1,4 +1,4 @@
-"""Checks in a project's own pytest suite: results that are asserted, the items of a suite, xdist."""
+"""The pytest plugin: assertions on check results, suite entries as test items, and xdist."""
 
 import subprocess
 import sys
@@ -71,7 +71,6 @@ size = "big"
 
 @pytest.fixture
 def project(tmp_path, monkeypatch):
-    """A folder with a model, tests and a suite."""
     monkeypatch.chdir(tmp_path)
     Path("counting.py").write_text(MODEL)
     Path("test_counting.py").write_text(TESTS)
@@ -81,7 +80,7 @@ def project(tmp_path, monkeypatch):
 
 @pytest.fixture
 def run(project):
-    """Pytest in a process of its own: its exit code, how each test ended, and what it printed."""
+    """A function that runs pytest in a subprocess and returns the exit code, test outcomes and stdout."""
 
     def run(*arguments):
         command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--junit-xml", "report.xml", *arguments]
@@ -94,38 +93,38 @@ def run(project):
 
 
 @pytest.mark.slow
-def test_tests_and_a_suite_run_in_several_processes_and_their_failures_can_be_read(run):
-    code, ends, out = run("test_counting.py", "quorate.toml", "-n", "2")
+def test_tests_and_suite_run_under_xdist_with_readable_failures(run):
+    code, outcomes, out = run("test_counting.py", "quorate.toml", "-n", "2")
     assert code == 1
-    failed = {name for name, end in ends.items() if end == "failure"}
+    failed = {name for name, outcome in outcomes.items() if outcome == "failure"}
     assert failed == {"test_one_line", "test_whole", "counting.py:Counter -p limit=9"}
-    assert [name for name, end in ends.items() if end == "skipped"] == ["counting.py:Counter"]
-    assert list(ends.values()).count("passed") == 5
+    assert [name for name, outcome in outcomes.items() if outcome == "skipped"] == ["counting.py:Counter"]
+    assert list(outcomes.values()).count("passed") == 5
     assert "assert <Counter: ✗ small fails after 5 steps>" in out
     assert "count()  x = 5" in out
     assert "again: quorate check counting.py:Counter -p limit=9" in out
-    # the whole text, and no way through Quorate
+    # The failure shows the full report and no traceback frames inside Quorate.
     assert "Never five." in out
     assert "verdict.py" not in out
 
 
 def test_big_checks_run_on_request_and_are_marked(run):
-    _, ends, _ = run("quorate.toml", "--quorate-big", "-m", "quorate_big")
-    assert ends == {"counting.py:Counter": "passed"}
+    _, outcomes, _ = run("quorate.toml", "--quorate-big", "-m", "quorate_big")
+    assert outcomes == {"counting.py:Counter": "passed"}
 
 
 @pytest.mark.slow
-def test_the_baseline_is_compared(run, quorate):
+def test_baseline_difference_fails_test(run, quorate):
     assert quorate("test", "--workers", "1", "--update").code != 0
     text = Path("counting.py").read_text()
     Path("counting.py").write_text(text.replace("self.x < self.limit", "self.x < self.limit - 1"))
-    _, ends, out = run("quorate.toml")
-    assert ends["counting.py:Counter -p limit=2"] == "failure"
+    _, outcomes, out = run("quorate.toml")
+    assert outcomes["counting.py:Counter -p limit=2"] == "failure"
     assert "1 fewer state at depth 3" in out
 
 
 @pytest.mark.slow
-def test_a_suite_with_a_mistake_is_an_error_of_collection(run):
+def test_invalid_suite_is_collection_error(run):
     Path("quorate.toml").write_text("[[check]]\n")
     code, _, out = run("quorate.toml")
     assert code == 2
@@ -198,14 +197,14 @@ async def test_counting(ends, shop, inbox):
 
 
 @pytest.mark.slow
-def test_tests_of_real_code_are_tests_like_others(run):
-    """They have names to choose by, they run on several processes, and what they leave open is in the report."""
+def test_conformance_tests_are_ordinary_pytest_items(run):
+    """They can be selected by name, run under xdist, and list uncovered actions in the report."""
     Path("test_real.py").write_text(REAL_CODE)
-    code, ends, out = run("test_real.py", "-n", "2")
-    assert (code, {*ends.values()}) == (0, {"passed"}), out
+    code, outcomes, out = run("test_real.py", "-n", "2")
+    assert (code, {*outcomes.values()}) == (0, {"passed"}), out
     assert {"test_counting", "test_code[reset() after count()]", "test_code[count() forbidden after count()]"} <= {
-        *ends
+        *outcomes
     }
     assert "test_real.py::test_counting: reset" in out
-    _, chosen, _ = run("test_real.py", "-k", "forbidden and after")
-    assert [*chosen] == ["test_code[count() forbidden after count()]"]
+    _, selected, _ = run("test_real.py", "-k", "forbidden and after")
+    assert [*selected] == ["test_code[count() forbidden after count()]"]

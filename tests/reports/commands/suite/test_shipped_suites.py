@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
-from quorate.language.loading.finder import shipped_names
+from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.app import run
-from quorate_reports.commands.suite.shipped import shipped_suite
+from quorate_reports.commands.suite.shipped import read_shipped_suite
 
 COUNTER = """\
 from quorate import Int, Model, Node, Param, action, invariant, reachable, require
@@ -63,11 +63,11 @@ def break_the_counter():
 
 @pytest.mark.slow
 def test_every_shipped_protocol_has_a_suite():
-    assert all(shipped_suite(name).entries for name in shipped_names())
+    assert all(read_shipped_suite(name).entries for name in installed_model_names())
 
 
 @pytest.mark.slow
-def test_shipped_suites_run_anywhere_and_leave_a_diagram_for_each_variant(quorate):
+def test_shipped_suites_run_anywhere_and_save_a_diagram_per_variant(quorate):
     result = quorate("test", "lock-server", "outbox", "lock-server", "--workers", "1")
     assert result.code == Exit.HOLDS
     diagrams = re.findall(r"^(\S+) .* (\S+\.svg)$", result.out, re.MULTILINE)
@@ -84,14 +84,14 @@ def test_shipped_suites_run_anywhere_and_leave_a_diagram_for_each_variant(quorat
         (["a.py"], "check"),
     ],
 )
-def test_a_wrong_use_of_a_name_is_refused(words, hint, quorate):
+def test_invalid_suite_argument_is_rejected_with_hint(words, hint, quorate):
     result = quorate("test", *words)
     assert result.code == Exit.USAGE
     assert hint in result.err.partition("help:")[2]
 
 
 @pytest.mark.slow
-def test_a_folder_with_a_suite_takes_precedence_over_a_shipped_name(project, quorate):
+def test_local_suite_takes_precedence_over_shipped_suite(project, quorate):
     Path("raft").mkdir()
     Path("raft/quorate.toml").write_text('[[check]]\nmodel = "../counter.py"\n')
     report = json.loads(quorate("test", "raft", "--format", "json").out)
@@ -110,7 +110,7 @@ def test_each_of_several_suites_is_compared_with_its_own_baseline(project, quora
 
 
 @pytest.mark.slow
-def test_the_table_names_the_model_on_which_a_highlighted_property_is_proved(project, quorate):
+def test_table_names_model_on_which_highlighted_property_is_proved(project, quorate):
     rows = [line.split() for line in quorate("test", "--workers", "1").out.splitlines()]
     assert ["small", "6", "6", "holds", "proved", "on", "counter.py"] in [row[:7] for row in rows]
     assert ["full", "reached"] in rows
@@ -118,7 +118,7 @@ def test_the_table_names_the_model_on_which_a_highlighted_property_is_proved(pro
 
 
 @pytest.mark.slow
-def test_a_misspelled_highlight_is_refused(project, quorate):
+def test_misspelled_highlight_is_rejected(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace('highlight = ["small"]', 'highlight = ["smal"]'))
     result = quorate("test", "--workers", "1")
     assert result.code == Exit.USAGE
@@ -136,8 +136,8 @@ def test_a_proof_may_leave_a_parameter_unbounded(quorate):
 
 
 @pytest.mark.slow
-def test_the_shortest_violation_comes_first_and_partial_counts_are_not_compared(project, quorate):
-    """The report used to open with dozens of count differences, taken from a search that the violation had ended."""
+def test_shortest_violation_is_first_and_partial_counts_are_ignored(project, quorate):
+    """Regression: the report began with dozens of count differences from a search that stopped at the violation."""
     break_the_counter()
     result = quorate("test", "--workers", "1")
     assert result.code == Exit.SAFETY
@@ -159,10 +159,8 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
 @pytest.mark.slow
 @pytest.mark.parametrize("folder", [".", "elsewhere"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "github", "markdown"])
-def test_a_saved_trace_whose_bug_returns_gives_the_exit_code_of_its_violation(
-    form, folder, project, quorate, monkeypatch
-):
-    """The text report used to execute the trace file as Python, and to look for the model in the current folder."""
+def test_reproduced_trace_exits_with_violation_code(form, folder, project, quorate, monkeypatch):
+    """Regression: the text report executed the trace file as Python and sought the model in the working directory."""
     break_the_counter()
     assert quorate("check", "counter.py").code == Exit.SAFETY
     Path("traces").mkdir()
@@ -175,14 +173,14 @@ def test_a_saved_trace_whose_bug_returns_gives_the_exit_code_of_its_violation(
 
 
 @pytest.mark.slow
-def test_a_highlighted_invariant_is_marked_where_it_is_vacuous(project, quorate):
+def test_vacuous_highlighted_invariant_is_marked(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
     rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*").out.splitlines()]
     assert [row[3] for row in rows if row[:1] == ["small"]] == ["cannot", "holds"]
 
 
 @pytest.mark.slow
-def test_an_update_does_not_record_a_violation_over_a_good_result(project, quorate):
+def test_update_does_not_overwrite_passing_baseline_with_violation(project, quorate):
     before = Path("quorate.lock").read_text()
     break_the_counter()
     assert quorate("test", "--workers", "1", "--only", "counter*", "--update").code == Exit.SAFETY

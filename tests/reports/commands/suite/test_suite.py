@@ -1,4 +1,4 @@
-"""The command `verify`: what a suite must find, its baseline, and what is said when a model is edited."""
+"""`quorate test`: expected verdicts, scenarios, regression traces, baselines and suite validation."""
 
 import errno
 import json
@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.data.errors import Exit
-from quorate_reports.commands.suite.baseline import differences, read_baseline
+from quorate_reports.commands.suite.baseline import compare_with_baseline, read_baseline
 from quorate_reports.commands.suite.config import read_suite
 from quorate_reports.commands.suite.runner import BaselineCounts
 
@@ -72,7 +72,6 @@ verdict = "proved"
 
 @pytest.fixture
 def suite(tmp_path, monkeypatch):
-    """A folder with a model and a suite, the current one."""
     monkeypatch.chdir(tmp_path)
     Path("door.py").write_text(MODEL)
     Path("quorate.toml").write_text(SUITE)
@@ -81,7 +80,7 @@ def suite(tmp_path, monkeypatch):
 
 @pytest.fixture
 def verify(quorate):
-    """The command in this process, and its report as JSON."""
+    """A function that runs `quorate test` in process and returns the exit code and JSON report."""
 
     def run(*arguments):
         result = quorate("test", "--workers", "1", "--format", "json", *arguments)
@@ -97,45 +96,45 @@ def edit(old, new):
 
 
 @pytest.mark.slow
-def test_a_suite_that_finds_what_it_must_is_green(suite, verify):
+def test_suite_passes_when_verdicts_match_expectations(suite, verify):
     code, report = verify()
     assert code == report["exit_code"] == Exit.HOLDS
     assert [check["verdict"] for check in report["checks"]] == ["holds"] * 3 + ["violated", "proved"]
-    # one guest more each time: 1 + 3, 1 + 3 + 3, and all subsets of three
+    # Subsets of three guests with at most 1, 2 and 3 members: 1 + 3, 1 + 3 + 3, and all 8.
     assert [check["states"]["distinct"] for check in report["checks"][:3]] == [4, 7, 8]
 
 
 @pytest.mark.slow
-def test_several_at_a_time_find_the_same(suite, verify, quorate, monkeypatch):
-    """The workers need no semaphores, which a system without a writable /dev/shm lacks."""
+def test_parallel_workers_give_same_results(suite, verify, quorate, monkeypatch):
+    """Workers must not need semaphores, which are unavailable without a writable /dev/shm."""
 
     def refuse(*_, **__):
         raise OSError(errno.EROFS, os.strerror(errno.EROFS))
 
     monkeypatch.setattr(synchronize, "SemLock", refuse)
     monkeypatch.setattr(synchronize, "Lock", refuse)
-    alone, together = verify()[1], json.loads(quorate("test", "--workers", "2", "--format", "json").out)
-    for report in (alone, together):
+    serial, parallel = verify()[1], json.loads(quorate("test", "--workers", "2", "--format", "json").out)
+    for report in (serial, parallel):
         for check in report["checks"]:
             del check["seconds"]
-    assert alone["checks"] == together["checks"]
+    assert serial["checks"] == parallel["checks"]
 
 
 @pytest.mark.slow
-def test_a_violation_that_was_not_expected_has_its_code_and_its_trace(suite, verify, quorate):
+def test_unexpected_violation_sets_exit_code_and_saves_trace(suite, verify, quorate):
     edit("return sum(self.inside[g] for g in self.Guest) < self.room", "return True")
     code, report = verify()
     assert code == Exit.SAFETY
-    wrong = [check for check in report["checks"] if check["problems"]]
-    # with room for all three nothing is wrong
-    assert [check["verdict"] for check in wrong] == ["violated"] * 3
-    assert all(check["trace"]["property"] == "not_crowded" for check in wrong)
+    failed = [check for check in report["checks"] if check["problems"]]
+    # The check with room for all three guests still passes.
+    assert [check["verdict"] for check in failed] == ["violated"] * 3
+    assert all(check["trace"]["property"] == "not_crowded" for check in failed)
     assert quorate("test", "--workers", "1", "--out", "kept").code == Exit.SAFETY
     assert list(Path("kept").rglob("not_crowded.trace.json"))
 
 
-def test_another_violation_than_the_one_expected_has_its_code(suite, verify):
-    """It was once counted as a failed assumption, as if the bug were no longer caught."""
+def test_violation_of_different_property_exits_with_violation_code(suite, verify):
+    """Regression: this counted as a failed assumption, as if the bug were no longer caught."""
     assert 'property = "not_crowded"' in SUITE
     Path("quorate.toml").write_text(SUITE.replace('property = "not_crowded"', 'property = "door_shut"'))
     code, report = verify()
@@ -144,9 +143,8 @@ def test_another_violation_than_the_one_expected_has_its_code(suite, verify):
 
 
 @pytest.mark.parametrize("promise", ["gets_in", "gets_out", "gets_in(g2)"])
-def test_any_promise_that_is_broken_may_be_the_one_that_is_named(promise, tmp_path, monkeypatch, verify):
-    """All promises about runs are decided, and only the first that was broken counted; one that is made for each guest
-    had to be named with its guest."""
+def test_expected_property_may_be_any_violated_one(promise, tmp_path, monkeypatch, verify):
+    """Regression: only the first violated temporal property matched, and a per-node one needed its argument."""
     monkeypatch.chdir(tmp_path)
     Path("door.py").write_text("""\
 from quorate import *
@@ -175,34 +173,34 @@ class Door(Model):
     assert code == Exit.HOLDS
 
 
-def test_a_misspelt_property_is_met_with_the_right_name(suite, verify):
+def test_misspelled_property_gets_suggestion(suite, verify):
     Path("quorate.toml").write_text(SUITE.replace('property = "not_crowded"', 'property = "not_crowdd"'))
     _, report = verify()
-    (wrong,) = [check for check in report["checks"] if check["problems"]]
-    assert "did you mean not_crowded?" in wrong["problems"][0]
+    (failed,) = [check for check in report["checks"] if check["problems"]]
+    assert "did you mean not_crowded?" in failed["problems"][0]
 
 
 @pytest.mark.slow
-def test_a_bug_that_is_caught_no_longer_is_a_failed_assumption(suite, verify):
+def test_missing_expected_violation_is_failed_assumption(suite, verify):
     edit("    def fits(self):\n        return True\n", "")
     code, report = verify()
     assert code == Exit.VACUOUS
     assert [check["verdict"] for check in report["checks"] if check["problems"]] == ["holds"]
 
 
-def test_a_pinned_number_that_is_not_met_is_a_failed_assumption(suite, verify):
+def test_mismatched_step_count_is_failed_assumption(suite, verify):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", "steps = 3"))
     assert verify()[0] == Exit.VACUOUS
 
 
-def test_a_model_that_does_not_load_is_told_and_the_others_run(suite, verify):
+def test_load_error_is_reported_and_other_checks_run(suite, verify):
     Path("quorate.toml").write_text(SUITE.replace("door.py:Pushing", "door.py:Nothing"))
     code, report = verify()
     assert code == Exit.LOAD
     assert [bool(check["error"]) for check in report["checks"]] == [False, False, False, True, False]
 
 
-# -- sequences
+# -- scenarios
 
 
 @pytest.mark.slow_after_first
@@ -226,22 +224,22 @@ def test_a_model_that_does_not_load_is_told_and_the_others_run(suite, verify):
         ('allow = "enter"\nforbid = "leave"', Exit.USAGE),
     ],
 )
-def test_sequences_that_must_be_possible_and_that_must_not(suite, quorate, said, code):
+def test_exit_codes_of_allow_and_forbid_scenarios(suite, quorate, said, code):
     Path("quorate.toml").write_text(f'[[check]]\nmodel = "door.py:Door"\n{said}\n')
     assert quorate("test", "--workers", "1").code == code
 
 
-def test_what_blocks_a_sequence_is_told_with_its_guard(suite, verify):
+def test_blocked_scenario_reports_failing_guard(suite, verify):
     Path("quorate.toml").write_text('[[check]]\nmodel = "door.py:Door"\nallow = "enter(g1), enter(g1)"\n')
     _, report = verify()
     assert "self.inside[g1] == 0" in report["checks"][0]["problems"][1]
 
 
-# -- kept traces
+# -- regression traces
 
 
 @pytest.mark.slow
-def test_a_trace_that_is_kept_must_not_happen_any_more(suite, verify, quorate):
+def test_saved_trace_fails_suite_while_it_reproduces(suite, verify, quorate):
     edit("return sum(self.inside[g] for g in self.Guest) < self.room", "return True")
     assert quorate("check", "door.py:Door", "--out", "found").code == Exit.SAFETY
     Path("traces").mkdir()
@@ -254,17 +252,17 @@ def test_a_trace_that_is_kept_must_not_happen_any_more(suite, verify, quorate):
     Path("quorate.toml").write_text('[[check]]\nmodel = "door.py:Door"\n')
     code, report = verify()
     assert (code, report["checks"][-1]["verdict"]) == (0, "blocked")
-    # as a test too, and from another folder
+    # The suite also passes when given by a path through another directory.
     assert verify("../" + Path.cwd().name + "/quorate.toml")[0] == 0
     Path("traces/crowded.json").write_text("{}")
     assert verify()[0] == Exit.USAGE
 
 
-# -- the baseline
+# -- baselines
 
 
 @pytest.mark.slow
-def test_a_baseline_is_written_read_and_agrees(suite, verify):
+def test_fresh_baseline_matches_and_is_stable(suite, verify):
     assert verify("--update")[0] == 0
     written = Path("quorate.lock").read_text()
     assert len(tomllib.loads(written)["check"]) == 4
@@ -275,33 +273,33 @@ def test_a_baseline_is_written_read_and_agrees(suite, verify):
 
 
 @pytest.mark.slow
-def test_a_change_that_breaks_nothing_is_told_in_words(suite, verify):
+def test_behavior_change_without_violation_is_described(suite, verify):
     verify("--update")
-    # the first guest never leaves; every property still holds
+    # No guest can leave a full room, but every property still holds.
     edit("require(self.inside[g] == 1)", "require(self.inside[g] == 1 and self.fits())")
     code, report = verify()
     assert code == Exit.VACUOUS
-    told = {check["name"]: check["differences"] for check in report["checks"] if check["differences"]}
-    assert "action leave no longer fires" in told["door.py:Door -p room=1"]
-    assert "condition require: self.inside[g] == 1 and self.fits() is never true" in told["door.py:Door -p room=1"]
+    changes = {check["name"]: check["differences"] for check in report["checks"] if check["differences"]}
+    assert "action leave no longer fires" in changes["door.py:Door -p room=1"]
+    assert "condition require: self.inside[g] == 1 and self.fits() is never true" in changes["door.py:Door -p room=1"]
     assert not any(check["problems"] for check in report["checks"])
 
 
 @pytest.mark.slow
-def test_entries_that_are_gone_are_stale_and_entries_that_came_are_new(suite, verify):
+def test_removed_entries_are_stale_and_added_entries_are_new(suite, verify):
     verify("--update")
     Path("quorate.toml").write_text(SUITE.replace('"1..3"', '"2..4"'))
     code, report = verify()
     assert code == Exit.VACUOUS
     assert report["stale"] == ["door.py:Door -p room=1"]
     assert report["new"] == ["door.py:Door -p room=4"]
-    # those that were not asked for are not stale
+    # Entries that --only filters out are not stale.
     assert verify("--update")[0] == 0
     assert verify("--only", "*room=4")[0] == 0
 
 
 @pytest.mark.slow
-def test_what_does_not_run_keeps_its_baseline(suite, verify):
+def test_skipped_check_keeps_its_baseline(suite, verify):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", 'steps = 2\nsize = "big"'))
     assert verify("--all", "--update")[1]["left_out"] == 0
     before = Path("quorate.lock").read_text()
@@ -311,12 +309,11 @@ def test_what_does_not_run_keeps_its_baseline(suite, verify):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("text", ["version = 99", "version = 3\n[[check]]\nname = 3", "version ="])
-def test_a_broken_baseline_is_refused_with_the_cure(suite, verify, quorate, text):
+def test_corrupt_baseline_is_rejected_with_hint(suite, verify, quorate, text):
     Path("quorate.lock").write_text(text)
     result = quorate("test", "--workers", "1")
     assert result.code == Exit.USAGE
     assert "--update" in result.err
-    # and the cure is one
     assert verify("--update")[0] == 0
     assert len(read_baseline(Path("quorate.lock"))) == 4
 
@@ -359,22 +356,22 @@ FACTS = BaselineCounts(
         ({"terminal": 1}, "1 more terminal state"),
     ],
 )
-def test_each_kind_of_difference_has_its_words(changed, words):
-    assert words in differences(FACTS, BaselineCounts(**{**vars(FACTS), **changed}))
+def test_message_for_each_kind_of_baseline_difference(changed, words):
+    assert words in compare_with_baseline(FACTS, BaselineCounts(**{**vars(FACTS), **changed}))
 
 
-def test_no_difference_is_told_where_there_is_none(suite, verify):
-    assert differences(FACTS, FACTS) == ()
+def test_identical_baselines_have_no_differences(suite, verify):
+    assert compare_with_baseline(FACTS, FACTS) == ()
     verify("--update")
-    kept = read_baseline(Path("quorate.lock"))
-    assert len(kept) == 4
-    assert all(differences(facts, facts) == () for facts in kept.values())
+    baseline = read_baseline(Path("quorate.lock"))
+    assert len(baseline) == 4
+    assert all(compare_with_baseline(counts, counts) == () for counts in baseline.values())
 
 
-# -- other formats
+# -- output formats
 
 
-def test_junit_has_a_case_for_each_check_and_a_failure_for_each_that_is_wrong(suite, quorate):
+def test_junit_has_one_case_per_check_and_counts_failures(suite, quorate):
     edit("return sum(self.inside[g] for g in self.Guest) < self.room", "return True")
     result = quorate("test", "--workers", "1", "--format", "junit")
     root = ElementTree.fromstring(result.out)
@@ -383,13 +380,13 @@ def test_junit_has_a_case_for_each_check_and_a_failure_for_each_that_is_wrong(su
     assert len(root.findall(".//failure")) == int(root.get("failures")) > 0
 
 
-def test_github_has_an_annotation_for_each_that_is_wrong(suite, quorate):
+def test_github_annotates_each_failed_check(suite, quorate):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", "steps = 3"))
     lines = quorate("test", "--workers", "1", "--format", "github").out.splitlines()
     assert [line.startswith("::error title=") for line in lines] == [True, False]
 
 
-def test_markdown_is_a_table_with_what_is_wrong_first(suite, quorate):
+def test_markdown_table_lists_failures_first(suite, quorate):
     Path("quorate.toml").write_text(SUITE.replace("steps = 2", "steps = 3"))
     lines = quorate("test", "--workers", "1", "--format", "markdown").out.splitlines()
     rows = [line for line in lines if "|" in line]
@@ -398,7 +395,7 @@ def test_markdown_is_a_table_with_what_is_wrong_first(suite, quorate):
     assert len({row.count("|") for row in rows}) == 1
 
 
-# -- mistakes in a suite
+# -- suite configuration
 
 
 @pytest.mark.parametrize(
@@ -416,7 +413,7 @@ def test_markdown_is_a_table_with_what_is_wrong_first(suite, quorate):
         "[[check]",
     ],
 )
-def test_a_mistake_in_a_suite_is_a_usage_error(suite, quorate, text):
+def test_invalid_suite_is_usage_error(suite, quorate, text):
     Path("quorate.toml").write_text(text)
     result = quorate("test", "--workers", "1")
     assert result.code == Exit.USAGE
@@ -428,13 +425,13 @@ def test_a_mistake_in_a_suite_is_a_usage_error(suite, quorate, text):
     [
         'size = "Big"', 'verdict = "Holds"', 'engine = "bmc"', 'deadlock = "yes"', "properties = [1]", "distinct = -1",
         "distinct = 1.5", "max_time = true", "faults = { crash = 1.5 }", "parameters = { room = { from = 1 } }",
-        # what would never be looked at
+        # Keys that would have no effect:
         'verdict = "holds"\nsteps = 3', 'property = "not_crowded"', 'engine = "prove"\ndistinct = 3',
         'engine = "prove"\nmax_states = 3', 'allow = "enter"\ndistinct = 3', 'forbid = "enter"\nproperties = ["x"]',
     ],
 )  # fmt: skip
-def test_no_value_is_taken_and_ignored(suite, quorate, line):
-    """A check with `size = "Big"` ran as if it were small, and nobody saw that its counts were never compared."""
+def test_invalid_or_ineffective_value_is_rejected(suite, quorate, line):
+    """Regression: a check with `size = "Big"` ran as a small one, and its counts were silently never compared."""
     Path("quorate.toml").write_text(f'[[check]]\nmodel = "door.py:Door"\n{line}\n')
     result = quorate("test", "--workers", "1")
     assert result.code == Exit.USAGE
@@ -453,13 +450,13 @@ def test_no_value_is_taken_and_ignored(suite, quorate, line):
         ("allow", ['"enter(g1), ..., leave"', '["enter(g1)", "...", "leave"]']),
     ],
 )
-def test_a_value_may_be_written_as_toml_has_it_or_as_on_the_command_line(tmp_path, key, values):
-    found = []
+def test_toml_and_command_line_value_syntax_are_equivalent(tmp_path, key, values):
+    parsed = []
     for value in values:
         path = tmp_path / "quorate.toml"
         path.write_text(f'[[check]]\nmodel = "raft"\n{key} = {value}\n')
-        found.append(read_suite(path).entries)
-    assert found.count(found[0]) == len(values)
+        parsed.append(read_suite(path).entries)
+    assert parsed.count(parsed[0]) == len(values)
 
 
 @pytest.mark.parametrize(
@@ -471,13 +468,13 @@ def test_a_value_may_be_written_as_toml_has_it_or_as_on_the_command_line(tmp_pat
         '[tool.quorate]\ninclude = "other.toml"\n',
     ],
 )
-def test_a_suite_in_pyproject_may_be_written_in_any_of_these_ways(tmp_path, text):
+def test_supported_pyproject_layouts(tmp_path, text):
     (tmp_path / "other.toml").write_text('[[check]]\nmodel = "raft"\n')
     (tmp_path / "pyproject.toml").write_text(text)
     assert [entry.model for entry in read_suite(tmp_path / "pyproject.toml").entries] == ["raft"]
 
 
-def test_without_a_suite_it_says_how_to_write_one(tmp_path, monkeypatch, quorate):
+def test_missing_suite_error_shows_example(tmp_path, monkeypatch, quorate):
     monkeypatch.chdir(tmp_path)
     result = quorate("test")
     assert result.code == Exit.USAGE
@@ -485,7 +482,7 @@ def test_without_a_suite_it_says_how_to_write_one(tmp_path, monkeypatch, quorate
 
 
 @pytest.mark.slow
-def test_a_suite_may_stand_in_pyproject_and_its_models_beside_it(suite, verify, monkeypatch):
+def test_model_paths_are_relative_to_pyproject(suite, verify, monkeypatch):
     Path("quorate.toml").rename("rest.toml")
     Path("pyproject.toml").write_text('[tool.quorate]\ninclude = ["rest.toml"]\n')
     assert verify()[0] == 0
@@ -496,7 +493,7 @@ def test_a_suite_may_stand_in_pyproject_and_its_models_beside_it(suite, verify, 
 
 
 @pytest.mark.parametrize(("format", "start"), [("junit", "<?xml"), ("github", "::error")])
-def test_an_error_is_told_in_the_format_that_was_asked_for(suite, quorate, format, start):
+def test_error_uses_requested_format(suite, quorate, format, start):
     Path("quorate.toml").write_text("checks = 3")
     result = quorate("test", "--format", format)
     assert result.code == Exit.USAGE
@@ -504,8 +501,8 @@ def test_an_error_is_told_in_the_format_that_was_asked_for(suite, quorate, forma
     assert "means nothing in a suite" in result.out
 
 
-# Checks with the same name once shared one result: a suite passed though one of its checks was violated. Each of these
-# suites has several checks that read alike, and what each must find differs.
+# Regression: checks with the same name shared one result, so a suite passed despite a violation. The suites below
+# contain same-named checks with different expectations.
 COUNTER = """\
 from quorate import Int, action, invariant, require, Model
 
@@ -531,7 +528,7 @@ POINT = '[[check]]\nmodel = "door.py:Door"\nparameters = { room = 2 }\ndistinct 
 
 @pytest.fixture
 def alike(tmp_path, monkeypatch):
-    """A folder in which suites of checks that read alike can be written."""
+    """A working directory with several models named `counter.py`, for suites with same-named checks."""
     monkeypatch.chdir(tmp_path)
     Path("door.py").write_text(MODEL)
     for folder, most in ((".", 3), ("services/payments", 3), ("services/stock", 1)):
@@ -548,13 +545,13 @@ def alike(tmp_path, monkeypatch):
     [
         (QUICK + THOROUGH, ["inconclusive", "violated"], [True, True], "1"),
         (THOROUGH + QUICK, ["violated", "inconclusive"], [True, True], "2"),
-        # with room for two, all subsets of three guests but the whole: 7 states, not 8
+        # With room for two, all subsets of three guests except the full set are reachable: 7 states, not 8.
         (SWEEP + POINT, ["holds"] * 3, [True, True, False], "1"),
         (THOROUGH + THOROUGH.replace("violated", "holds"), ["violated"] * 2, [True, False], "1"),
         ('include = ["services/quorate.toml"]\n', ["violated", "holds"], [False, True], "2"),
     ],
 )
-def test_checks_that_read_alike_are_judged_each_by_itself(alike, quorate, workers, text, verdicts, good):
+def test_same_named_checks_have_separate_results(alike, quorate, workers, text, verdicts, good):
     Path("quorate.toml").write_text(text)
     result = quorate("test", "--workers", workers, "--format", "json")
     report = json.loads(result.out)
@@ -567,17 +564,16 @@ def test_checks_that_read_alike_are_judged_each_by_itself(alike, quorate, worker
     cases = ElementTree.fromstring(quorate("test", "--workers", "1", "--format", "junit").out).iter("testcase")
     assert [case.find("failure") is None for case in cases] == good
 
-    # a baseline has each of them
     quorate("test", "--workers", workers, "--update")
-    known = read_baseline(Path("quorate.lock"))
-    assert {name: facts.verdict for name, facts in known.items()} == dict(zip(names, verdicts, strict=True))
-    again = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
-    assert [check["differences"] for check in again["checks"]] == [[]] * len(names)
-    assert not again["stale"]
+    baseline = read_baseline(Path("quorate.lock"))
+    assert {name: counts.verdict for name, counts in baseline.items()} == dict(zip(names, verdicts, strict=True))
+    rerun = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
+    assert [check["differences"] for check in rerun["checks"]] == [[]] * len(names)
+    assert not rerun["stale"]
 
 
-def test_a_check_that_reads_like_no_other_keeps_its_name(alike, quorate):
-    """Baselines know checks by their names, and a suite elsewhere in the folder does not matter to them."""
+def test_uniquely_named_check_keeps_its_name(alike, quorate):
+    """Baselines are keyed by check name, so an unrelated suite in the directory must not change the names."""
     Path("quorate.toml").write_text(f'include = ["services/stock/quorate.toml"]\n{SWEEP}')
     report = json.loads(quorate("test", "--workers", "1", "--format", "json").out)
     assert [check["name"] for check in report["checks"]] == [

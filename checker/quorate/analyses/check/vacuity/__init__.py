@@ -1,1 +1,2 @@
-"""Vacuous invariants: those that every type-correct state satisfies, so that no change to an action can break them."""
+"""Detection of vacuous invariants, which hold in every type-correct state and so cannot catch a bug in any action. Read
+`vacuity.py` first."""

@@ -1,4 +1,4 @@
-"""An invariant together with its IR: the unit whose validity is decided."""
+"""An invariant paired with its IR, the input of the validity check."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ class CompiledInvariant:
     compiled: ir.PropertyIR
 
 
-def conditions_of(model: Model, invariants: Sequence[Property]) -> list[CompiledInvariant]:
+def compile_invariants(model: Model, invariants: Sequence[Property]) -> list[CompiledInvariant]:
     """Compile invariants of a model without its actions. Raises LoadError."""
     system = compile_conditions(model, invariants)
     return [
-        CompiledInvariant(model, prop, system, one) for prop, one in zip(invariants, system.properties, strict=True)
+        CompiledInvariant(model, prop, system, code) for prop, code in zip(invariants, system.properties, strict=True)
     ]

@@ -12,41 +12,41 @@ from random import Random
 from typing import Any
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
-from quorate.compiler.ir_walk import read
+from quorate.compiler.ir_walk import read_set
 from quorate.language.state import State
-from quorate.language.types import Type, versions_in
-from quorate.language.types.sampling import sample
-from quorate.language.types.versions import counted
-from quorate.language.unbounded_int import is_endless
+from quorate.language.types import Type, version_types
+from quorate.language.types.sampling import sample_value
+from quorate.language.types.versions import init_version_counters
+from quorate.language.unbounded_int import has_unbounded_int
 
 SAMPLES = 200
 Z3_RESOURCE_LIMIT = 2_000_000
 """z3's `rlimit` for one condition. It counts solver steps, so the answer does not depend on the machine's speed."""
 
 
-def decide(conditions: Sequence[CompiledInvariant]) -> Iterator[tuple[int, bool]]:
-    """Yield the index and the validity of each condition that can be decided, those that a sample refutes first."""
+def decide_validity(conditions: Sequence[CompiledInvariant]) -> Iterator[tuple[int, bool]]:
+    """Yield (index, is valid) for each condition that can be decided, starting with those that sampling refutes."""
     unrefuted = []
     for index, condition in enumerate(conditions):
-        kinds = [condition.system.variables[variable][1] for variable in read(condition.compiled)]
-        # the formulas cover only a finite part of an unbounded type
-        if any(is_endless(kind) or versions_in(kind) for kind in kinds):
+        kinds = [condition.system.variables[variable][1] for variable in read_set(condition.compiled)]
+        # The SMT encoding covers only a finite part of an unbounded type.
+        if any(has_unbounded_int(kind) or version_types(kind) for kind in kinds):
             continue
-        if any(_fails(condition, states) for states in _samples(condition)):
+        if any(_is_violated(condition, states) for states in _random_valuations(condition)):
             yield index, False
         else:
             unrefuted.append(index)
     for index in unrefuted:
-        if (is_valid := _solve(conditions[index])) is not None:
+        if (is_valid := _decide_with_z3(conditions[index])) is not None:
             yield index, is_valid
 
 
-def _samples(condition: CompiledInvariant) -> Iterator[list[dict[int, Any]]]:
-    """Yield random values, by index, of the variables that the condition reads: one set for each of its states."""
+def _random_valuations(condition: CompiledInvariant) -> Iterator[list[dict[int, Any]]]:
+    """Yield random values for the variables that a condition reads, as one {index: value} dict per state argument."""
     random, kinds = Random(0), list(condition.model.variables.values())
-    variables = sorted(read(condition.compiled))
+    variables = sorted(read_set(condition.compiled))
     for _ in range(SAMPLES if variables else 1):
-        yield [{index: sample(kinds[index], random) for index in variables} for _ in range(_arity(condition))]
+        yield [{index: sample_value(kinds[index], random) for index in variables} for _ in range(_arity(condition))]
 
 
 def _arity(condition: CompiledInvariant) -> int:
@@ -54,42 +54,45 @@ def _arity(condition: CompiledInvariant) -> int:
 
 
 @functools.cache
-def _defaults(kinds: tuple[Type, ...]) -> tuple[Any, ...]:
-    """Return arbitrary values of all variables, to complete a state with those that a condition does not read."""
+def _filler_values(kinds: tuple[Type, ...]) -> tuple[Any, ...]:
+    """Return an arbitrary value of each type, to fill in the variables that a condition does not read."""
     random = Random(0)
-    return tuple(sample(kind, random) for kind in kinds)
+    return tuple(sample_value(kind, random) for kind in kinds)
 
 
-def _fails(condition: CompiledInvariant, states: Sequence[dict[int, Any]]) -> bool:
-    """Return whether CPython finds the condition false, or raises, in states with these values (the old one first)."""
+def _is_violated(condition: CompiledInvariant, states: Sequence[dict[int, Any]]) -> bool:
+    """Return True if the condition is false or raises in CPython, given one valuation per state (old state first)."""
     model, views = condition.model, []
-    defaults = _defaults(tuple(model.variables.values()))
+    defaults = _filler_values(tuple(model.variables.values()))
     for values in states:
-        complete = tuple(values.get(index, other) for index, other in enumerate(defaults))
-        views.append(model.at(State(model.variables, counted(model.variables, complete))))
+        complete = tuple(values.get(index, filler) for index, filler in enumerate(defaults))
+        views.append(model.at(State(model.variables, init_version_counters(model.variables, complete))))
     try:
         return not condition.invariant(*views)
     except Exception:  # noqa: BLE001 - a search reports any exception of an invariant as a failure
         return True
 
 
-def _solve(condition: CompiledInvariant) -> bool | None:
-    """Ask z3 for a violation. Return None if it gives up, or if the condition has no formula."""
+def _decide_with_z3(condition: CompiledInvariant) -> bool | None:
+    """Return whether the condition is valid, or None if it cannot be encoded, z3 gives up or its model is spurious."""
     import z3
 
-    from quorate.smt.encoding import unknown_state
-    from quorate.smt.statements import condition as encode
-    from quorate.smt.terms import not_, or_, truth
-    from quorate.smt.type_encodings import terms_of
+    from quorate.smt.encoding import symbolic_state
+    from quorate.smt.statements import evaluate_property as encode
+    from quorate.smt.terms import not_, or_, to_z3_bool
+    from quorate.smt.type_encodings import encoder_for
     from quorate.smt.values import CannotEncode
 
-    system, variables = condition.system, read(condition.compiled)
+    system, variables = condition.system, read_set(condition.compiled)
     try:
-        states = [unknown_state(condition.model, system, f"s{n}_", only=variables) for n in range(_arity(condition))]
+        states = [symbolic_state(condition.model, system, f"s{n}_", only=variables) for n in range(_arity(condition))]
         holds, faults = encode(system, condition.compiled, [states[-1].values, states[0].values])
         solver = z3.SolverFor("QF_FD")
         solver.set("rlimit", Z3_RESOURCE_LIMIT)
-        solver.add(*(truth(state.typed) for state in states), truth(or_(not_(holds), *(fails for _, fails in faults))))
+        solver.add(
+            *(to_z3_bool(state.well_typed) for state in states),
+            to_z3_bool(or_(not_(holds), *(fails for _, fails in faults))),
+        )
         answer = solver.check()
     except (CannotEncode, z3.Z3Exception):
         return None
@@ -97,8 +100,8 @@ def _solve(condition: CompiledInvariant) -> bool | None:
         return True if answer == z3.unsat else None
     solution = solver.model()
     violation = [
-        {index: terms_of(system.variables[index][1]).native(state.values[index], solution) for index in variables}
+        {index: encoder_for(system.variables[index][1]).decode(state.values[index], solution) for index in variables}
         for state in states
     ]
-    # the formulas also count an overflow of their bit vectors as a fault, which CPython does not have
-    return False if _fails(condition, violation) else None
+    # Confirm in CPython, because the encoding also treats bit-vector overflow as a runtime error.
+    return False if _is_violated(condition, violation) else None

@@ -6,20 +6,20 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, conditions_of
-from quorate.analyses.check.vacuity.validity import validity
-from quorate.compiler.build import Build, build_of
+from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
+from quorate.analyses.check.vacuity.validity import check_validity
+from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
-from quorate.language.loading.property_selection import chosen_properties
+from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
-from quorate.language.params import Param, one_larger
+from quorate.language.params import Param, increment_parameters
 
-INVARIANTS = ("invariant", "step_invariant")
+INVARIANT_KINDS = ("invariant", "step_invariant")
 
 
 def vacuous_invariants(
-    model: Model | type[Model] | Build,
+    model: Model | type[Model] | ModelBuild,
     properties: Sequence[str] | None = None,
     *,
     suggest: bool = True,
@@ -33,20 +33,20 @@ def vacuous_invariants(
 
     Raises LoadError and ParameterError as `check` does.
     """
-    build = build_of(model, cache_dir)
-    chosen = chosen_properties(build.model, properties)
+    build = as_build(model, cache_dir)
+    chosen = select_properties(build.model, properties)
     system = build.system(chosen)
     compiled = {prop.name: prop for prop in system.properties}
-    invariants = [prop for prop in chosen if prop.kind in INVARIANTS]
+    invariants = [prop for prop in chosen if prop.kind in INVARIANT_KINDS]
     conditions = [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
-    answers = validity(conditions, build.cache_dir, interrupted)
+    answers = check_validity(conditions, build.cache_dir, interrupted)
     vacuous = [prop.name for prop, is_valid in zip(invariants, answers, strict=True) if is_valid]
     if not vacuous or not suggest:
         return dict.fromkeys(vacuous, CannotFail())
-    raised = [(values, one) for values in larger(build.model) for one in _conditions_at(build, values, vacuous)]
-    answers = validity([condition for _, condition in raised], build.cache_dir, interrupted)
+    variants = [(values, c) for values in larger_parameters(build.model) for c in _compile_at(build, values, vacuous)]
+    answers = check_validity([condition for _, condition in variants], build.cache_dir, interrupted)
     can_fail_with: dict[str, list[tuple[str, int]]] = {name: [] for name in vacuous}
-    for (values, condition), is_valid in zip(raised, answers, strict=True):
+    for (values, condition), is_valid in zip(variants, answers, strict=True):
         if is_valid is False:
             can_fail_with[condition.invariant.name] += values.items()
     return {name: CannotFail(tuple(values)) for name, values in can_fail_with.items()}
@@ -58,20 +58,20 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
     return replace(result, properties=PropertyResults(properties))
 
 
-def larger(model: Model) -> Iterator[Mapping[str, int]]:
-    """Yield each integer parameter and each number of symmetric nodes, raised by one."""
+def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
+    """Yield one `{name: value + 1}` override for each integer parameter and each count of symmetric nodes."""
     # asymmetric nodes have fixed roles, so their number is not a free parameter
     counts: dict[str, Param] = dict(model._node_counts())
     symmetric = {name: count for name, count in counts.items() if model.lookup(name).symmetric is not False}
     current = {name: count.default for name, count in symmetric.items()} | model.parameter_values
-    for name, value in one_larger({**symmetric, **model.parameters()}, current).items():  # type: ignore[arg-type]
+    for name, value in increment_parameters({**symmetric, **model.parameters()}, current).items():  # type: ignore[arg-type]
         yield {name: value}
 
 
-def _conditions_at(build: Build, values: Mapping[str, int], names: Sequence[str]) -> list[CompiledInvariant]:
-    """Return the named invariants at other parameter values; none if the model rejects those values."""
+def _compile_at(build: ModelBuild, values: Mapping[str, int], names: Sequence[str]) -> list[CompiledInvariant]:
+    """Compile the named invariants at other parameter values. Return an empty list if the model rejects the values."""
     try:
-        model = build.at(values).model
-        return conditions_of(model, [prop for prop in model.model_properties() if prop.name in names])
+        model = build.with_parameters(values).model
+        return compile_invariants(model, [prop for prop in model.model_properties() if prop.name in names])
     except QuorateError:
         return []

@@ -1,4 +1,4 @@
-"""Decide which conditions are true in every type-correct state: in a child process, and cached."""
+"""Cached validity checks of invariants, run in a child process. A valid invariant holds in every type-correct state."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
-from quorate.data.errors import REPORT, InternalError, QuorateError
-from quorate.host.cache import keep
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError
+from quorate.host.cache import write_cache_entry
 from quorate.host.digest import digest
-from quorate.host.processes import Child, cpu_stopwatch, is_readable, start, stop
+from quorate.host.processes import ChildProcess, cpu_stopwatch, is_readable, start_child, stop_child
 from quorate.language.types import NetworkType
-from quorate.smt.cache_key import answered_by_z3
+from quorate.smt.cache_key import solver_cache_key
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -25,7 +25,7 @@ READY = "ready"
 """The child's first message. Its CPU time counts from then on."""
 
 
-def validity(
+def check_validity(
     conditions: Sequence[CompiledInvariant], cache_dir: Path, interrupted: Callable[[], bool]
 ) -> list[bool | None]:
     """Return for each condition True if it is valid, False if CPython confirmed a violation, and None if undecided.
@@ -40,18 +40,20 @@ def validity(
         cached = json.loads(entry.read_text("utf-8"))
         if isinstance(cached, list) and len(cached) == len(conditions):
             return cached
-    process, pipe = start(_send_answers, conditions)
+    process, pipe = start_child(_send_answers, conditions)
     try:
-        for index, answer in _received(process, pipe, interrupted):
+        for index, answer in _receive_answers(process, pipe, interrupted):
             answers[index] = answer
     finally:
-        stop(process, pipe)
+        stop_child(process, pipe)
     if not interrupted():
-        keep(entry, json.dumps(answers).encode())
+        write_cache_entry(entry, json.dumps(answers).encode())
     return answers
 
 
-def _received(process: Child, pipe: Connection, interrupted: Callable[[], bool]) -> Iterator[tuple[int, bool]]:
+def _receive_answers(
+    process: ChildProcess, pipe: Connection, interrupted: Callable[[], bool]
+) -> Iterator[tuple[int, bool]]:
     """Yield the child's answers until it exits, exceeds its CPU time or is interrupted."""
     cpu_seconds = None
     while not interrupted():
@@ -63,7 +65,7 @@ def _received(process: Child, pipe: Connection, interrupted: Callable[[], bool])
             message = pipe.recv()
         except (EOFError, OSError):
             if cpu_seconds is None and not interrupted():
-                raise InternalError("the process for the vacuity check did not start", hint=REPORT) from None
+                raise InternalError("the process for the vacuity check did not start", hint=BUG_REPORT_HINT) from None
             return
         if isinstance(message, QuorateError):
             raise message
@@ -74,17 +76,17 @@ def _received(process: Child, pipe: Connection, interrupted: Callable[[], bool])
 
 
 def _cache_key(conditions: Sequence[CompiledInvariant]) -> str:
-    # the IR of a condition has the types of all variables that it reads, but stores a FIFO network as a plain map
-    questions = [
+    # The IR has the types of all variables that a condition reads, but represents a FIFO network as a plain map.
+    queries = [
         (condition.compiled, [isinstance(kind, NetworkType) for kind in condition.model.variables.values()])
         for condition in conditions
     ]
-    return digest(f"{answered_by_z3('analyses/check')}\n{questions!r}")
+    return digest(f"{solver_cache_key('analyses/check')}\n{queries!r}")
 
 
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:
-    from quorate.analyses.check.vacuity.decide import decide
+    from quorate.analyses.check.vacuity.decide import decide_validity
 
     pipe.send(READY)
-    for answer in decide(conditions):
+    for answer in decide_validity(conditions):
         pipe.send(answer)

@@ -1,5 +1,4 @@
-"""Lines that a thread writes some time after the step that they tell of, such as behind a lock: those of other threads
-may come before them."""
+"""Support for log lines that a thread writes some time after the step, for example after releasing a lock."""
 
 from __future__ import annotations
 
@@ -8,34 +7,34 @@ from collections.abc import Hashable, Iterable, Iterator
 
 from quorate.analyses.conformance.logs.line import LogEvent
 
-MOST_BETWEEN = 1_000
-"""A step was taken at most so many events before the line that tells of it."""
+MAX_DELAY_EVENTS = 1_000
+"""A step is assumed to precede its log line by at most this many events."""
 
 
-def with_beginnings(events: Iterable[LogEvent]) -> Iterator[LogEvent]:
-    """The events of a log, where the step of a line with a `thread` begins behind the last line of that thread."""
-    # each event, with the beginnings behind it
-    waiting: deque[list[LogEvent]] = deque()
-    first, last = 0, dict[Hashable, int]()
-    for number, event in enumerate(events):
-        if not last and event.thread is None:
+def insert_begin_events(events: Iterable[LogEvent]) -> Iterator[LogEvent]:
+    """Yield the events, turning each step with a `thread` into a call that begins after that thread's previous line."""
+    # Each group holds one event and the begin events inserted around it.
+    window: deque[list[LogEvent]] = deque()
+    window_start, last_by_thread = 0, dict[Hashable, int]()
+    for index, event in enumerate(events):
+        if not last_by_thread and event.thread is None:
             yield event
-            first = number + 1
+            window_start = index + 1
             continue
         if event.thread is not None:
-            behind = last.get(event.thread, -1)
-            last[event.thread] = number
-            if behind < number - 1 and event.action is not None and event.begins is event.ends and waiting:
+            previous = last_by_thread.get(event.thread, -1)
+            last_by_thread[event.thread] = index
+            if previous < index - 1 and event.action is not None and event.begins is event.ends and window:
                 event.ends = event.thread, event.line
-                begins = LogEvent(event.line, event.action, event.arguments, {}, event.text, event.own)
-                begins.begins = event.ends
-                if behind < first:
-                    waiting[0].insert(0, begins)
+                opening = LogEvent(event.line, event.action, event.arguments, {}, event.text, event.own)
+                opening.begins = event.ends
+                if previous < window_start:
+                    window[0].insert(0, opening)
                 else:
-                    waiting[behind - first].append(begins)
-        waiting.append([event])
-        if len(waiting) > MOST_BETWEEN:
-            yield from waiting.popleft()
-            first += 1
-    for group in waiting:
+                    window[previous - window_start].append(opening)
+        window.append([event])
+        if len(window) > MAX_DELAY_EVENTS:
+            yield from window.popleft()
+            window_start += 1
+    for group in window:
         yield from group

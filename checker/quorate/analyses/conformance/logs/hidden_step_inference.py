@@ -1,4 +1,4 @@
-"""What must have happened: the fewest steps that nobody reported and that make a log possible."""
+"""Beam search for the fewest unreported steps that make a log conform to its model."""
 
 from __future__ import annotations
 
@@ -7,103 +7,106 @@ from collections.abc import Callable, Hashable, Iterable
 from typing import NamedTuple
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.inferred_steps import Story, UnreportedStep
-from quorate.analyses.conformance.matching_steps import Arguments, StepEngine, native
-from quorate.analyses.conformance.monitor import Rules
+from quorate.analyses.conformance.inferred_steps import LogExplanation, UnreportedStep
+from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine, replay_step
+from quorate.analyses.conformance.monitor import MonitorAutomaton
 
-MOST_BETWEEN = 3
-"""So many steps may be missing between two lines."""
-MOST_STATES = 20_000
-"""The states that are followed at once: those with the shortest stories."""
-SLACK = 2
-"""A story may have so many steps more than the shortest one up to the same line: what comes later may need them."""
-EXPECTED, MISSING = 1, 100
-"""What a step costs that is hidden anyway, and one that should have been reported."""
+MAX_STEPS_PER_GAP = 3
+"""The most steps that may be inferred between two consecutive lines."""
+BEAM_WIDTH = 20_000
+"""The number of states kept after each event, cheapest first."""
+SLACK_STEPS = 2
+"""A path survives with up to this many more missing steps than the cheapest, since later lines may need them."""
+HIDDEN_COST, MISSING_COST = 1, 100
+"""A step of a hidden action costs far less than a step that should have been logged."""
 
 
-class Telling(NamedTuple):
-    """The story of how a state came about: `cost`, and the last missing step with what was told before it."""
+class InferredPath(NamedTuple):
+    """A linked list of the inferred steps that lead to a state, with their total `cost`. `last` is None or (preceding
+    path, surrounding line numbers, action, arguments, source state, successor)."""
 
     cost: int
-    last: tuple[Telling, tuple[int, int], str, Arguments, Hashable, Hashable] | None
+    last: tuple[InferredPath, tuple[int, int], str, PackedArgs, Hashable, Hashable] | None
 
 
-class StoryFinder:
-    """Finds the shortest story of a log, event by event."""
+class LogExplainer:
+    """A search for the cheapest unreported steps that explain a log, advancing one event at a time."""
 
-    def __init__(self, rules: Rules, interrupted: Callable[[], bool] = lambda: False) -> None:
-        self.rules, self.interrupted = rules, interrupted
-        self.engine: StepEngine = rules.engine
-        hidden = {event.action for event in rules.hidden}
-        self.actions = [(Event(0, name), EXPECTED if name in hidden else MISSING) for name in rules.words.arguments]
-        self._steps: dict[Hashable, list[tuple[int, str, Arguments, Hashable]]] = {}
+    def __init__(self, dfa: MonitorAutomaton, interrupted: Callable[[], bool] = lambda: False) -> None:
+        self.dfa, self.interrupted = dfa, interrupted
+        self.engine: StepEngine = dfa.engine
+        hidden = {event.action for event in dfa.hidden}
+        self.actions = [
+            (Event(0, name), HIDDEN_COST if name in hidden else MISSING_COST) for name in dfa.interpreter.arguments
+        ]
+        self._step_cache: dict[Hashable, list[tuple[int, str, PackedArgs, Hashable]]] = {}
 
-    def find(self, start: Iterable[Hashable], events: Iterable[Event]) -> Story:
-        """The story of events that begin in one of some packed states."""
-        now, line, count = {state: Telling(0, None) for state in start}, 0, 0
+    def explain(self, start: Iterable[Hashable], events: Iterable[Event]) -> LogExplanation:
+        """Return the cheapest explanation of `events`, starting from any of the packed states in `start`."""
+        beam, line, count = {state: InferredPath(0, None) for state in start}, 0, 0
         for event in events:
             if self.interrupted():
                 raise KeyboardInterrupt
-            after = self._after(self._with_missing(now, (line, event.line)), event)
+            after = self._apply_event(self._fill_gap(beam, (line, event.line)), event)
             if not after:
-                return self._story(now, count, event)
-            now, line, count = after, event.line, count + 1
-        return self._story(now, count, None)
+                return self._backtrack(beam, count, event)
+            beam, line, count = after, event.line, count + 1
+        return self._backtrack(beam, count, None)
 
-    def _after(self, now: dict[Hashable, Telling], event: Event) -> dict[Hashable, Telling]:
-        """The states behind an event, each with its shortest story."""
-        found: dict[Hashable, Telling] = {}
-        for state, telling in now.items():
+    def _apply_event(self, beam: dict[Hashable, InferredPath], event: Event) -> dict[Hashable, InferredPath]:
+        """Return the states after an event, each with its cheapest path, pruned to the beam."""
+        best: dict[Hashable, InferredPath] = {}
+        for state, path in beam.items():
             if event.action is None:
-                reached = [state] if self.engine.is_seen(state, event) else []
+                reached = [state] if self.engine.matches_state(state, event) else []
             else:
                 reached = [after for _, after in self.engine.steps(state, event)]
             for after in reached:
-                if after not in found or telling.cost < found[after].cost:
-                    found[after] = telling
-        if not found:
-            return found
-        most = min(telling.cost for telling in found.values()) + SLACK * MISSING
-        kept = sorted(((state, one) for state, one in found.items() if one.cost <= most), key=lambda one: one[1].cost)
-        return dict(kept[:MOST_STATES])
+                if after not in best or path.cost < best[after].cost:
+                    best[after] = path
+        if not best:
+            return best
+        cutoff = min(path.cost for path in best.values()) + SLACK_STEPS * MISSING_COST
+        ranked = sorted(((state, p) for state, p in best.items() if p.cost <= cutoff), key=lambda p: p[1].cost)
+        return dict(ranked[:BEAM_WIDTH])
 
-    def _with_missing(self, now: dict[Hashable, Telling], lines: tuple[int, int]) -> dict[Hashable, Telling]:
-        """All states that steps nobody reported lead to, the shortest stories first."""
-        found = dict(now)
-        level = now
-        for _ in range(MOST_BETWEEN):
-            further: dict[Hashable, Telling] = {}
-            for state, telling in level.items():
-                for cost, action, arguments, after in self._all(state):
-                    whole = telling.cost + cost
-                    known = found.get(after)
-                    if known is None or whole < known.cost:
-                        found[after] = further[after] = Telling(
-                            whole, (telling, lines, action, arguments, state, after)
+    def _fill_gap(self, beam: dict[Hashable, InferredPath], lines: tuple[int, int]) -> dict[Hashable, InferredPath]:
+        """Extend the beam with the states that unreported steps reach, each with its cheapest path."""
+        best = dict(beam)
+        level = beam
+        for _ in range(MAX_STEPS_PER_GAP):
+            next_level: dict[Hashable, InferredPath] = {}
+            for state, path in level.items():
+                for cost, action, arguments, after in self._weighted_steps(state):
+                    total = path.cost + cost
+                    previous = best.get(after)
+                    if previous is None or total < previous.cost:
+                        best[after] = next_level[after] = InferredPath(
+                            total, (path, lines, action, arguments, state, after)
                         )
-            if len(found) > MOST_STATES:
+            if len(best) > BEAM_WIDTH:
                 break
-            level = further
-        return found
+            level = next_level
+        return best
 
-    def _all(self, state: Hashable) -> list[tuple[int, str, Arguments, Hashable]]:
-        """All steps that change a state, with what each costs."""
-        if state not in self._steps:
-            self._steps[state] = [
+    def _weighted_steps(self, state: Hashable) -> list[tuple[int, str, PackedArgs, Hashable]]:
+        """Return (cost, action, arguments, successor) for every step that changes `state`."""
+        if state not in self._step_cache:
+            self._step_cache[state] = [
                 (cost, str(event.action), arguments, after)
                 for event, cost in self.actions
                 for arguments, after in self.engine.steps(state, event)
                 if after != state
             ]
-        return self._steps[state]
+        return self._step_cache[state]
 
-    def _story(self, now: dict[Hashable, Telling], events: int, ends: Event | None) -> Story:
-        telling: Telling | None = min(now.values(), key=lambda one: one.cost)
+    def _backtrack(self, beam: dict[Hashable, InferredPath], count: int, stuck: Event | None) -> LogExplanation:
+        path: InferredPath | None = min(beam.values(), key=lambda candidate: candidate.cost)
         steps = deque[UnreportedStep]()
-        while telling is not None and telling.last is not None:
-            before, lines, action, arguments, old, new = telling.last
-            states = self.engine.state(old), self.engine.state(new)
-            taken = native(self.rules.model, states[0], action, self.engine.values(arguments), states[1])
-            steps.appendleft(UnreportedStep(taken, *lines))
-            telling = before
-        return Story(tuple(steps), events, None if ends is None else ends.line)
+        while path is not None and path.last is not None:
+            prefix, lines, action, arguments, old, new = path.last
+            states = self.engine.unpack(old), self.engine.unpack(new)
+            step = replay_step(self.dfa.model, states[0], action, self.engine.unpack_args(arguments), states[1])
+            steps.appendleft(UnreportedStep(step, *lines))
+            path = prefix
+        return LogExplanation(tuple(steps), count, None if stuck is None else stuck.line)

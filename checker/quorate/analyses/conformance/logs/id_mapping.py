@@ -1,98 +1,95 @@
-"""The ids of a running system, such as `8f3a…`, as the nodes of its model."""
+"""Mapping of the ids in a log, such as `8f3a…`, to the nodes of the model."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
-from quorate.analyses.conformance.id_binding import Ids
-from quorate.data.errors import ParameterError, UsageError, listed, nearest
-from quorate.data.lenient_parsing import name_meant
+from quorate.analyses.conformance.id_binding import IdBindings
+from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
+from quorate.data.lenient_parsing import match_name
 from quorate.language.model import Model
-from quorate.language.parsing.values import as_meant
+from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.types import NodeType, Type
 
-Named: TypeAlias = Mapping[str, Any]
+ValueMap: TypeAlias = Mapping[str, Any]
 
 
-class NodeNames:
-    """Which node each id of a log stands for: the one of this name, or else the next that is free.
-
-    If a log is judged `per` a kind of nodes, each of these is the first node to a copy of the model of its own.
-    """
+class LogIdMapper:
+    """A mapper from each id in a log to the node of the same name, or else to the next free node. If `per` names a node
+    type, every id of that type maps to the first node, in its own copy of the model."""
 
     def __init__(self, model: Model, per: str | None = None) -> None:
-        """Raises ParameterError if the model has no such kind of nodes."""
-        actions = {action.name: action.kinds for action in model.actions if action.kind != "init"}
-        self._arguments = {name: _with_nodes(kinds) for name, kinds in actions.items()}
-        self._variables = _with_nodes(model.variables)
-        every = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
-        self.per = None if per is None else _called(per, _nodes(every), model)
-        self.ids = Ids()
-        self._known: dict[NodeType, dict[Any, str | None]] = {}
-        self._own: str | None = None
+        """Raise ParameterError if `per` is not a node type of the model."""
+        actions = {action.name: action.arg_types for action in model.actions if action.kind != "init"}
+        self._arguments = {name: _fields_with_nodes(kinds) for name, kinds in actions.items()}
+        self._variables = _fields_with_nodes(model.variables)
+        all_types = [kind for kinds in (*self._arguments.values(), self._variables) for kind in kinds.values()]
+        self.per = None if per is None else _find_node_type(per, _node_types_in(all_types), model)
+        self.ids = IdBindings()
+        self._cache: dict[NodeType, dict[Any, str | None]] = {}
+        self._slice_id: str | None = None
 
     @property
-    def strangers(self) -> dict[str, str]:
-        """The ids that the log has for nodes, by the name of the node, where the two differ."""
-        return {label: name for known in self.ids.nodes.values() for name, label in known.items() if label != name}
+    def ids_by_node(self) -> dict[str, str]:
+        """The log's id for each node whose name differs from that id."""
+        return {label: name for table in self.ids.nodes.values() for name, label in table.items() if label != name}
 
-    def named(self, action: str | None, arguments: Named, state: Named) -> tuple[Named, Named, str | None]:
-        """The arguments of an action and the state, with nodes in place of ids; and the id that they are judged by.
-
-        Raises UsageError if the log has more of them than the model has nodes.
-        """
-        self._own = None
+    def map_ids(
+        self, action: str | None, arguments: ValueMap, state: ValueMap
+    ) -> tuple[ValueMap, ValueMap, str | None]:
+        """Return the arguments and the state with ids replaced by nodes, and the id of the event's `per` node. Raises
+        ParameterError if the log has more ids than the model has nodes, and UsageError for two `per` ids."""
+        self._slice_id = None
         if arguments and (kinds := self._arguments.get(action or "")):
-            arguments = self._within(kinds, arguments)
+            arguments = self._replace_in(kinds, arguments)
         if state and self._variables:
-            state = self._within(self._variables, state)
-        return arguments, state, self._own
+            state = self._replace_in(self._variables, state)
+        return arguments, state, self._slice_id
 
-    def _within(self, kinds: Mapping[str, Type], said: Named) -> Named:
-        found = dict(said)
+    def _replace_in(self, kinds: Mapping[str, Type], values: ValueMap) -> ValueMap:
+        replaced = dict(values)
         for name, kind in kinds.items():
-            if name in found:
-                given = found[name]
-                if isinstance(kind, NodeType) and isinstance(given, str):
-                    # most ids are here
-                    found[name] = self._node(kind, given) or given
+            if name in replaced:
+                value = replaced[name]
+                if isinstance(kind, NodeType) and isinstance(value, str):
+                    # Fast path: most ids are top-level strings.
+                    replaced[name] = self._node_for(kind, value) or value
                 else:
-                    found[name] = as_meant(kind, given, self._node)
-        return found
+                    replaced[name] = coerce_or_keep(kind, value, self._node_for)
+        return replaced
 
-    def _node(self, kind: NodeType, given: Any) -> str | None:
+    def _node_for(self, kind: NodeType, log_id: Any) -> str | None:
         if kind is self.per or kind == self.per:
-            return self._own_node(kind, str(given))
-        known = self._known.setdefault(kind, {})
-        if given not in known:
-            known[given] = self.ids.node(kind, given)
-        return known[given]
+            return self._slice_node(kind, str(log_id))
+        cache = self._cache.setdefault(kind, {})
+        if log_id not in cache:
+            cache[log_id] = self.ids.bind(kind, log_id)
+        return cache[log_id]
 
-    def _own_node(self, kind: NodeType, given: str) -> str:
-        if self._own not in (None, given):
-            message = f"it is about two of {kind.describe()}: {self._own} and {given}"
+    def _slice_node(self, kind: NodeType, log_id: str) -> str:
+        if self._slice_id not in (None, log_id):
+            message = f"it is about two of {kind.describe()}: {self._slice_id} and {log_id}"
             raise UsageError(message, hint="with per = ... each line is about one of them")
-        self._own = given
+        self._slice_id = log_id
         return kind.label(0)
 
 
-def _with_nodes(kinds: Mapping[str, Type]) -> dict[str, Type]:
-    return {name: kind for name, kind in kinds.items() if any(_nodes([kind]))}
+def _fields_with_nodes(kinds: Mapping[str, Type]) -> dict[str, Type]:
+    return {name: kind for name, kind in kinds.items() if any(_node_types_in([kind]))}
 
 
-def _nodes(kinds: Iterable[Type]) -> Iterator[NodeType]:
-    """The node types among some, and in their parts."""
+def _node_types_in(kinds: Iterable[Type]) -> Iterator[NodeType]:
     for kind in kinds:
         if isinstance(kind, NodeType):
             yield kind
-        yield from _nodes(kind.parts)
+        yield from _node_types_in(kind.parts)
 
 
-def _called(name: str, nodes: Iterable[NodeType], model: Model) -> NodeType:
-    known = {node.describe(): node for node in nodes}
-    meant = name_meant(name, known)
-    if meant is None:
-        hint = nearest(name, known) or f"there is {listed(list(known)) or 'none'}"
+def _find_node_type(name: str, nodes: Iterable[NodeType], model: Model) -> NodeType:
+    by_name = {node.describe(): node for node in nodes}
+    match = match_name(name, by_name)
+    if match is None:
+        hint = did_you_mean(name, by_name) or f"there is {join_names(list(by_name)) or 'none'}"
         raise ParameterError(f"per: {type(model).__name__} has no nodes {name}", hint=hint)
-    return known[meant]
+    return by_name[match]

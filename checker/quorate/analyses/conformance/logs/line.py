@@ -1,4 +1,4 @@
-"""What one line of a log says: a text or an object, and what an adapter makes of it."""
+"""Parsing of a single log line, and conversion of the adapter's translation of it into an event."""
 
 from __future__ import annotations
 
@@ -10,26 +10,25 @@ from contextlib import suppress
 from typing import Any
 
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.logs.id_mapping import NodeNames
+from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
 from quorate.data.errors import UsageError
-from quorate.data.lenient_parsing import composed
+from quorate.data.lenient_parsing import normalize_name
 
-KEYS = ("action", "arguments", "state")
-OF_OVERLAPS = ("begins", "ends", "thread")
-"""What a line may say beside that, where steps overlap."""
-PLAIN, ALL = {*KEYS}, {*KEYS, *OF_OVERLAPS}
-OF_RECORDS = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
-"""What each log record has."""
-AN_OBJECT = re.compile(r'\s*\{\s*["}]')
-"""The start of an object of JSON."""
+STEP_KEYS = ("action", "arguments", "state")
+CONCURRENCY_KEYS = ("begins", "ends", "thread")
+"""The additional keys that describe overlapping steps."""
+STEP_KEY_SET, ALLOWED_KEYS = {*STEP_KEYS}, {*STEP_KEYS, *CONCURRENCY_KEYS}
+STANDARD_RECORD_FIELDS = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
+"""The attributes of every `LogRecord`. Any other attribute was passed in `extra`."""
+JSON_OBJECT_START = re.compile(r'\s*\{\s*["}]')
 
 
 class LogEvent(Event):
-    """An event of a log.
+    """An event read from a log.
 
-    Its step happens at some moment between the line that `begins` it and the one that `ends` it, both with the same
-    id. If a `thread` is named, that is since the last line of that thread. `own` is the id of the node that the log is
-    judged by, such as an order; `time` is in seconds.
+    A step takes effect between the line that `begins` it and the line that `ends` it, which carry the same id. A step
+    with a `thread` takes effect after that thread's previous line. `own` is the id of the node, such as an order, that
+    the event belongs to in a per-node check. `time` is in seconds.
     """
 
     __slots__ = ("begins", "ends", "own", "thread", "time")
@@ -52,18 +51,16 @@ class LogEvent(Event):
         self.own, self.time = own, None
         self.begins = self.ends = self.thread = None
 
-    def ended_by(self, event: LogEvent) -> LogEvent:
-        """The whole step: what is said where it begins, and where it ends."""
-        arguments = {**self.arguments, **event.arguments}
-        return LogEvent(event.line, self.action, arguments, event.state, event.text, event.own or self.own)
+    def merge_with_end(self, end: LogEvent) -> LogEvent:
+        """Combine this begin event with its end event into one event for the whole step."""
+        arguments = {**self.arguments, **end.arguments}
+        return LogEvent(end.line, self.action, arguments, end.state, end.text, end.own or self.own)
 
 
-def read(line: str) -> Any:
-    """A line of a log: the object that it is as JSON, or its text.
-
-    Raises UsageError for one that begins as an object does, and is none: an adapter for objects would pass it over.
-    """
-    if AN_OBJECT.match(line) is None:
+def parse_line(line: str) -> Any:
+    """Return a log line as a dict if it is a JSON object, and otherwise unchanged. Raises UsageError for a malformed
+    JSON object, which an adapter that expects dicts would silently ignore."""
+    if JSON_OBJECT_START.match(line) is None:
         return line
     try:
         return json.loads(line)
@@ -75,55 +72,52 @@ def read(line: str) -> Any:
         raise UsageError("it is nested too deeply") from None
 
 
-def said_by(record: logging.LogRecord) -> Any:
-    """What a log record says, as its line in a file would: a text, or an object."""
+def parse_log_record(record: logging.LogRecord) -> Any:
+    """Return a log record as the string or dict that its line in a file would produce."""
     if isinstance(record.msg, Mapping):
         return record.msg
     text = record.getMessage()
-    extra = {name: value for name, value in vars(record).items() if name not in OF_RECORDS}
-    return {"message": text, **extra} if extra else read(text.rstrip("\n"))
+    extra = {name: value for name, value in vars(record).items() if name not in STANDARD_RECORD_FIELDS}
+    return {"message": text, **extra} if extra else parse_line(text.rstrip("\n"))
 
 
-def event_of(number: int, said: Any, text: str = "", names: NodeNames | None = None) -> LogEvent | None:
-    """The event that an adapter makes of a line; None if it says nothing. `names` know the nodes behind its ids.
-
-    Raises UsageError for anything else.
-    """
-    if said is None:
+def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMapper | None = None) -> LogEvent | None:
+    """Build an event from the result of `Adapter.observe`, or return None for None. `mapper` replaces ids with nodes.
+    Raises UsageError if `fields` is malformed."""
+    if fields is None:
         return None
-    if not is_object(said) or not said or not said.keys() <= ALL:
-        hint = f"a method observe of the adapter turns a line into these, {', '.join(OF_OVERLAPS)}, or into None"
-        raise UsageError(f"it is no object with {', '.join(KEYS)}", hint=hint)
-    action, arguments, state = said.get("action"), said.get("arguments") or {}, said.get("state") or {}
-    if not (isinstance(action, str | None) and is_object(arguments) and is_object(state)):
+    if not is_mapping(fields) or not fields or not fields.keys() <= ALLOWED_KEYS:
+        hint = f"a method observe of the adapter turns a line into these, {', '.join(CONCURRENCY_KEYS)}, or into None"
+        raise UsageError(f"it is no object with {', '.join(STEP_KEYS)}", hint=hint)
+    action, arguments, state = fields.get("action"), fields.get("arguments") or {}, fields.get("state") or {}
+    if not (isinstance(action, str | None) and is_mapping(arguments) and is_mapping(state)):
         raise UsageError("action is a name, arguments and state are objects")
-    action, arguments, state, own = action and composed(action), _named(arguments), _named(state), None
-    if names is not None:
-        arguments, state, own = names.named(action, arguments, state)
-    event = LogEvent(number, action, arguments, state, text, own)
-    if not said.keys() <= PLAIN:
-        event.begins, event.ends, event.thread = map(_id, map(said.get, OF_OVERLAPS))
+    action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), _nfkc(state), None
+    if mapper is not None:
+        arguments, state, node = mapper.map_ids(action, arguments, state)
+    event = LogEvent(line_number, action, arguments, state, text, node)
+    if not fields.keys() <= STEP_KEY_SET:
+        event.begins, event.ends, event.thread = map(_normalize_id, map(fields.get, CONCURRENCY_KEYS))
         if event.begins is not None and (event.ends is not None or action is None or state):
             hint = "the line that ends it may say more"
             raise UsageError("a line that begins a step names its action, and no state", hint=hint)
     return event
 
 
-def is_object(said: Any) -> bool:
-    """True for a dict, and what is like one."""
-    return said.__class__ is dict or isinstance(said, Mapping)
+def is_mapping(value: Any) -> bool:
+    return value.__class__ is dict or isinstance(value, Mapping)
 
 
-def _id(given: Any) -> Hashable:
-    """An id of a step or thread: a text or a number most often."""
-    return given if given is None or isinstance(given, str | int) else str(given)
+def _normalize_id(value: Any) -> Hashable:
+    """Return a step id or thread id as a string, an int or None."""
+    return value if value is None or isinstance(value, str | int) else str(value)
 
 
-def _named(said: Mapping[Any, Any]) -> Mapping[str, Any]:
-    """Values under names as Python reads them. Most names are plain, and stay as they are."""
-    if not said:
-        return said
+def _nfkc(values: Mapping[Any, Any]) -> Mapping[str, Any]:
+    """Apply NFKC normalization to the keys, as Python does to identifiers, with a fast path for ASCII."""
+    if not values:
+        return values
     with suppress(TypeError):
-        if "".join(said).isascii():
-            return said
-    return {composed(str(name)): value for name, value in said.items()}
+        if "".join(values).isascii():
+            return values
+    return {normalize_name(str(name)): value for name, value in values.items()}

@@ -1,4 +1,4 @@
-"""Steps whose beginning and end are logged, in lines of their own."""
+"""Pairing of the separate log lines that begin and end an operation."""
 
 from __future__ import annotations
 
@@ -6,42 +6,38 @@ from collections.abc import Hashable
 
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.logs.line import LogEvent
-from quorate.analyses.conformance.logs.trace_slicing import OneByOne
+from quorate.analyses.conformance.logs.trace_slicing import SlicingMonitor
 from quorate.data.errors import UsageError
 
 
-class BegunSteps:
-    """The steps that have begun, by their ids. Each happens at one moment before it ends, or never if it does not.
+class PendingCalls:
+    """The operations that have begun but not ended, by id. One that never ends may or may not take effect. Unless the
+    log is complete (`from_start`), an end without a beginning is ignored."""
 
-    Unless the log `is_whole`, one that ends may have begun before it, and is passed over.
-    """
+    def __init__(self, *, from_start: bool) -> None:
+        self.from_start = from_start
+        self._pending: dict[Hashable, LogEvent] = {}
 
-    def __init__(self, *, is_whole: bool) -> None:
-        self.is_whole = is_whole
-        self._steps: dict[Hashable, LogEvent] = {}
-
-    def tell(self, judge: OneByOne, event: Event) -> Event:
-        """Tell what a line says; the event that it is, with what the line before it said of its step.
-
-        Raises UsageError for the end of a step that has not begun, or was another one.
-        """
+    def dispatch(self, monitor: SlicingMonitor, event: Event) -> Event:
+        """Pass an event to the monitor and return it, merged with its begin event if it ends an operation. Raises
+        UsageError if it ends an operation that never began, or that began as a different action."""
         if not isinstance(event, LogEvent) or event.begins is event.ends:
-            # it does neither
-            judge.hear(event)
+            # Both are None: the step is atomic.
+            monitor.observe(event)
             return event
         if event.begins is not None:
-            self._steps[event.begins] = event
-            judge.begin(event, event.begins)
+            self._pending[event.begins] = event
+            monitor.begin_call(event, event.begins)
             return event
-        first = self._steps.pop(event.ends, None)
-        if first is None and not self.is_whole:
+        opening = self._pending.pop(event.ends, None)
+        if opening is None and not self.from_start:
             return event
-        if first is None:
+        if opening is None:
             hint = "if the log has older lines elsewhere, add --from-the-middle"
             raise UsageError(f"line {event.line} ends {event.ends}, which no line before it begins", hint=hint)
-        if event.action not in (None, first.action):
-            message = f"line {event.line} ends {event.ends} as {event.action}; it began as {first.action}"
+        if event.action not in (None, opening.action):
+            message = f"line {event.line} ends {event.ends} as {event.action}; it began as {opening.action}"
             raise UsageError(message, hint="a step has one name")
-        whole = first.ended_by(event)
-        judge.hear(whole, event.ends)
-        return whole
+        merged = opening.merge_with_end(event)
+        monitor.observe(merged, event.ends)
+        return merged

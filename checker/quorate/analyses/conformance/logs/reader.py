@@ -1,4 +1,4 @@
-"""The lines of a log, one after the other, as events of its model. What no adapter can read is counted."""
+"""Streaming of a log's lines as model events, with counts of the ignored and unreadable lines."""
 
 from __future__ import annotations
 
@@ -8,133 +8,130 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.analyses.conformance.adapter import Adapter
-from quorate.analyses.conformance.logs.id_mapping import NodeNames
-from quorate.analyses.conformance.logs.line import AN_OBJECT, LogEvent, event_of, read
-from quorate.analyses.conformance.logs.opentelemetry import SPANS, SpanEvents, spans_of
-from quorate.analyses.conformance.logs.step_statistics import time_of
+from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
+from quorate.analyses.conformance.logs.line import JSON_OBJECT_START, LogEvent, make_event, parse_line
+from quorate.analyses.conformance.logs.opentelemetry import SPANS_KEY, SpanTimeline, flatten_spans
+from quorate.analyses.conformance.logs.step_statistics import parse_timestamp
 from quorate.data.errors import QuorateError, UsageError
 
-MOST_KEPT = 10
-"""The skipped lines that are kept to be shown."""
-MOST_UNREAD = 1_000
-"""So many lines of text may come before the first object: the rest of a message whose beginning is in an older file."""
+MAX_SKIPPED_SHOWN = 10
+MAX_LEADING_TEXT_LINES = 1_000
+"""Unreadable text may precede the first JSON object, as the tail of a message that began in an older file."""
 
 
 @dataclass(frozen=True)
 class SkippedLine:
-    """A line that cannot be read, though all is well with the log."""
+    """An unreadable line that does not invalidate the log."""
 
     number: int
     text: str
 
 
 class LogReader:
-    """The events that a log means to an adapter, in its order. Each line is read when it is asked for.
+    """A lazy iterator over the events that an adapter extracts from a log.
 
-    Among objects there may be text, such as a panic with its stack, and the last line may be cut: such lines are
-    `skipped`, the first ones of them kept. `lines` and `silent` count the lines that there were, and those that said
-    nothing to the adapter. A span counts as a line, wherever it stands; `part` is the word for it. Raises UsageError,
-    with its line, for anything else that cannot be read.
+    Text between JSON objects, such as a stack trace, and a truncated last line are skipped; `skipped` keeps the first
+    few. `ignored` counts the lines that the adapter translated to None. A span counts as one line, and `unit` is "line"
+    or "span" accordingly. Any other unreadable line raises UsageError with its line number.
     """
 
-    def __init__(self, adapter: Adapter, source: Iterable[str], name: str, names: NodeNames | None = None) -> None:
-        self.adapter, self.source, self.name, self.names = adapter, source, name, names
-        self.lines = self.silent = self.skips = 0
+    def __init__(self, adapter: Adapter, source: Iterable[str], name: str, mapper: LogIdMapper | None = None) -> None:
+        self.adapter, self.source, self.name, self.mapper = adapter, source, name, mapper
+        self.line_count = self.ignored = self.skips = 0
         self.skipped: list[SkippedLine] = []
-        self.part = "line"
+        self.unit = "line"
         self._has_objects = False
-        self._spans = SpanEvents()
-        self._doubt: UsageError | None = None
-        """The first line of text that the adapter could not read, before there was an object."""
+        self._spans = SpanTimeline()
+        self._deferred_error: UsageError | None = None
+        """The error for the first unreadable text line. It is dropped if a JSON object follows."""
 
     def __iter__(self) -> Iterator[LogEvent]:
-        for number, whole in enumerate(one_by_one(self.source), start=1):
-            line = whole.rstrip("\r\n")
+        for number, raw_line in enumerate(as_json_lines(self.source), start=1):
+            line = raw_line.rstrip("\r\n")
             if not line or line.isspace():
                 continue
-            self.lines += 1
+            self.line_count += 1
             try:
-                said = read(line)
+                parsed = parse_line(line)
             except UsageError as error:
-                if not self._has_objects or whole.endswith("\n"):
-                    raise self._refusal(number, line, error) from error
-                # whoever wrote it has ended, or has not come to its end yet
+                if not self._has_objects or raw_line.endswith("\n"):
+                    raise self._line_error(number, line, error) from error
+                # The last line is truncated: the writer has died or has not finished it yet.
                 self._skip(number, line)
                 continue
-            if isinstance(said, Mapping) and SPANS in said:
-                self.lines, self.part = self.lines - 1, "span"
-                for span in spans_of(said):
-                    self.lines += 1
-                    event = self._event(self.lines, json.dumps(span), span)
+            if isinstance(parsed, Mapping) and SPANS_KEY in parsed:
+                self.line_count, self.unit = self.line_count - 1, "span"
+                for span in flatten_spans(parsed):
+                    self.line_count += 1
+                    event = self._translate(self.line_count, json.dumps(span), span)
                     if event is not None:
                         self._spans.add(span, event)
                 continue
-            event = self._event(number, line, said)
+            event = self._translate(number, line, parsed)
             if event is not None:
                 yield event
-        if self._doubt is not None:
-            raise self._doubt
-        yield from self._spans.in_order()
+        if self._deferred_error is not None:
+            raise self._deferred_error
+        yield from self._spans.sorted_events()
 
-    def _event(self, number: int, line: str, said: Any) -> LogEvent | None:
-        is_text = isinstance(said, str)
+    def _translate(self, number: int, line: str, parsed: Any) -> LogEvent | None:
+        is_text = isinstance(parsed, str)
         if not is_text:
-            self._has_objects, self._doubt = True, None
+            self._has_objects, self._deferred_error = True, None
         try:
-            event = event_of(number, self.adapter.observe(said), line, self.names)
+            event = make_event(number, self.adapter.observe(parsed), line, self.mapper)
         except Exception as error:
-            refusal = self._refusal(number, line, error)
-            if not is_text or (self.skips >= MOST_UNREAD and not self._has_objects):
-                raise refusal from error
+            line_error = self._line_error(number, line, error)
+            if not is_text or (self.skips >= MAX_LEADING_TEXT_LINES and not self._has_objects):
+                raise line_error from error
             if not self._has_objects:
-                self._doubt = self._doubt or refusal
+                self._deferred_error = self._deferred_error or line_error
             self._skip(number, line)
             return None
-        if self._doubt is not None and event is not None:
-            # it is a log of text after all
-            raise self._doubt
+        if self._deferred_error is not None and event is not None:
+            # The adapter does read text, so the earlier unreadable line was a real error.
+            raise self._deferred_error
         if event is not None and event.begins is not event.ends:
-            event.time = time_of(said)
-        self.silent += event is None
+            event.time = parse_timestamp(parsed)
+        self.ignored += event is None
         return event
 
     def _skip(self, number: int, line: str) -> None:
         self.skips += 1
-        if len(self.skipped) < MOST_KEPT:
+        if len(self.skipped) < MAX_SKIPPED_SHOWN:
             self.skipped.append(SkippedLine(number, line))
 
-    def _refusal(self, number: int, line: str, error: Exception) -> UsageError:
-        """What is wrong with a line, with the place in the adapter that says so."""
-        given = "an object" if AN_OBJECT.match(line) else "a text"
-        where, hint = f"{self.name}, {self.part} {number}", getattr(error, "hint", f"observe was given {given}")
+    def _line_error(self, number: int, line: str, error: Exception) -> UsageError:
+        """Wrap an error in a UsageError that names the log line and, if known, the adapter line that raised it."""
+        form = "an object" if JSON_OBJECT_START.match(line) else "a text"
+        location, hint = f"{self.name}, {self.unit} {number}", getattr(error, "hint", f"observe was given {form}")
         if isinstance(error, QuorateError):
-            return UsageError(f"{where}: {error.message}", hint=hint)
-        at = line_of(error, type(self.adapter))
-        return UsageError(f"{where}: {type(error).__name__}: {error}{at and f' ({at})'}", hint=hint)
+            return UsageError(f"{location}: {error.message}", hint=hint)
+        origin = adapter_error_location(error, type(self.adapter))
+        return UsageError(f"{location}: {type(error).__name__}: {error}{origin and f' ({origin})'}", hint=hint)
 
 
-def one_by_one(source: Iterable[str]) -> Iterator[str]:
-    """The lines of a log. One that is a single document of JSON, written over many lines, has an object for each part
-    of its list."""
+def as_json_lines(source: Iterable[str]) -> Iterator[str]:
+    """Yield the lines of a log. If the log is a single JSON document, yield one line per list element instead."""
     lines = iter(source)
     for line in lines:
-        begins = line.strip()
-        if begins in ("{", "[") or begins.startswith("[{"):
+        stripped = line.strip()
+        if stripped in ("{", "[") or stripped.startswith("[{"):
             try:
-                said = json.loads("".join([line, *lines]))
+                document = json.loads("".join([line, *lines]))
             except ValueError as error:
                 message = f"it begins as JSON, and cannot be read: {error}"
                 raise UsageError(message, hint="a log has an object a line, or is one list of them") from None
-            yield from (json.dumps(one) + "\n" for one in (said if isinstance(said, list) else [said]))
+            yield from (json.dumps(item) + "\n" for item in (document if isinstance(document, list) else [document]))
             return
         yield line
-        if begins:
+        if stripped:
             break
     yield from lines
 
 
-def line_of(error: Exception, adapter: type[Adapter]) -> str:
-    """The line of an adapter's file that an error came through last, as `adapter.py:12`."""
+def adapter_error_location(error: Exception, adapter: type[Adapter]) -> str:
+    """Return the innermost traceback line in the adapter's file, as `adapter.py:12`, or "" if there is none."""
     import sys
     import traceback
     from pathlib import Path

@@ -1,4 +1,4 @@
-"""How often each step is in a log, and how long it took where its beginning and its end are there."""
+"""Per-action statistics of a log: how often each action occurs, and its median duration."""
 
 from __future__ import annotations
 
@@ -13,61 +13,62 @@ from typing import Any
 from quorate.analyses.conformance.event import Event
 from quorate.analyses.conformance.logs.line import LogEvent
 
-NAMES = ("time", "timestamp", "@timestamp", "ts", "t")
-"""What programs call the time of a line."""
-MOMENT = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
-MANY = 10_000
-"""So many durations of a step are enough to know it."""
+TIMESTAMP_KEYS = ("time", "timestamp", "@timestamp", "ts", "t")
+ISO_TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
+MAX_SAMPLES = 10_000
+"""The most durations that are recorded per action."""
 
 
 @dataclass(frozen=True)
-class StepTimes:
-    """How often a step was seen, and half of the times it took at most so many `seconds`."""
+class LoggedActionStats:
+    """The number of occurrences of an action in a log, and its `median` duration in seconds if it was timed."""
 
     count: int
-    seconds: float | None
+    median: float | None
 
 
-class Timekeeper:
-    """Hears the events of a log."""
-
+class LogStatsCollector:
     def __init__(self) -> None:
         self._counts = Counter[str]()
-        self._begun: dict[Hashable, tuple[str | None, float | None]] = {}
-        self._took = defaultdict[str, list[float]](list)
+        self._pending: dict[Hashable, tuple[str | None, float | None]] = {}
+        self._samples = defaultdict[str, list[float]](list)
 
-    def hear(self, event: Event) -> None:
-        """The next event."""
+    def record(self, event: Event) -> None:
         begins = event.begins if isinstance(event, LogEvent) else None
         if isinstance(event, LogEvent) and begins is not None:
-            self._begun[begins] = event.action, event.time
+            self._pending[begins] = event.action, event.time
             return
         action = event.action
         if isinstance(event, LogEvent) and event.ends is not None:
-            named, began = self._begun.pop(event.ends, (None, None))
-            action = action or named
-            if action is not None and began is not None and event.time is not None and len(self._took[action]) < MANY:
-                self._took[action].append(event.time - began)
+            begin_action, start = self._pending.pop(event.ends, (None, None))
+            action = action or begin_action
+            if (
+                action is not None
+                and start is not None
+                and event.time is not None
+                and len(self._samples[action]) < MAX_SAMPLES
+            ):
+                self._samples[action].append(event.time - start)
         if action is not None:
             self._counts[action] += 1
 
     @property
-    def steps(self) -> dict[str, StepTimes]:
-        """What is known of each action, the most frequent first."""
+    def by_action(self) -> dict[str, LoggedActionStats]:
+        """The statistics of each action, most frequent first."""
         return {
-            action: StepTimes(count, median(self._took[action]) if self._took[action] else None)
+            action: LoggedActionStats(count, median(self._samples[action]) if self._samples[action] else None)
             for action, count in self._counts.most_common()
         }
 
 
-def time_of(said: Any) -> float | None:
-    """The time that a line tells, in seconds: as a number, or as in 2026-12-24T04:11:21Z."""
-    given = next((said[name] for name in NAMES if name in said), None) if isinstance(said, Mapping) else said
-    if isinstance(given, int | float) and not isinstance(given, bool):
-        return float(given)
-    found = MOMENT.search(given) if isinstance(given, str) else None
-    if found is None:
+def parse_timestamp(line: Any) -> float | None:
+    """Return a line's timestamp in seconds, read from a number or from ISO 8601 text, or None if it has none."""
+    value = next((line[name] for name in TIMESTAMP_KEYS if name in line), None) if isinstance(line, Mapping) else line
+    if isinstance(value, int | float) and not isinstance(value, bool):
+        return float(value)
+    match = ISO_TIMESTAMP.search(value) if isinstance(value, str) else None
+    if match is None:
         return None
-    # Python reads six digits of a second, and Go writes nine
-    text = re.sub(r"([.,]\d{6})\d+", r"\1", found[0]).replace(",", ".")
+    # Python parses six fractional digits, and Go writes nine.
+    text = re.sub(r"([.,]\d{6})\d+", r"\1", match[0]).replace(",", ".")
     return datetime.fromisoformat(text).timestamp()

@@ -1,7 +1,7 @@
-"""A log of thousands of orders, held against a model of a few: each order is judged by itself.
+"""Parametric trace slicing: check a log of thousands of orders against a small model, one order at a time.
 
-An order hears its own steps, and those that name none. Most orders are where many others are, and these share one
-`Standing`: time and memory hardly depend on how many orders there are.
+The slice of a node holds its own events and those that name no node. Slices at the same monitor position share one
+`SliceGroup`, so time and memory barely depend on the number of nodes.
 """
 
 from __future__ import annotations
@@ -10,141 +10,140 @@ from collections.abc import Callable, Hashable
 from contextlib import suppress
 from itertools import count
 
-from quorate.analyses.conformance.configurations import Position, moment_at
-from quorate.analyses.conformance.event import Diverges, Event
-from quorate.analyses.conformance.monitor import Judge
+from quorate.analyses.conformance.configurations import Position, as_config_set
+from quorate.analyses.conformance.event import ConformanceFailure, Event
+from quorate.analyses.conformance.monitor import RuntimeMonitor
 from quorate.compiler.compile import compile_model
-from quorate.compiler.ir_walk import written
+from quorate.compiler.ir_walk import write_set
 from quorate.data.errors import LoadError
 from quorate.language.model import Model
 from quorate.language.types import MapType, NodeType
 
 
-class Standing:
-    """Where `many` orders are. Once these have gone on together to where others are, that standing is `now`."""
+class SliceGroup:
+    """The `size` slices that are at one monitor position. `merged_into` is a union-find link to another group."""
 
-    __slots__ = ("many", "now", "position")
+    __slots__ = ("merged_into", "position", "size")
 
     def __init__(self, position: Position) -> None:
-        self.position, self.many = position, 0
-        self.now: Standing | None = None
+        self.position, self.size = position, 0
+        self.merged_into: SliceGroup | None = None
 
 
-class OneByOne:
-    """Judges a log for each node that it names (`LogEvent.own`), and as a whole if it names none."""
+class SlicingMonitor:
+    """A monitor that checks a log separately for each node (`LogEvent.own`), or as a whole if no event names one."""
 
-    def __init__(self, judge: Judge) -> None:
-        self.judge, self.events = judge, 0
-        self._unheard = Standing(judge.position)
-        """Where nodes are that no line has named yet."""
-        self._unheard.many = 1
-        self._standings = {judge.position: self._unheard}
-        self._of: dict[Hashable, Standing] = {}
+    def __init__(self, monitor: RuntimeMonitor) -> None:
+        self.monitor, self.event_count = monitor, 0
+        self._default_group = SliceGroup(monitor.position)
+        """The group of all nodes that the log has not named yet."""
+        self._default_group.size = 1
+        self._groups = {monitor.position: self._default_group}
+        self._group_of: dict[Hashable, SliceGroup] = {}
         self._slots: dict[Hashable, int] = {}
 
     @property
-    def nodes(self) -> int:
-        """How many nodes the log has named."""
-        return len(self._of)
+    def node_count(self) -> int:
+        return len(self._group_of)
 
     @property
-    def failure(self) -> Diverges | None:
-        """The step that the model forbids, if there was one."""
-        return self.judge.failure
+    def failure(self) -> ConformanceFailure | None:
+        return self.monitor.failure
 
     @property
-    def possible(self) -> int:
-        """The states that the model may be in, for the node that was heard of last."""
-        return self.judge.count
+    def config_count(self) -> int:
+        """The number of configurations in the most recently advanced slice."""
+        return self.monitor.config_count
 
-    def begin(self, event: Event, call: Hashable) -> None:
-        """A step begins that takes effect at one moment before it ends. `call` is its id from now on."""
-        own = getattr(event, "own", None)
-        standings = list(self._standings.values()) if own is None else [self._at(own)]
-        calls = [moment_at(standing.position).calls for standing in standings]
-        self._slots[call] = slot = next(slot for slot in count() if not any(slot in one for one in calls))
-        self._tell(own, lambda: self.judge.begin(event, slot))
+    def begin_call(self, event: Event, call_id: Hashable) -> None:
+        """Begin a call that takes effect atomically before it ends, in a slot that is free in every affected slice."""
+        node = getattr(event, "own", None)
+        groups = list(self._groups.values()) if node is None else [self._find_group(node)]
+        pending = [as_config_set(group.position).calls for group in groups]
+        self._slots[call_id] = slot = next(slot for slot in count() if not any(slot in calls for calls in pending))
+        self._advance_slices(node, lambda: self.monitor.begin_in_slot(event, slot))
 
-    def hear(self, event: Event, call: Hashable = None) -> None:
-        """A step has happened, or that with the id `call` has ended."""
-        slot = None if call is None else self._slots.pop(call)
-        self._tell(getattr(event, "own", None), lambda: self.judge.end(event, slot))
+    def observe(self, event: Event, call_id: Hashable = None) -> None:
+        """Advance over a completed step, or over the end of the pending call `call_id`."""
+        slot = None if call_id is None else self._slots.pop(call_id)
+        self._advance_slices(getattr(event, "own", None), lambda: self.monitor.advance(event, slot))
         if self.failure is None:
-            self.events += 1
+            self.event_count += 1
 
-    def failed(self) -> Hashable:
-        """A node that a step was forbidden to which names none, if there are any."""
-        return next((own for own in self._of if self._at(own).position == self.judge.position), None)
+    def failing_node(self) -> Hashable:
+        """Return a node whose slice rejected an event that names no node, or None."""
+        return next((node for node in self._group_of if self._find_group(node).position == self.monitor.position), None)
 
-    def states(self, own: Hashable) -> list[Hashable]:
-        """The packed states that the model may be in for a node."""
-        return [situation.state for situation in moment_at(self._at(own).position).situations]
+    def packed_states(self, node: Hashable) -> list[Hashable]:
+        """Return the packed states that are possible in a node's slice."""
+        return [config.state for config in as_config_set(self._find_group(node).position).configs]
 
     def compile(self) -> None:
-        """Have machine code take the steps from now on, if no step is under way."""
-        standings = list(self._standings.values())
-        if not any(moment_at(standing.position).calls for standing in standings):
-            after = self.judge.compile([standing.position for standing in standings])
-            self._standings = {}
-            for standing, position in zip(standings, after, strict=True):
-                standing.position = position
-                self._standings[position] = standing
-            self.judge.position = self._at(None).position
+        """Switch to the compiled engine, unless a call is pending."""
+        groups = list(self._groups.values())
+        if not any(as_config_set(group.position).calls for group in groups):
+            positions = self.monitor.compile([group.position for group in groups])
+            self._groups = {}
+            for group, position in zip(groups, positions, strict=True):
+                group.position = position
+                self._groups[position] = group
+            self.monitor.position = self._find_group(None).position
 
-    def _at(self, own: Hashable) -> Standing:
-        """Where a node is."""
-        standing = known = self._of.get(own, self._unheard)
-        while standing.now is not None:
-            standing = standing.now
-        if standing is not known and own in self._of:
-            self._of[own] = standing
-        return standing
+    def _find_group(self, node: Hashable) -> SliceGroup:
+        """Return a node's current group, following merge links and caching the result."""
+        group = stored = self._group_of.get(node, self._default_group)
+        while group.merged_into is not None:
+            group = group.merged_into
+        if group is not stored and node in self._group_of:
+            self._group_of[node] = group
+        return group
 
-    def _tell(self, own: Hashable, event: Callable[[], None]) -> None:
-        """Have the judge hear an event for one node, or for all."""
-        if own is not None:
-            before = self._at(own)
-            self.judge.position = before.position
-            event()
+    def _advance_slices(self, node: Hashable, advance: Callable[[], None]) -> None:
+        """Call `advance` with the monitor positioned at one node's slice, or at each group if `node` is None."""
+        if node is not None:
+            old_group = self._find_group(node)
+            self.monitor.position = old_group.position
+            advance()
             if self.failure is None:
-                after = self._of.get(own)
-                if after is None or self.judge.position != before.position:
-                    self._of[own] = self._arrived(self.judge.position)
-                    if after is not None:
-                        self._leave(before)
+                stored = self._group_of.get(node)
+                if stored is None or self.monitor.position != old_group.position:
+                    self._group_of[node] = self._join_group(self.monitor.position)
+                    if stored is not None:
+                        self._leave_group(old_group)
             return
-        standings, self._standings = self._standings, {}
-        for position, standing in standings.items():
-            self.judge.position = position
-            event()
+        groups, self._groups = self._groups, {}
+        for position, group in groups.items():
+            self.monitor.position = position
+            advance()
             if self.failure is not None:
                 return
-            standing.position = self.judge.position
-            other = self._standings.setdefault(standing.position, standing)
-            if other is not standing:
-                other.many += standing.many
-                standing.now = other
+            group.position = self.monitor.position
+            other = self._groups.setdefault(group.position, group)
+            if other is not group:
+                other.size += group.size
+                group.merged_into = other
 
-    def _arrived(self, position: Position) -> Standing:
-        """One more is at a position."""
-        found = self._standings.get(position)
-        if found is None:
-            found = self._standings[position] = Standing(position)
-        found.many += 1
-        return found
+    def _join_group(self, position: Position) -> SliceGroup:
+        """Add one slice to the group at `position`, creating the group if necessary."""
+        group = self._groups.get(position)
+        if group is None:
+            group = self._groups[position] = SliceGroup(position)
+        group.size += 1
+        return group
 
-    def _leave(self, standing: Standing) -> None:
-        standing.many -= 1
-        if not standing.many:
-            del self._standings[standing.position]
+    def _leave_group(self, group: SliceGroup) -> None:
+        group.size -= 1
+        if not group.size:
+            del self._groups[group.position]
 
 
-def competed_for(model: Model, kind: NodeType) -> list[str]:
-    """The variables that steps of some nodes write for all of them: what one does there, the others do not see."""
+def shared_variables(model: Model, kind: NodeType) -> list[str]:
+    """Return the variables, except maps keyed by `kind`, that actions with a `kind` argument write. Slicing cannot
+    detect interference between nodes through these variables."""
     with suppress(LoadError):
         system = compile_model(model, ())
-        steps = [one for one in system.actions if any(one.locals[choice.slot] == kind for choice in one.choices)]
-        numbers = set[int]().union(*(written(step.body) for step in steps))
-        variables = [system.variables[number] for number in sorted(numbers)]
-        return [name for name, of in variables if not (isinstance(of, MapType) and of.key_type == kind)]
+        actions = [a for a in system.actions if any(a.locals[choice.slot] == kind for choice in a.choices)]
+        indexes = set[int]().union(*(write_set(action.body) for action in actions))
+        variables = [system.variables[index] for index in sorted(indexes)]
+        return [name for name, vtype in variables if not (isinstance(vtype, MapType) and vtype.key_type == kind)]
     return []

@@ -1,7 +1,6 @@
-"""The log of a program followed by its model: after each line the set of states that the model may be in.
+"""Trace validation: decide whether a partial log is a behavior of the model, by tracking the possible states.
 
-The question is that of Pressler, Verifying software traces against a formal specification with TLA+ and TLC, 2018: is
-what was logged, of which much may be missing, a behaviour of the model?
+See Pressler, Verifying software traces against a formal specification with TLA+ and TLC, 2018.
 """
 
 from __future__ import annotations
@@ -12,37 +11,37 @@ from dataclasses import dataclass, replace
 from itertools import chain, islice
 from typing import TypeAlias
 
-from quorate.analyses.conformance.event import Diverges, Event
-from quorate.analyses.conformance.inferred_steps import Story
-from quorate.analyses.conformance.logs.hidden_step_inference import StoryFinder
+from quorate.analyses.conformance.event import ConformanceFailure, Event
+from quorate.analyses.conformance.inferred_steps import LogExplanation
+from quorate.analyses.conformance.logs.hidden_step_inference import LogExplainer
 from quorate.analyses.conformance.logs.line import LogEvent
-from quorate.analyses.conformance.logs.pending_operations import BegunSteps
-from quorate.analyses.conformance.logs.trace_slicing import OneByOne
-from quorate.analyses.conformance.monitor import Judge, Rules
+from quorate.analyses.conformance.logs.pending_operations import PendingCalls
+from quorate.analyses.conformance.logs.trace_slicing import SlicingMonitor
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
 from quorate.data.errors import NothingCheckedError
 from quorate.language.model import Model
 from quorate.language.state import State
 
-MOST_EXPLAINED = 200
-"""So many events before a failure, and behind it, are explained together."""
+EXPLANATION_WINDOW = 200
+"""The number of events on each side of a failure that an explanation covers."""
 
 
 @dataclass(frozen=True)
-class Conforms:
-    """The log is a behaviour of the model, which may be in so many states at its end, and was in `most` at once. The
-    log never takes the actions `never`. If it was judged one by one, that were `nodes`."""
+class ConformingLog:
+    """The result for a log that is a behavior of the model. `final_states` and `peak_states` count the states possible
+    at its end and at its most ambiguous point. `node_count` is the number of slices in a per-node check."""
 
-    events: int
-    possible: int
-    most: int
-    never: tuple[str, ...]
-    nodes: int = 0
-
-
-Answer: TypeAlias = Conforms | Diverges
+    event_count: int
+    final_states: int
+    peak_states: int
+    unused_actions: tuple[str, ...]
+    node_count: int = 0
 
 
-def follow(
+LogVerdict: TypeAlias = ConformingLog | ConformanceFailure
+
+
+def validate_log(
     model: Model,
     events: Iterable[Event],
     *,
@@ -51,68 +50,77 @@ def follow(
     explain: bool = False,
     interrupted: Callable[[], bool] = lambda: False,
     on_event: Callable[[Event, int], None] = lambda _, __: None,
-) -> Answer:
-    """Follow a log. `hidden` names actions that may happen between two lines, any number of times, unseen. It begins in
-    one of the states `start`, by default in an initial one. With `explain`, the answer says what may have happened
-    unreported. `on_event` is told each event that fits, and in how many states the model may be after it.
+) -> LogVerdict:
+    """Check that the events of a log are a behavior of the model.
 
-    Raises ParameterError for an event or hidden action that the model does not have, UsageError when the model could be
-    in more than `MOST_STATES` states, NothingCheckedError for a log that says nothing, KeyboardInterrupt once
-    `interrupted`.
+    The `hidden` actions may occur any number of times between two lines. The log begins in one of the `start` states,
+    which default to the initial states. With `explain`, a failure includes the unreported steps that would explain it.
+    `on_event` receives each accepted event and the number of states that are possible after it.
+
+    Raises ParameterError for an event or hidden action that the model lacks, UsageError if too many states are
+    possible, NothingCheckedError if the log has no action or state, and KeyboardInterrupt once `interrupted` returns
+    True.
     """
-    rules = Rules(model, hidden, start)
-    judge, begun = OneByOne(Judge(rules, interrupted, kept=0)), BegunSteps(is_whole=not start)
-    most, says_something, has_begun = 1, False, False
-    recent = deque[tuple[list[Hashable], Event]](maxlen=MOST_EXPLAINED)
+    dfa = MonitorAutomaton(model, hidden, start)
+    monitor, pending = (
+        SlicingMonitor(RuntimeMonitor(dfa, interrupted, max_history=0)),
+        PendingCalls(from_start=not start),
+    )
+    peak, is_informative, has_calls = 1, False, False
+    recent = deque[tuple[list[Hashable], Event]](maxlen=EXPLANATION_WINDOW)
     if explain:
-        judge.compile()
+        monitor.compile()
     events = iter(events)
     for event in events:
         if interrupted():
             raise KeyboardInterrupt
-        says_something = says_something or event.action is not None or bool(event.state)
-        if not has_begun and isinstance(event, LogEvent) and event.begins is not None:
-            # a step under way stays in the form that it began in
-            has_begun = True
-            judge.compile()
+        is_informative = is_informative or event.action is not None or bool(event.state)
+        if not has_calls and isinstance(event, LogEvent) and event.begins is not None:
+            # Compile now, because the engine cannot be switched while a call is pending.
+            has_calls = True
+            monitor.compile()
         if explain:
-            recent.append((judge.states(own_of(event)), event))
-        whole = begun.tell(judge, event)
-        if judge.failure is not None:
-            rules.words.refuse_meaningless(whole)
-            failure = replace(judge.failure, own=judge.failed() if own_of(whole) is None else own_of(whole))
-            return replace(failure, story=_story(rules, failure, recent, events, interrupted)) if explain else failure
-        possible = judge.possible
-        on_event(event, possible)
-        if possible > most:
-            most = possible
-        if rules.is_slow:
-            judge.compile()
-    if not says_something:
+            recent.append((monitor.packed_states(node_of(event)), event))
+        step = pending.dispatch(monitor, event)
+        if monitor.failure is not None:
+            dfa.interpreter.validate_values(step)
+            failure = replace(monitor.failure, own=monitor.failing_node() if node_of(step) is None else node_of(step))
+            return (
+                replace(failure, explanation=_explain(dfa, failure, recent, events, interrupted))
+                if explain
+                else failure
+            )
+        state_count = monitor.config_count
+        on_event(event, state_count)
+        if state_count > peak:
+            peak = state_count
+        if dfa.should_compile:
+            monitor.compile()
+    if not is_informative:
         hint = "each event names an action, or says something of the state"
         raise NothingCheckedError("the log says nothing that the model could contradict", hint=hint)
-    return Conforms(judge.events, judge.possible, most, tuple(rules.never), judge.nodes)
+    return ConformingLog(monitor.event_count, monitor.config_count, peak, tuple(dfa.unused_actions), monitor.node_count)
 
 
-def own_of(event: Event) -> Hashable:
-    """The node that an event is judged for, if it names one."""
+def node_of(event: Event) -> Hashable:
+    """Return the id of the node that an event belongs to in a per-node check, or None."""
     return event.own if isinstance(event, LogEvent) else None
 
 
-def _story(
-    rules: Rules,
-    failure: Diverges,
+def _explain(
+    dfa: MonitorAutomaton,
+    failure: ConformanceFailure,
     recent: Iterable[tuple[list[Hashable], Event]],
     events: Iterator[Event],
     interrupted: Callable[[], bool],
-) -> Story:
-    """What may have happened around a failure: in the last events before it, and the next ones behind."""
+) -> LogExplanation:
+    """Infer the unreported steps that would explain the events around a failure."""
 
-    def is_about_it(event: Event) -> bool:
+    def is_in_failing_slice(event: Event) -> bool:
         is_step = not isinstance(event, LogEvent) or event.begins is None
-        return is_step and own_of(event) in (None, failure.own)
+        return is_step and node_of(event) in (None, failure.own)
 
-    known = [(states, event) for states, event in recent if is_about_it(event)]
-    further = islice(filter(is_about_it, events), MOST_EXPLAINED)
-    words = rules.words.understood
-    return StoryFinder(rules, interrupted).find(known[0][0], map(words, chain((event for _, event in known), further)))
+    past = [(states, event) for states, event in recent if is_in_failing_slice(event)]
+    rest = islice(filter(is_in_failing_slice, events), EXPLANATION_WINDOW)
+    interpret = dfa.interpreter.interpret
+    return LogExplainer(dfa, interrupted).explain(past[0][0], map(interpret, chain((event for _, event in past), rest)))

@@ -1,28 +1,29 @@
-"""Where a model may be when a log begins: anywhere, if its older lines are in another file."""
+"""Start states for a log that begins in the middle of a run, for example after log rotation."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
-from quorate.execution.state_estimation import MOST_STATES
+from quorate.execution.state_estimation import MAX_POSSIBLE_STATES
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.search.exploration import Exploration
-from quorate.search.limits import Limits, memory_to_use
+from quorate.search.limits import Limits, default_memory_limit
 
 
 def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[State]:
-    """All states that the model can be in. Raises LoadError if it does not compile, UsageError if they are more than
-    can be followed at once."""
-    limits = Limits(MOST_STATES, None, None, memory_to_use())
-    with Build(model) as build, Exploration(build, (), limits, interrupted, keep_going=True) as exploration:
+    """Return all reachable states. Raises LoadError if compilation fails, and UsageError if there are too many."""
+    limits = Limits(MAX_POSSIBLE_STATES, None, None, default_memory_limit())
+    with ModelBuild(model) as build, Exploration(build, (), limits, interrupted, keep_going=True) as exploration:
         stopped = exploration.run()
         if interrupted():
             raise KeyboardInterrupt
         search = exploration.search
         if stopped is not None:
-            message = f"the log may begin in any state, and {type(model).__name__} has more than {MOST_STATES:,}"
+            message = (
+                f"the log may begin in any state, and {type(model).__name__} has more than {MAX_POSSIBLE_STATES:,}"
+            )
             raise UsageError(message, hint="give the adapter a smaller model")
-        return [search.kernel.codec.decode(search.store.state(n), model.variables) for n in range(search.store.count)]
+        return [search.kernel.codec.decode(search.store.state(i), model.variables) for i in range(search.store.count)]

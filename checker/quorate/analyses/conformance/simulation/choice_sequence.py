@@ -1,8 +1,7 @@
-"""The accidents of a run, as a list of numbers: how much longer each thing takes than on a quiet machine, and what else
-goes wrong.
+"""Choice sequences: the delays, faults and preemptions of one run, encoded as a list of integers.
 
-A run is a function of this list. Nought always stands for "no accident", so that a list with more noughts is a simpler
-run, and any failure is shrunk in the same way.
+A run is a deterministic function of this list. Zero always means "no perturbation", so a list with more zeros is a
+simpler run and one shrinker works for every failure.
 """
 
 from __future__ import annotations
@@ -11,92 +10,96 @@ import random
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
 
-PAUSES = (0.0, 0.001, 0.01, 0.1, 1.0, 10.0, 100.0)
-"""How much longer something may take, in seconds."""
+DELAYS = (0.0, 0.001, 0.01, 0.1, 1.0, 10.0, 100.0)
+"""The extra delays that can be injected into an operation, in seconds."""
 RATES = (0.02, 0.1, 0.3)
-"""How often something takes longer. Each run has one of these, as in FoundationDB's simulation."""
-MOST_CHANCES = 200
-"""After so many things, or ten times as many as on a quiet day, nothing takes longer by chance: who then goes on for
-ever does so in peace."""
+"""Probabilities of perturbing a choice point. Each run draws one, as in FoundationDB's simulation."""
+MAX_RANDOM_CHOICES = 200
+"""Random perturbations stop after this many choice points, or after ten times as many as an unperturbed run has if that
+is more. A run that still does not terminate cannot blame them."""
 
-SMALL = 10
-"""Accidents up to this number are simpler than those behind them."""
+SHRINK_VALUE_LIMIT = 10
+"""The shrinker only tries replacement values below this limit."""
 
 
-class Accidents:
-    """Those of one run: first the ones that are given, then random ones if there is a `seed`, then none."""
+class ChoiceSequence:
+    """The choices of one run: a fixed prefix, then random choices if there is a `seed`, then zeros."""
 
     def __init__(
         self,
-        given: Sequence[int] = (),
+        prefix: Sequence[int] = (),
         seed: str | None = None,
         *,
-        longest: float = PAUSES[-1],
-        chances: int = 0,
-        moments: int = 0,
-        heard: Callable[[], None] | None = None,
+        max_delay: float = DELAYS[-1],
+        choice_points: int = 0,
+        preemption_points: int = 0,
+        on_choice: Callable[[], None] | None = None,
     ) -> None:
-        """Nothing takes more than `longest` seconds longer. Where a run has but few `chances`, it has one accident on
-        average. A thread can be interrupted at about so many `moments`. `heard` is called at each chance."""
-        self.moments = moments
-        self._last = max(MOST_CHANCES, 10 * chances)
-        self._heard = heard
-        self._pauses = [0.0, *(seconds for seconds in PAUSES[1:] if seconds <= longest)]
-        self._given = list(given)
-        self._dice = None if seed is None else random.Random(seed)
-        self._rate = 0.0 if self._dice is None else max(self._dice.choice(RATES), 1 / max(2, chances or 100))
-        self.taken: list[int] = []
-        self.told: list[str] = []
+        """Create a sequence whose delays are at most `max_delay` seconds.
 
-    def longer(self, what: str, most: float | None = None) -> float:
-        """How much longer this takes, in seconds; `most` of them."""
-        pauses = self._pauses
-        count = (len(pauses) if most is None else bisect_right(pauses, most)) - 1
-        return pauses[self.one_of(count, lambda n: f"{what} takes {pauses[n]:g} s longer")]
+        `choice_points` and `preemption_points` are estimates from an earlier run. With few choice points, the rate is
+        raised to one perturbation per run on average. `on_choice` is called at every choice point.
+        """
+        self.preemption_points = preemption_points
+        self._random_limit = max(MAX_RANDOM_CHOICES, 10 * choice_points)
+        self._on_choice = on_choice
+        self._delays = [0.0, *(seconds for seconds in DELAYS[1:] if seconds <= max_delay)]
+        self._prefix = list(prefix)
+        self._rng = None if seed is None else random.Random(seed)
+        self._rate = 0.0 if self._rng is None else max(self._rng.choice(RATES), 1 / max(2, choice_points or 100))
+        self.values: list[int] = []
+        self.descriptions: list[str] = []
 
-    def one_of(self, count: int, told: Callable[[int], str], usual: int | None = None) -> int:
-        """Which of `count` accidents happens, counted from 1; 0 if none does. `told` puts it into words. If only the
-        first ones are `usual`, chance picks one of them every other time."""
+    def choose_delay(self, operation: str, max_delay: float | None = None) -> float:
+        """Choose an extra delay for `operation`, in seconds and at most `max_delay`."""
+        delays = self._delays
+        count = (len(delays) if max_delay is None else bisect_right(delays, max_delay)) - 1
+        return delays[self.choose(count, lambda n: f"{operation} takes {delays[n]:g} s longer")]
+
+    def choose(self, count: int, describe: Callable[[int], str], random_max: int | None = None) -> int:
+        """Return a perturbation from 1 to `count`, or 0 for none, and record its text from `describe`.
+
+        With `random_max`, a random choice is 0 half of the time and otherwise at most `random_max`.
+        """
         if not count:
             return 0
-        if self._heard is not None:
-            self._heard()
-        number = len(self.taken)
+        if self._on_choice is not None:
+            self._on_choice()
+        index = len(self.values)
         choice = 0
-        if number < len(self._given):
-            choice = min(self._given[number], count)
-        elif self._dice is not None and number < self._last:
-            usual, rate = (count, self._rate) if usual is None else (usual, 0.5)
-            choice = self._dice.randrange(1, usual + 1) if usual and self._dice.random() < rate else 0
-        self.taken.append(choice)
-        if choice and (what := told(choice)):
-            self.told.append(what)
+        if index < len(self._prefix):
+            choice = min(self._prefix[index], count)
+        elif self._rng is not None and index < self._random_limit:
+            random_max, rate = (count, self._rate) if random_max is None else (random_max, 0.5)
+            choice = self._rng.randrange(1, random_max + 1) if random_max and self._rng.random() < rate else 0
+        self.values.append(choice)
+        if choice and (description := describe(choice)):
+            self.descriptions.append(description)
         return choice
 
 
-def shrink(accidents: Sequence[int], fails: Callable[[list[int]], bool]) -> list[int]:
-    """The fewest and smallest accidents with which a run still `fails`."""
-    found = trimmed(accidents)
-    size = len(found)
+def shrink(choices: Sequence[int], fails: Callable[[list[int]], bool]) -> list[int]:
+    """Minimize a failing choice sequence by zeroing or deleting ever smaller chunks, then lowering each value."""
+    best = strip_trailing_zeros(choices)
+    size = len(best)
     while size:
         start = 0
-        while start < len(found):
-            part = found[start : start + size]
-            without = [*found[:start], *[0] * len(part), *found[start + size :]]
-            shorter = [*found[:start], *found[start + size :]]
-            simpler = next((one for one in (without, shorter) if any(part) and fails(one)), None)
-            found = found if simpler is None else simpler
+        while start < len(best):
+            chunk = best[start : start + size]
+            zeroed = [*best[:start], *[0] * len(chunk), *best[start + size :]]
+            deleted = [*best[:start], *best[start + size :]]
+            simpler = next((candidate for candidate in (zeroed, deleted) if any(chunk) and fails(candidate)), None)
+            best = best if simpler is None else simpler
             start += size
         size //= 2
-    for number, choice in enumerate(found):
-        smaller = ([*found[:number], less, *found[number + 1 :]] for less in range(1, min(choice, SMALL)))
-        found = next((one for one in smaller if fails(one)), found)
-    return trimmed(found)
+    for index, choice in enumerate(best):
+        smaller = ([*best[:index], value, *best[index + 1 :]] for value in range(1, min(choice, SHRINK_VALUE_LIMIT)))
+        best = next((candidate for candidate in smaller if fails(candidate)), best)
+    return strip_trailing_zeros(best)
 
 
-def trimmed(accidents: Sequence[int]) -> list[int]:
-    """Without the noughts at the end, which say nothing."""
-    found = list(accidents)
-    while found and not found[-1]:
-        found.pop()
-    return found
+def strip_trailing_zeros(choices: Sequence[int]) -> list[int]:
+    stripped = list(choices)
+    while stripped and not stripped[-1]:
+        stripped.pop()
+    return stripped

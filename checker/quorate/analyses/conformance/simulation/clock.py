@@ -1,5 +1,4 @@
-"""Time and chance as controlled runs have them: `time`, `datetime`, `random` and `os.urandom` follow the run, not the
-machine."""
+"""Virtual time and deterministic randomness: patches for `time`, `datetime`, `random` and `os.urandom`."""
 
 from __future__ import annotations
 
@@ -17,237 +16,230 @@ from threading import get_ident
 from time import asctime, ctime, gmtime, localtime, strftime
 from typing import Any, ClassVar
 
-from quorate.analyses.conformance.simulation.reference_patching import HidingPlaces, PutAway, all_objects
+from quorate.analyses.conformance.simulation.reference_patching import PatchSite, PatchSiteFinder, unfrozen_gc
 
-BEGINNING = 1_700_000_000.0
-"""What `time.time()` says when a run begins."""
-
-
-NOTHING: Mapping[Any, Any] = {}
-NOW = ("now", "today", "utcnow")
-"""The methods of dates that tell the time."""
-HERE = __name__.rpartition(".")[0]
+START_TIME = 1_700_000_000.0
+"""The value of `time.time()` at the start of every run."""
 
 
-class Clock:
-    """Seconds since a run began, and the random bytes of the run."""
+NO_REPLACEMENTS: Mapping[Any, Any] = {}
+NOW_METHODS = ("now", "today", "utcnow")
+"""The methods of `date` and `datetime` that read the clock."""
+SIMULATION_PACKAGE = __name__.rpartition(".")[0]
 
-    current: ClassVar[Clock | None] = None
-    """The one that `controlled` has set."""
-    passes: Callable[[float], None] | None = None
-    """Lets time pass while others may run."""
+
+class VirtualClock:
+    """The virtual time of a run, in seconds since its start, and its source of random bytes."""
+
+    current: ClassVar[VirtualClock | None] = None
+    on_sleep: Callable[[float], None] | None = None
+    """The scheduler's sleep function, which lets other threads run in the meantime."""
 
     def __init__(self) -> None:
-        self.threads = {get_ident()}
-        """Those that see this clock."""
+        self.thread_ids = {get_ident()}
+        """The threads that see virtual time. All others see real time."""
         self.now = 0.0
-        self._bytes: random.Random | None = None
+        self._rng: random.Random | None = None
 
-    def restart(self) -> None:
-        """Begin another run: the same time, and the same random numbers."""
-        self.now, self._bytes = 0.0, None
+    def reset(self) -> None:
+        self.now, self._rng = 0.0, None
         random.seed(0)
 
     def sleep(self, seconds: float) -> None:
-        """Let time pass."""
-        if self.passes is None:
+        if self.on_sleep is None:
             self.now += max(0.0, seconds)
         else:
-            self.passes(seconds)
+            self.on_sleep(seconds)
 
     def random_bytes(self, size: int) -> bytes:
-        """Random bytes, the same in each run."""
-        if self._bytes is None:
-            # hardly any run asks
-            self._bytes = random.Random(0)
-        return self._bytes.randbytes(size)
+        if self._rng is None:
+            # Created lazily, because few runs need it.
+            self._rng = random.Random(0)
+        return self._rng.randbytes(size)
 
 
 @contextlib.contextmanager
-def controlled(clock: Clock, others: Mapping[Any, Any] = NOTHING) -> Iterator[Callable[[], None]]:
-    """Let its threads see the clock, whoever asks: a module that says `from time import time` has the function itself,
-    so that each module is given another one. `others` are more functions with their stand-ins. What comes back does so
-    for modules that were loaded meanwhile."""
-    stand_ins = {**CLOCKS, **others}
-    state = random.getstate()
-    places: list[PutAway] = []
-    Clock.current = clock
+def use_virtual_time(clock: VirtualClock, extra: Mapping[Any, Any] = NO_REPLACEMENTS) -> Iterator[Callable[[], None]]:
+    """Patch every reference to the time functions, including those from `from time import time`, to use `clock`.
 
-    def reach(where: HidingPlaces | None = None) -> None:
-        found = _put_away(stand_ins, where or HidingPlaces())
-        places.extend(found)
-        for place in found:
-            place.exchange(stand_ins)
+    `extra` maps further functions to their replacements. Yields a function that patches modules imported since.
+    """
+    replacements = {**TIME_PATCHES, **extra}
+    random_state = random.getstate()
+    sites: list[PatchSite] = []
+    VirtualClock.current = clock
 
-    importing, building = builtins.__import__, builtins.__build_class__
+    def patch_references(finder: PatchSiteFinder | None = None) -> None:
+        new_sites = _find_patch_sites(replacements, finder or PatchSiteFinder())
+        sites.extend(new_sites)
+        for site in new_sites:
+            site.patch(replacements)
 
-    def with_dates(*what: Any, **named: Any) -> Any:
-        """A function that imports `datetime` finds the one of the run. The module itself stays as it is, since whoever
-        pickles a date looks it up there."""
-        found = importing(*what, **named)
-        return DATES[datetime] if found is datetime else found
+    real_import, real_build_class = builtins.__import__, builtins.__build_class__
 
-    def of_real_dates(*what: Any, **named: Any) -> Any:
-        """A class derives from the real dates, as before the run: where it has a metaclass, it takes no other."""
-        return building(*[REAL_DATES.get(id(one), one) for one in what], **named)
+    def import_hook(*args: Any, **kwargs: Any) -> Any:
+        """Return the virtual module for `import datetime`. The real one stays unpatched, because pickle looks up the
+        date classes in it."""
+        module = real_import(*args, **kwargs)
+        return DATE_PATCHES[datetime] if module is datetime else module
 
-    sizes = _sizes_of_modules()
+    def build_class_hook(*args: Any, **kwargs: Any) -> Any:
+        """Substitute the real date classes as bases, to avoid conflicts with the subclass's metaclass."""
+        return real_build_class(*[REAL_DATES_BY_PROXY_ID.get(id(arg), arg) for arg in args], **kwargs)
+
+    sizes = _count_module_globals()
     try:
-        reach(PLACES)
-        builtins.__import__, builtins.__build_class__ = with_dates, of_real_dates
-        yield reach
+        patch_references(SITE_FINDER)
+        builtins.__import__, builtins.__build_class__ = import_hook, build_class_hook
+        yield patch_references
     finally:
-        builtins.__import__, builtins.__build_class__ = importing, building
-        for place in places:
-            place.restore()
-        _take_back({other: real for real, other in stand_ins.items()}, sizes)
-        Clock.current = None
-        random.setstate(state)
-        # a failure may keep this frame for long, and the next test asks who else has these functions
-        places.clear()
-        stand_ins.clear()
+        builtins.__import__, builtins.__build_class__ = real_import, real_build_class
+        for site in sites:
+            site.restore()
+        _unpatch_changed_modules({replacement: real for real, replacement in replacements.items()}, sizes)
+        VirtualClock.current = None
+        random.setstate(random_state)
+        # A traceback can keep this frame alive, and the next test searches for references to these functions.
+        sites.clear()
+        replacements.clear()
 
 
-class StandIn(type):
-    """The type of a class that stands in for its `real` one, whose instances are its own."""
+class ProxyMeta(type):
+    """A metaclass that delegates `isinstance` and `issubclass` checks to the class in the `real` attribute."""
 
     def __instancecheck__(cls, value: object) -> bool:
         real = vars(cls).get("real")
         return super().__instancecheck__(value) if real is None else isinstance(value, real)
 
-    def __subclasscheck__(cls, kind: type) -> bool:
+    def __subclasscheck__(cls, subclass: type) -> bool:
         real = vars(cls).get("real")
-        return super().__subclasscheck__(kind) if real is None else issubclass(kind, real)
+        return super().__subclasscheck__(subclass) if real is None else issubclass(subclass, real)
 
 
 def _now(zone: datetime.tzinfo | None = None) -> datetime.datetime:
-    return datetime.datetime.fromtimestamp(time_of_day(), zone)
+    return datetime.datetime.fromtimestamp(virtual_timestamp(), zone)
 
 
-class Moments(datetime.datetime, metaclass=StandIn):
-    """Stands in for `datetime`, which is built in and does not change. All that it makes is real."""
+class VirtualDatetime(datetime.datetime, metaclass=ProxyMeta):
+    """A replacement for the unpatchable `datetime` class that reads virtual time and creates real instances."""
 
     real = datetime.datetime
 
-    def __new__(cls, *parts: Any, **named: Any) -> Any:
-        """A real moment, unless this is a class that somebody has derived from it."""
-        return datetime.datetime.__new__(datetime.datetime if cls is Moments else cls, *parts, **named)
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        """Create a real `datetime`, unless `cls` is a subclass."""
+        return datetime.datetime.__new__(datetime.datetime if cls is VirtualDatetime else cls, *args, **kwargs)
 
     @classmethod
     def now(cls, tz: datetime.tzinfo | None = None) -> Any:
-        """The moment of the run."""
         return _now(tz)
 
     @classmethod
     def today(cls) -> Any:
-        """The same."""
         return _now()
 
     @classmethod
     def utcnow(cls) -> Any:
-        """The same in UTC, without saying so."""
         return _now(datetime.UTC).replace(tzinfo=None)
 
 
-class Days(datetime.date, metaclass=StandIn):
-    """Stands in for `date`."""
+class VirtualDate(datetime.date, metaclass=ProxyMeta):
+    """A replacement for `date` whose `today` reads virtual time."""
 
     real = datetime.date
 
-    def __new__(cls, *parts: Any, **named: Any) -> Any:
-        """A real day, unless this is a class that somebody has derived from it."""
-        return datetime.date.__new__(datetime.date if cls is Days else cls, *parts, **named)
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        return datetime.date.__new__(datetime.date if cls is VirtualDate else cls, *args, **kwargs)
 
     @classmethod
     def today(cls) -> Any:
-        """The day of the run."""
         return _now().date()
 
 
-def _dates() -> dict[Any, Any]:
-    """`datetime` and `date`, and the module where other modules find them."""
-    for stand_in in (Moments, Days):
-        stand_in.__name__ = stand_in.__qualname__ = stand_in.real.__name__
-        stand_in.__module__ = "datetime"
+def _build_date_patches() -> dict[Any, Any]:
+    """Map `datetime`, `date` and the `datetime` module to their virtual counterparts."""
+    for proxy in (VirtualDatetime, VirtualDate):
+        proxy.__name__ = proxy.__qualname__ = proxy.real.__name__
+        proxy.__module__ = "datetime"
     module = types.ModuleType(datetime.__name__, datetime.__doc__)
-    vars(module).update(vars(datetime), datetime=Moments, date=Days)
-    return {datetime.datetime: Moments, datetime.date: Days, datetime: module}
+    vars(module).update(vars(datetime), datetime=VirtualDatetime, date=VirtualDate)
+    return {datetime.datetime: VirtualDatetime, datetime.date: VirtualDate, datetime: module}
 
 
-def _of_the_run(real: Callable[..., Any], function: Callable[..., Any]) -> Callable[..., Any]:
-    """Ask the clock of the run in its threads, and the machine elsewhere. An object that keeps this function works in
-    the next run, too."""
+def _virtualize(real: Callable[..., Any], virtual: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap `real` so that simulated threads call `virtual` instead.
+
+    The wrapper looks up the clock on every call, so a stored reference to it also works in later runs.
+    """
 
     @functools.wraps(real)
-    def chosen(*arguments: Any) -> Any:
-        clock = Clock.current
-        if clock is None or get_ident() not in clock.threads:
-            return real(*arguments)
-        return function(clock, *arguments)
+    def dispatch(*args: Any) -> Any:
+        clock = VirtualClock.current
+        if clock is None or get_ident() not in clock.thread_ids:
+            return real(*args)
+        return virtual(clock, *args)
 
-    return chosen
-
-
-def _read(clock: Clock, which: int) -> float:
-    return clock.now + (BEGINNING if which == vars(time)["CLOCK_REALTIME"] else 0)
+    return dispatch
 
 
-FUNCTIONS: dict[Any, Any] = {
-    time.time: lambda clock: BEGINNING + clock.now,
-    time.time_ns: lambda clock: int((BEGINNING + clock.now) * 1e9),
+def _clock_gettime(clock: VirtualClock, clock_id: int) -> float:
+    return clock.now + (START_TIME if clock_id == vars(time)["CLOCK_REALTIME"] else 0)
+
+
+VIRTUAL_IMPLS: dict[Any, Any] = {
+    time.time: lambda clock: START_TIME + clock.now,
+    time.time_ns: lambda clock: int((START_TIME + clock.now) * 1e9),
     time.monotonic: lambda clock: clock.now,
     time.monotonic_ns: lambda clock: int(clock.now * 1e9),
     time.perf_counter: lambda clock: clock.now,
     time.perf_counter_ns: lambda clock: int(clock.now * 1e9),
-    localtime: lambda clock, moment=None: localtime(BEGINNING + clock.now if moment is None else moment),
-    gmtime: lambda clock, moment=None: gmtime(BEGINNING + clock.now if moment is None else moment),
-    ctime: lambda clock, moment=None: ctime(BEGINNING + clock.now if moment is None else moment),
-    asctime: lambda clock, date=None: asctime(date or localtime(BEGINNING + clock.now)),
-    strftime: lambda clock, form, date=None: strftime(form, date or localtime(BEGINNING + clock.now)),
-    time.sleep: Clock.sleep,
-    os.urandom: Clock.random_bytes,
+    localtime: lambda clock, seconds=None: localtime(START_TIME + clock.now if seconds is None else seconds),
+    gmtime: lambda clock, seconds=None: gmtime(START_TIME + clock.now if seconds is None else seconds),
+    ctime: lambda clock, seconds=None: ctime(START_TIME + clock.now if seconds is None else seconds),
+    asctime: lambda clock, date=None: asctime(date or localtime(START_TIME + clock.now)),
+    strftime: lambda clock, template, date=None: strftime(template, date or localtime(START_TIME + clock.now)),
+    time.sleep: VirtualClock.sleep,
+    os.urandom: VirtualClock.random_bytes,
 }
-"""All that tells the time or makes random bytes, and what it does in a run."""
+"""The virtual implementation of each function that reads the time, sleeps or returns random bytes."""
 if "clock_gettime" in vars(time):
-    FUNCTIONS[vars(time)["clock_gettime"]] = _read
-    FUNCTIONS[vars(time)["clock_gettime_ns"]] = lambda clock, which: int(_read(clock, which) * 1e9)
-CLOCKS = {real: _of_the_run(real, function) for real, function in FUNCTIONS.items()}
-"""What stands in for all that, and for dates."""
-time_of_day: Callable[[], float] = CLOCKS[time.time]
-DATES = _dates()
-REAL_DATES = {id(stand_in): real for real, stand_in in DATES.items()}
-CLOCKS |= DATES
+    VIRTUAL_IMPLS[vars(time)["clock_gettime"]] = _clock_gettime
+    VIRTUAL_IMPLS[vars(time)["clock_gettime_ns"]] = lambda clock, clock_id: int(_clock_gettime(clock, clock_id) * 1e9)
+TIME_PATCHES = {real: _virtualize(real, function) for real, function in VIRTUAL_IMPLS.items()}
+"""The replacement for each of those functions, for the date classes and for their module."""
+virtual_timestamp: Callable[[], float] = TIME_PATCHES[time.time]
+DATE_PATCHES = _build_date_patches()
+REAL_DATES_BY_PROXY_ID = {id(stand_in): real for real, stand_in in DATE_PATCHES.items()}
+TIME_PATCHES |= DATE_PATCHES
 
 
-PLACES = HidingPlaces()
+SITE_FINDER = PatchSiteFinder()
 
 
-def _put_away(stand_ins: Mapping[Any, Any], where: HidingPlaces) -> list[PutAway]:
-    """Where these functions are."""
-    functions = [one for one in stand_ins.values() if isinstance(one, types.FunctionType)]
-    ours = [vars(one) for one in functions] + [cell for one in functions for cell in one.__closure__ or ()]
-    with all_objects():
-        found = where.of(list(stand_ins), ours)
-    return [place for place in found if _is_asked_there(place)]
+def _find_patch_sites(replacements: Mapping[Any, Any], finder: PatchSiteFinder) -> list[PatchSite]:
+    """Find the references to the keys of `replacements`, except those that the replacements themselves hold."""
+    functions = [fn for fn in replacements.values() if isinstance(fn, types.FunctionType)]
+    excluded = [vars(fn) for fn in functions] + [cell for fn in functions for cell in fn.__closure__ or ()]
+    with unfrozen_gc():
+        sites = finder.find(list(replacements), excluded)
+    return [site for site in sites if _should_patch(site)]
 
 
-def _is_asked_there(place: PutAway) -> bool:
-    """True for what tells the time, and for a date that a module has; elsewhere it may be there to be compared."""
-    return place.method in NOW if place.method else place.is_in_module or place.thing not in DATES
+def _should_patch(site: PatchSite) -> bool:
+    """Accept functions, clock-reading methods and module-level date classes. Other date classes may be compared."""
+    return site.method in NOW_METHODS if site.method else site.is_global or site.target not in DATE_PATCHES
 
 
-def _sizes_of_modules() -> dict[int, int]:
-    """How many names each module has."""
+def _count_module_globals() -> dict[int, int]:
     return {id(module): len(getattr(module, "__dict__", ())) for module in sys.modules.values()}
 
 
-def _take_back(functions: Mapping[Any, Any], sizes: Mapping[int, int]) -> None:
-    """Give modules that have loaded something meanwhile, or were loaded, other functions or types in place of these."""
-    by_id = {id(old): new for old, new in functions.items()}
-    for where, module in list(sys.modules.items()):
-        names = getattr(module, "__dict__", {})
-        if sizes.get(id(module)) == len(names) or where.startswith(HERE):
+def _unpatch_changed_modules(originals: Mapping[Any, Any], sizes: Mapping[int, int]) -> None:
+    """Restore the originals in modules that are new, or whose number of globals differs from `sizes`."""
+    by_id = {id(old): new for old, new in originals.items()}
+    for module_name, module in list(sys.modules.items()):
+        namespace = getattr(module, "__dict__", {})
+        if sizes.get(id(module)) == len(namespace) or module_name.startswith(SIMULATION_PACKAGE):
             continue
-        for name, value in list(names.items()):
+        for name, value in list(namespace.items()):
             if id(value) in by_id:
-                names[name] = by_id[id(value)]
+                namespace[name] = by_id[id(value)]

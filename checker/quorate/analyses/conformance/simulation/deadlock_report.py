@@ -1,4 +1,4 @@
-"""Who waits where, and for whom, once nothing can happen any more."""
+"""Deadlock diagnostics: the source location of each blocked thread or task, and the holder of its lock."""
 
 from __future__ import annotations
 
@@ -11,67 +11,67 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, Protocol
 
-LIBRARIES = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib", "purelib")})
-QUORATE = str(Path(__file__).resolve().parents[3])
+LIBRARY_DIRS = tuple({str(Path(sysconfig.get_path(name)).resolve()) for name in ("stdlib", "platstdlib", "purelib")})
+QUORATE_DIR = str(Path(__file__).resolve().parents[3])
 
 
-class Waiter(Protocol):
-    """A thread that waits."""
+class BlockedThread(Protocol):
+    """The attributes of a simulated thread that a deadlock report needs."""
 
     name: str
     ident: int
     waits_for: object
 
 
-def told(threads: Iterable[Waiter]) -> str:
-    """Where each thread waits, and who has the lock that it waits for."""
-    names = {turn.ident: turn.name for turn in threads}
+def describe_waits(threads: Iterable[BlockedThread]) -> str:
+    """Describe where each thread is blocked and which thread holds the lock that it needs."""
+    names = {thread.ident: thread.name for thread in threads}
     frames, lines = sys._current_frames(), []
-    for turn in threads:
-        # an event loop with nothing to do knows where its tasks are
-        tasks = getattr(turn.waits_for, "where_tasks_wait", None)
-        if tasks is not None:
-            lines.append(tasks())
+    for thread in threads:
+        # An idle event loop describes its tasks instead.
+        describe_tasks = getattr(thread.waits_for, "where_tasks_wait", None)
+        if describe_tasks is not None:
+            lines.append(describe_tasks())
             continue
-        place = place_of(frames.get(turn.ident))
-        holder = getattr(turn.waits_for, "holder", 0)
-        whose = f" for what {names[holder]} has" if holder in names and holder != turn.ident else ""
-        if place or whose:
-            lines.append(f"{turn.name} waits{place and f' in {place}'}{whose}")
+        location = user_location(frames.get(thread.ident))
+        holder = getattr(thread.waits_for, "holder", 0)
+        held_by = f" for what {names[holder]} has" if holder in names and holder != thread.ident else ""
+        if location or held_by:
+            lines.append(f"{thread.name} waits{location and f' in {location}'}{held_by}")
     return "; ".join(line for line in lines if line)
 
 
 @functools.cache
-def is_of_the_user(code: CodeType) -> bool:
-    """True if code is neither of a library nor ours."""
+def is_user_code(code: CodeType) -> bool:
+    """Return whether `code` comes from a file outside the standard library, installed packages and Quorate."""
     if code.co_filename.startswith("<"):
         return False
-    return not str(Path(code.co_filename).resolve()).startswith((*LIBRARIES, QUORATE))
+    return not str(Path(code.co_filename).resolve()).startswith((*LIBRARY_DIRS, QUORATE_DIR))
 
 
-def place_of(frame: FrameType | None) -> str:
-    """Where a thread is in the user's files, as "pay, bank.py:7"; nothing if it is in none."""
+def user_location(frame: FrameType | None) -> str:
+    """Format the innermost user frame of a stack as "pay, bank.py:7", or return "" if there is none."""
     while frame is not None:
-        if is_of_the_user(frame.f_code):
-            return _named(frame)
+        if is_user_code(frame.f_code):
+            return _format_frame(frame)
         frame = frame.f_back
     return ""
 
 
-def place_of_task(task: Task[Any]) -> str:
-    """The same for a task: the last of the user's functions that it has come to, else the one that it began with."""
+def task_location(task: Task[Any]) -> str:
+    """Format the innermost user frame of a task's await chain, or else the task's outermost frame."""
     frames: list[FrameType] = []
     awaited: Any = task.get_coro()
     while awaited is not None:
-        kind = next((kind for kind in ("cr", "gi", "ag") if hasattr(awaited, f"{kind}_frame")), None)
-        if kind is None:
+        prefix = next((prefix for prefix in ("cr", "gi", "ag") if hasattr(awaited, f"{prefix}_frame")), None)
+        if prefix is None:
             break
-        if frame := getattr(awaited, f"{kind}_frame"):
+        if frame := getattr(awaited, f"{prefix}_frame"):
             frames.append(frame)
-        awaited = getattr(awaited, "gi_yieldfrom" if kind == "gi" else f"{kind}_await")
-    last = [frame for frame in frames if is_of_the_user(frame.f_code)][-1:] or frames[:1]
-    return _named(last[0]) if last else ""
+        awaited = getattr(awaited, "gi_yieldfrom" if prefix == "gi" else f"{prefix}_await")
+    selected = [frame for frame in frames if is_user_code(frame.f_code)][-1:] or frames[:1]
+    return _format_frame(selected[0]) if selected else ""
 
 
-def _named(frame: FrameType) -> str:
+def _format_frame(frame: FrameType) -> str:
     return f"{frame.f_code.co_name}, {Path(frame.f_code.co_filename).name}:{frame.f_lineno}"

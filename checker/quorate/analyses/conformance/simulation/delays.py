@@ -1,4 +1,4 @@
-"""The part of an event loop that says how long things take, and what happens to them."""
+"""The event loop layer that injects delays and machine crashes."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from contextvars import Context, copy_context
 from typing import Any, NoReturn
 
 from quorate.analyses.conformance.simulation.signals import SignalLoop
-from quorate.analyses.conformance.simulation.simulated_host import here
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns
-from quorate.analyses.conformance.simulation.unhandled_exceptions import HearingLoop
+from quorate.analyses.conformance.simulation.simulated_host import current_machine
+from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
+from quorate.analyses.conformance.simulation.unhandled_exceptions import ErrorCollectingLoop
 
-wake = futures._set_result_unless_cancelled  # type: ignore[attr-defined]
-"""What is called when a sleep ends."""
-LATENCY = 1e-4
-"""What everything takes at least, in seconds."""
+finish_sleep = futures._set_result_unless_cancelled  # type: ignore[attr-defined]
+"""The callback that asyncio schedules to end a sleep."""
+MIN_LATENCY = 1e-4
+"""The minimum duration of a simulated operation, in seconds."""
 
 
-class MomentTimer(asyncio.TimerHandle):
-    """The same as asyncio's, made in one step: each message takes one."""
+class FastTimerHandle(asyncio.TimerHandle):
+    """A `TimerHandle` with an inlined constructor, because every message allocates one."""
 
     __slots__ = ()
 
@@ -31,39 +31,38 @@ class MomentTimer(asyncio.TimerHandle):
         self._repr = self._source_traceback = None
 
 
-class DelayingLoop(HearingLoop, SignalLoop):
-    """Knows the accidents of a run."""
+class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop):
+    """An event loop that takes the duration of each operation from the run's choice sequence."""
 
     _scheduled: list[Any]
 
-    def __init__(self, turns: ThreadTurns, faults: Collection[str]) -> None:
+    def __init__(self, scheduler: ThreadScheduler, faults: Collection[str]) -> None:
         super().__init__()
-        self.turns, self.accidents, self.faults, self.clock = turns, turns.accidents, faults, turns.clock
-        self._machines_crash = "crash" in faults
+        self.scheduler, self.choices, self.faults, self.clock = scheduler, scheduler.choices, faults, scheduler.clock
+        self._injects_crashes = "crash" in faults
 
-    def at(self, moment: float, callback: Callable[..., None], arguments: tuple[Any, ...], context: Context) -> Any:
-        """The same as `call_at`, for those who call nothing wrong."""
-        timer = MomentTimer(moment, callback, arguments, self, context)
+    def call_at_fast(self, when: float, callback: Callable[..., None], args: tuple[Any, ...], context: Context) -> Any:
+        """Schedule a callback like `call_at`, but skip the argument checks."""
+        timer = FastTimerHandle(when, callback, args, self, context)
         heapq.heappush(self._scheduled, timer)
         return timer
 
-    def refuse(self, what: str) -> NoReturn:
-        """End the run, even if the code catches this."""
-        self.turns.refuse(what)
+    def reject(self, feature: str) -> NoReturn:
+        """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
+        self.scheduler.reject(feature)
 
-    def longer(self, what: str) -> float:
-        """How long something takes, in seconds. Meanwhile the machine that does it may lose its power."""
-        seconds = LATENCY + self.accidents.longer(what)
-        if self._machines_crash and (machine := here()) is not None and machine.restarts:
-            told = f"{machine.name} loses its power during {what}"
-            if self.accidents.one_of(1, lambda _: told):
+    def choose_duration(self, operation: str) -> float:
+        """Choose the duration of `operation` in seconds, and possibly schedule a crash of its machine halfway."""
+        seconds = MIN_LATENCY + self.choices.choose_delay(operation)
+        if self._injects_crashes and (machine := current_machine()) is not None and machine.restarts:
+            description = f"{machine.name} loses its power during {operation}"
+            if self.choices.choose(1, lambda _: description):
                 self.call_later(seconds / 2, machine.crash_and_restart)
         return seconds
 
-    async def pause(self, what: str) -> None:
-        """Sleep for as long as the schedule chooses."""
-        seconds, future = self.longer(what), self.create_future()
-        timer = self.at(self.clock.now + seconds, wake, (future, None), copy_context())
+    async def pause(self, operation: str) -> None:
+        seconds, future = self.choose_duration(operation), self.create_future()
+        timer = self.call_at_fast(self.clock.now + seconds, finish_sleep, (future, None), copy_context())
         try:
             await future
         except asyncio.CancelledError:

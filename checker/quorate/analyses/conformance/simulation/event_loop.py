@@ -1,7 +1,7 @@
-"""An event loop under control: virtual time, and accidents that are chosen.
+"""A deterministic asyncio event loop with virtual time and injected delays.
 
-Callbacks that are ready run in asyncio's order, which correct programs may rely on. Only durations differ, so that
-every run here can happen in reality.
+Ready callbacks run in asyncio's FIFO order, which correct programs may rely on. Only durations vary, so every simulated
+run is also possible on a real event loop.
 """
 
 from __future__ import annotations
@@ -15,24 +15,24 @@ from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context, copy_context
 from typing import Any, NoReturn
 
-from quorate.analyses.conformance.simulation.deadlock_report import place_of_task
-from quorate.analyses.conformance.simulation.delays import wake
-from quorate.analyses.conformance.simulation.network.loop_methods import StreamLoop
-from quorate.analyses.conformance.simulation.network.streams import arrive
-from quorate.analyses.conformance.simulation.simulated_host import Machine, here, is_dead
-from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds, ThreadTurns, Turn
+from quorate.analyses.conformance.simulation.deadlock_report import task_location
+from quorate.analyses.conformance.simulation.delays import finish_sleep
+from quorate.analyses.conformance.simulation.network.loop_methods import NetworkLoop
+from quorate.analyses.conformance.simulation.network.streams import deliver_chunk
+from quorate.analyses.conformance.simulation.simulated_host import Machine, current_machine, has_crashed
+from quorate.analyses.conformance.simulation.threads.scheduler import NeverEnds, SimThread, ThreadScheduler
 
-CALLBACK = 1e-5
-"""How long a callback takes, in seconds."""
-BUSY = 0.01
-"""How long one may take when the machine is busy."""
-WAKING = (wake, arrive)
-"""What is called when a sleep ends, or a message arrives. How long that takes is chosen already."""
-MOST_CALLBACKS = 200_000
-"""After so many a run is taken to go on for ever."""
-WORKERS = 8
-"""The threads that `asyncio.to_thread` has, on every machine."""
-NOT_CARRIED = {
+CALLBACK_SECONDS = 1e-5
+"""The virtual time that each callback consumes."""
+MAX_STALL = 0.01
+"""The longest time that a callback can take on a busy machine."""
+WAKEUPS = (finish_sleep, deliver_chunk)
+"""The callbacks that end a sleep or deliver a message. Their delay has already been chosen."""
+MAX_CALLBACKS = 200_000
+"""A run that exceeds this many callbacks is reported as nonterminating."""
+EXECUTOR_THREADS = 8
+"""The size of the pool behind `asyncio.to_thread`, fixed so that runs do not depend on the host."""
+UNSUPPORTED_METHODS = {
     "add_reader": "sockets of its own",
     "add_writer": "sockets of its own",
     "connect_accepted_socket": "sockets of its own",
@@ -49,11 +49,11 @@ NOT_CARRIED = {
     "subprocess_exec": "subprocesses",
     "subprocess_shell": "subprocesses",
 }
-"""What a controlled run cannot do, by the method of the loop that is asked for it."""
+"""The event loop methods that cannot be simulated, each with the feature to name in the error."""
 
 
-class Numbered:
-    """Sets of tasks or futures have the same order in each run, which their addresses in memory would not give them."""
+class SerialNumberHash:
+    """A mixin that hashes by creation order, not address, so that sets of tasks or futures iterate reproducibly."""
 
     __slots__ = ()
     number: int
@@ -62,19 +62,21 @@ class Numbered:
         return self.number
 
 
-class Future(Numbered, asyncio.Future[Any]):
-    """A future of a controlled run."""
+class Future(SerialNumberHash, asyncio.Future[Any]):
+    """A future with a deterministic hash."""
 
     __slots__ = ("number",)
 
 
-class Task(Numbered, asyncio.Task[Any]):
-    """A task of a controlled run."""
+class Task(SerialNumberHash, asyncio.Task[Any]):
+    """A task with a deterministic hash."""
 
 
-class ControlledLoop(StreamLoop):
-    """Runs one callback after the other. `watch` is called after each, and what it raises ends the run, whatever the
-    code catches."""
+class SimulatedEventLoop(NetworkLoop):
+    """The complete simulated event loop.
+
+    `after_callback` runs after every callback. An exception from it ends the run, and user code cannot catch it.
+    """
 
     _asyncgens: Any
     _default_executor: ThreadPoolExecutor | None
@@ -83,80 +85,78 @@ class ControlledLoop(StreamLoop):
 
     def __init__(
         self,
-        turns: ThreadTurns,
-        watch: Callable[[], None],
+        scheduler: ThreadScheduler,
+        after_callback: Callable[[], None],
         faults: Collection[str] = (),
-        patience: int | None = None,
+        callback_budget: int | None = None,
     ) -> None:
-        """After `patience` callbacks without an accident it is taken to go on for ever."""
-        self._numbers = itertools.count()
-        super().__init__(turns, faults)
-        self.patience = self.most = patience or MOST_CALLBACKS
-        self._late = 0
-        self.watch, self.callbacks, self.within = watch, 0, turns.within
+        """Create a loop that reports nontermination after `callback_budget` callbacks without a perturbation."""
+        self._serial_numbers = itertools.count()
+        super().__init__(scheduler, faults)
+        self.callback_budget = self.callback_limit = callback_budget or MAX_CALLBACKS
+        self._injected_seen = 0
+        self.after_callback, self.callbacks, self.time_limit = after_callback, 0, scheduler.time_limit
         self.machines: set[Machine] = set()
-        self._idle: Turn | None = None
-        """The thread that waits for events."""
+        self._idle_thread: SimThread | None = None
+        """The loop's thread while it is blocked waiting for events."""
 
     def time(self) -> float:
-        """The virtual time, in seconds."""
         return self.clock.now
 
     def create_future(self) -> Future:
-        """A future that has a number."""
         future = Future(loop=self)
-        future.number = next(self._numbers)
+        future.number = next(self._serial_numbers)
         return future
 
     def create_task(self, program: Any, *, name: str | None = None, **more: Any) -> asyncio.Task[Any]:  # type: ignore[override]
-        """A task that has a number, and is named after it unless it has a name."""
+        """Create a task with a serial number, which also provides its default name."""
         task: asyncio.Task[Any]
         if self.get_task_factory() is not None:
             task = super().create_task(program, name=name, **more)
         else:
             task = numbered = Task.__new__(Task)
-            # it is put into a set while it is made
-            numbered.number = next(self._numbers)
+            # The constructor adds the task to a set, so the hash must exist first.
+            numbered.number = next(self._serial_numbers)
             numbered.__init__(program, loop=self, name=name or f"task {numbered.number}", **more)  # type: ignore[misc]
-        self.started.add(task)
-        if self.answers_client:
-            self.answering.add(task)
-        if machine := here(more.get("context")):
+        self.started_tasks.add(task)
+        if self.is_accepting:
+            self.handler_tasks.add(task)
+        if machine := current_machine(more.get("context")):
             machine.tasks.add(task)
             self.machines.add(machine)
         return task
 
     @property
-    def has_begun(self) -> bool:
-        """True if something has not ended that was begun."""
-        return bool(self._asyncgens) or any(not task.done() for task in self.started)
+    def has_pending_work(self) -> bool:
+        """True if a task or an asynchronous generator is unfinished."""
+        return bool(self._asyncgens) or any(not task.done() for task in self.started_tasks)
 
-    def tasks(self) -> list[asyncio.Task[Any]]:
-        """Those that have not ended, the oldest first."""
+    def pending_tasks(self) -> list[asyncio.Task[Any]]:
+        """Return the unfinished tasks, oldest first."""
         return sorted((task for task in asyncio.all_tasks(self) if not task.done()), key=hash)
 
-    # -- one callback after the other
+    # -- running callbacks
 
-    def _let_threads_run(self) -> None:
-        """Hand the turn to the threads that are due, and to any of them while there is nothing to do."""
-        if self.turns.is_due:
-            self.turns.wait(self.clock.now)
-        if not self._ready and not self._stopping and not self.turns.refused:
+    def _yield_to_threads(self) -> None:
+        """Run the threads that are due. If no callback is ready, block until the next timer or a wakeup."""
+        if self.scheduler.has_due_thread:
+            self.scheduler.wait(self.clock.now)
+        if not self._ready and not self._stopping and not self.scheduler.usage_error:
             while self._scheduled and self._scheduled[0]._cancelled:
                 heapq.heappop(self._scheduled)._scheduled = False
-            self._idle = self.turns.me()
+            self._idle_thread = self.scheduler.caller()
             try:
-                self.turns.wait(self._scheduled[0]._when if self._scheduled else None, self)
+                self.scheduler.wait(self._scheduled[0]._when if self._scheduled else None, self)
             finally:
-                self._idle = None
+                self._idle_thread = None
 
     def _run_once(self) -> None:
-        """Run callbacks until somebody stops the loop. To come back after each takes a tenth of the time."""
-        turns, threads, clock = self.turns, self.turns.threads, self.clock
+        """Run callbacks until the loop is stopped. Returning after each one would cost a tenth of the run time."""
+        scheduler, threads, clock = self.scheduler, self.scheduler.threads, self.clock
         ready, scheduled, machines = self._ready, self._scheduled, self.machines
         while True:
             if len(threads) > 1:
-                self._let_threads_run()
+                self._yield_to_threads()
             while scheduled and (not ready or scheduled[0]._when <= clock.now):
                 handle = heapq.heappop(scheduled)
                 handle._scheduled = False
@@ -165,112 +165,115 @@ class ControlledLoop(StreamLoop):
                     ready.append(handle)
             if ready:
                 handle = ready.popleft()
-                if not handle._cancelled and (not machines or self.is_ending or not is_dead(handle._context)):
-                    self._run_one(handle)
-            elif turns.refused:
-                raise turns.refused
+                if not handle._cancelled and (not machines or self.is_ending or not has_crashed(handle._context)):
+                    self._run_callback(handle)
+            elif scheduler.usage_error:
+                raise scheduler.usage_error
             elif not self._stopping:
                 raise NeverEnds(f"nothing can happen any more: {self.where_tasks_wait()}")
             if self._stopping:
                 return
 
-    def _run_one(self, handle: Any) -> None:
+    def _run_callback(self, handle: Any) -> None:
         self.callbacks += 1
         clock, ready, scheduled = self.clock, self._ready, self._scheduled
-        if self.callbacks > self.most or (clock.now > self.within and not self.is_ending):
-            self._end_unless_late()
+        if self.callbacks > self.callback_limit or (clock.now > self.time_limit and not self.is_ending):
+            self._extend_budget_or_fail()
         try:
             handle._context.run(handle._callback, *handle._args)
         except (SystemExit, KeyboardInterrupt):
             raise
-        except BaseException as error:  # noqa: BLE001 - asyncio does the same, and spends more on its words
+        except BaseException as error:  # noqa: BLE001 - asyncio does the same, with a costlier message
             self.call_exception_handler({"message": "Exception in a callback", "exception": error, "handle": handle})
-        clock.now = now = clock.now + CALLBACK
+        clock.now = now = clock.now + CALLBACK_SECONDS
         if not self.is_ending:
-            if ready and scheduled and scheduled[0]._when < now + BUSY and scheduled[0]._callback not in WAKING:
-                self._perhaps_be_busy()
-            if self.turns.refused:
-                raise self.turns.refused
-            self.watch()
+            if ready and scheduled and scheduled[0]._when < now + MAX_STALL and scheduled[0]._callback not in WAKEUPS:
+                self._maybe_stall()
+            if self.scheduler.usage_error:
+                raise self.scheduler.usage_error
+            self.after_callback()
 
-    def _perhaps_be_busy(self) -> None:
-        """Let a timeout that is due soon be due now that something else is ready. Both then run in one pass, as where a
-        callback takes a moment: who is woken and cancelled at once has lost many a lock."""
+    def _maybe_stall(self) -> None:
+        """Possibly advance the clock to an imminent timeout, as a slow callback would.
+
+        The timeout then fires in the same pass as the ready callbacks. This exposes lock leaks in tasks that are woken
+        and canceled at once.
+        """
         while self._scheduled and self._scheduled[0]._cancelled:
             heapq.heappop(self._scheduled)._scheduled = False
-        following = self._scheduled[0] if self._scheduled else None
-        if following is None or following._callback in WAKING:
+        timer = self._scheduled[0] if self._scheduled else None
+        if timer is None or timer._callback in WAKEUPS:
             return
-        now, due = self.clock.now, following._when
-        if now < due < now + BUSY and self.accidents.one_of(1, lambda _: "the event loop is busy for a moment"):
+        now, due = self.clock.now, timer._when
+        if now < due < now + MAX_STALL and self.choices.choose(1, lambda _: "the event loop is busy for a moment"):
             self.clock.now = due
 
-    def _end_unless_late(self) -> None:
-        """End a run that goes on for ever. Who has no patience waits longer if something has been late meanwhile."""
-        late = len(self.accidents.told)
-        if self.callbacks <= MOST_CALLBACKS and self.clock.now <= self.within and late > self._late:
-            self._late, self.most = late, self.callbacks + self.patience
+    def _extend_budget_or_fail(self) -> None:
+        """Raise NeverEnds, unless a new perturbation renews the callback budget within the hard limits."""
+        injected = len(self.choices.descriptions)
+        if self.callbacks <= MAX_CALLBACKS and self.clock.now <= self.time_limit and injected > self._injected_seen:
+            self._injected_seen, self.callback_limit = injected, self.callbacks + self.callback_budget
             return
         raise NeverEnds(
             f"it goes on after {self.callbacks - 1:,} callbacks and {self.time():,.0f} s: {self.where_tasks_wait()}"
         )
 
     def where_tasks_wait(self) -> str:
-        """Where each task waits."""
-        places = [(task.get_name(), place_of_task(task)) for task in self.tasks()]
-        alike = {place: [name for name, other in places if other == place] for _, place in places}
+        """Describe the pending tasks, grouped by the source location at which they wait."""
+        locations = [(task.get_name(), task_location(task)) for task in self.pending_tasks()]
+        groups = {location: [name for name, other in locations if other == location] for _, location in locations}
         return "; ".join(
-            (f"{names[0]} waits" if len(names) == 1 else f"{len(names)} tasks wait") + (place and f" in {place}")
-            for place, names in alike.items()
+            (f"{names[0]} waits" if len(names) == 1 else f"{len(names)} tasks wait") + (location and f" in {location}")
+            for location, names in groups.items()
         )
 
     def _process_events(self, _: Any) -> None:
-        """There are no events from outside."""
+        """Do nothing: the simulation has no external I/O events."""
 
     def _write_to_self(self) -> None:
-        """Nobody has to wake it."""
+        """Do nothing: there is no selector to wake."""
 
     def call_soon_threadsafe(  # type: ignore[override]
-        self, callback: Any, *arguments: Any, context: Context | None = None
+        self, callback: Any, *args: Any, context: Context | None = None
     ) -> asyncio.Handle:
-        """The same as `call_soon`; from a thread it may come late, and wakes the loop."""
-        if self.turns.me() is None:
-            self.refuse("threads that began before it")
+        """Schedule a callback and wake the loop. A caller in another thread may be delayed first."""
+        if self.scheduler.caller() is None:
+            self.reject("threads that began before it")
         if asyncio._get_running_loop() is not self:
-            self.turns.late("the answer of a thread")
-        handle = self.call_soon(callback, *arguments, context=context)
-        if self._idle is not None:
-            self.turns.wake(self._idle)
-            self._idle = None
+            self.scheduler.maybe_delay("the answer of a thread")
+        handle = self.call_soon(callback, *args, context=context)
+        if self._idle_thread is not None:
+            self.scheduler.wake(self._idle_thread)
+            self._idle_thread = None
         return handle
 
-    # -- what takes time
+    # -- executors
 
     def run_in_executor(  # type: ignore[override]
-        self, executor: Any, function: Callable[..., Any], *arguments: Any
+        self, executor: Any, function: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:
-        """Call a function in another thread, which takes its time."""
+        """Run a function in a pool thread after a chosen delay."""
         if executor is None and self._default_executor is None:
-            self.set_default_executor(ThreadPoolExecutor(WORKERS, "asyncio"))
-        what = getattr(getattr(function, "func", function), "__name__", "a function")
-        seconds, context = self.longer(f"{what} in a thread"), copy_context()
+            self.set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "asyncio"))
+        name = getattr(getattr(function, "func", function), "__name__", "a function")
+        seconds, context = self.choose_duration(f"{name} in a thread"), copy_context()
 
         def call() -> Any:
-            self.turns.sleep(seconds)
-            if is_dead(context):
-                # its machine has lost its power meanwhile
+            self.scheduler.sleep(seconds)
+            if has_crashed(context):
+                # The machine crashed during the delay.
                 raise asyncio.CancelledError
-            return function(*arguments)
+            return function(*args)
 
         return super().run_in_executor(executor, call)
 
 
-def _refusing(what: str) -> Callable[..., NoReturn]:
-    def method(loop: ControlledLoop, *_: Any, **__: Any) -> NoReturn:
-        loop.refuse(what)
+def _rejecting_method(feature: str) -> Callable[..., NoReturn]:
+    def method(loop: SimulatedEventLoop, *_: Any, **__: Any) -> NoReturn:
+        loop.reject(feature)
 
     return method
 
 
-for _name, _what in NOT_CARRIED.items():
-    setattr(ControlledLoop, _name, _refusing(_what))
+for _name, _feature in UNSUPPORTED_METHODS.items():
+    setattr(SimulatedEventLoop, _name, _rejecting_method(_feature))

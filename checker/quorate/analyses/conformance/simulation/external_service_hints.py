@@ -1,4 +1,4 @@
-"""Databases and queues that are servers of their own: no schedule reaches them, and each has something in its place."""
+"""Detection of clients for external databases and queues, with hints that name an in-process substitute."""
 
 from __future__ import annotations
 
@@ -8,41 +8,40 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns
+from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
 
 SQL = "SQLite, or a stand-in that calls quorate.pause"
-INSTEAD = {
+SUBSTITUTES = {
     **dict.fromkeys(("asyncpg", "psycopg", "psycopg2", "pg8000", "pymysql", "MySQLdb", "aiomysql", "asyncmy"), SQL),
     **dict.fromkeys(("redis", "valkey", "coredis"), "fakeredis"),
     "pymongo": "mongomock",
 }
-"""What to use in place of a server, by the package that talks to it."""
-IN_C = (("psycopg2", "_connect"), ("psycopg", "connect"), ("MySQLdb", "connect"))
-"""Functions that connect without telling Python."""
+NATIVE_CONNECTORS = (("psycopg2", "_connect"), ("psycopg", "connect"), ("MySQLdb", "connect"))
+"""The (module, function) pairs that connect from C code and so raise no audit event."""
 
 
-def instead_of_server(frame: FrameType | None) -> str:
-    """What to use if one of these packages is at work here; else nothing."""
+def substitute_hint(frame: FrameType | None) -> str:
+    """Return a hint if a known client package is on the call stack, or "" otherwise."""
     while frame is not None:
-        found = INSTEAD.get(frame.f_globals.get("__name__", "").partition(".")[0])
-        if found is not None:
-            return f"it does not reach servers outside of the test; use {found}"
+        substitute = SUBSTITUTES.get(frame.f_globals.get("__name__", "").partition(".")[0])
+        if substitute is not None:
+            return f"it does not reach servers outside of the test; use {substitute}"
         frame = frame.f_back
     return ""
 
 
-def of_servers() -> dict[Any, Any]:
-    """What stands in for functions that connect without telling Python, as far as they are loaded."""
-    found = [(name, getattr(sys.modules.get(name), function, None)) for name, function in IN_C]
-    return {real: _refusing(real, name) for name, real in found if real is not None}
+def connector_patches() -> dict[Any, Any]:
+    """Map each loaded native connect function to a wrapper that rejects calls from simulated threads."""
+    connectors = [(name, getattr(sys.modules.get(name), function, None)) for name, function in NATIVE_CONNECTORS]
+    return {real: _rejecting_connector(real, name) for name, real in connectors if real is not None}
 
 
-def _refusing(real: Callable[..., Any], name: str) -> Callable[..., Any]:
+def _rejecting_connector(real: Callable[..., Any], package: str) -> Callable[..., Any]:
     @functools.wraps(real)
-    def connect(*arguments: Any, **more: Any) -> Any:
-        turns = ThreadTurns.current
-        if turns is not None and turns.me() is not None:
-            turns.refuse(f"a server through {name}", f"use {INSTEAD[name]}")
-        return real(*arguments, **more)
+    def connect(*args: Any, **kwargs: Any) -> Any:
+        scheduler = ThreadScheduler.current
+        if scheduler is not None and scheduler.caller() is not None:
+            scheduler.reject(f"a server through {package}", f"use {SUBSTITUTES[package]}")
+        return real(*args, **kwargs)
 
     return connect

@@ -1,4 +1,4 @@
-"""What a test says that fails in a schedule: the steps that the code took, the accidents, and how to see it again."""
+"""The report for a failing schedule: the steps taken, the perturbations, and the command that replays it."""
 
 from __future__ import annotations
 
@@ -8,69 +8,73 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from quorate.analyses.conformance.adapter import NotAsTheModel
-from quorate.analyses.conformance.format_steps import MOST_DRAWN, last_steps, up_to_failure
-from quorate.analyses.conformance.monitor import Judge
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY, RunningTest
-from quorate.analyses.conformance.tracebacks import from_the_code, in_the_code
-from quorate.data.errors import QuorateError, UsageError, listed
+from quorate.analyses.conformance.format_steps import MAX_FULL_TRACE_STEPS, format_failing_run, recent_steps
+from quorate.analyses.conformance.monitor import RuntimeMonitor
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
+from quorate.analyses.conformance.tracebacks import remove_harness_frames, skip_leading_harness_frames
+from quorate.data.errors import QuorateError, UsageError, join_names
 
-NONE = "none"
-"""A schedule without accidents."""
-FEW = 3
-"""So many accidents are told in one sentence."""
-MOST_TOLD = 10
-"""And so many at all."""
+EMPTY_SCHEDULE = "none"
+"""The encoding of a schedule without perturbations."""
+MAX_INLINE = 3
+"""Up to this many perturbations are described in one sentence; more become a list."""
+MAX_LISTED = 10
+"""The limit on the lines of that list."""
 
 
-def parsed(accidents: str) -> list[int]:
-    """The accidents that `written` has written. Raises UsageError."""
-    if accidents == NONE:
+def parse_schedule(encoded: str) -> list[int]:
+    """Decode the output of `format_schedule`. Raises UsageError if it is malformed."""
+    if encoded == EMPTY_SCHEDULE:
         return []
-    if not re.fullmatch(r"\d{1,6}:\d{1,6}(,\d{1,6}:\d{1,6})*", accidents):
-        raise UsageError(f"{REPLAY}={accidents} is no schedule", hint=f"copy it from a failure; {NONE} is a quiet day")
-    chosen = {int(at): int(choice) for at, _, choice in (one.partition(":") for one in accidents.split(","))}
-    return [chosen.get(at, 0) for at in range(max(chosen) + 1)]
+    if not re.fullmatch(r"\d{1,6}:\d{1,6}(,\d{1,6}:\d{1,6})*", encoded):
+        raise UsageError(
+            f"{REPLAY_VAR}={encoded} is no schedule", hint=f"copy it from a failure; {EMPTY_SCHEDULE} is a quiet day"
+        )
+    choices = {int(index): int(choice) for index, _, choice in (pair.partition(":") for pair in encoded.split(","))}
+    return [choices.get(index, 0) for index in range(max(choices) + 1)]
 
 
-def written(accidents: Sequence[int]) -> str:
-    """Accidents as an environment variable has them: the number of each chance that was taken, and what came of it."""
-    return ",".join(f"{at}:{choice}" for at, choice in enumerate(accidents) if choice) or NONE
+def format_schedule(choices: Sequence[int]) -> str:
+    """Encode the nonzero choices as `index:value` pairs for the replay environment variable."""
+    return ",".join(f"{index}:{choice}" for index, choice in enumerate(choices) if choice) or EMPTY_SCHEDULE
 
 
-def when(accidents: Sequence[str], found: str) -> str:
-    """When a failure happens. `found` says where it was found."""
-    if not accidents:
-        return f"It happens without any accident ({found})."
-    alike = [one if count == 1 else f"{one} ({count} times)" for one, count in Counter(accidents).items()]
-    if len(alike) <= FEW:
-        return f"It happens when {listed(alike)} ({found})."
-    more = [f"   … {len(alike) - MOST_TOLD + 1:,} more"] if len(alike) > MOST_TOLD else []
-    return "\n".join([f"It happens when ({found})", *(f"   {one}" for one in alike[: MOST_TOLD - len(more)]), *more])
+def describe_trigger(perturbations: Sequence[str], origin: str) -> str:
+    """Describe the perturbations that trigger a failure. `origin` identifies the run that found it."""
+    if not perturbations:
+        return f"It happens without any accident ({origin})."
+    rows = [text if count == 1 else f"{text} ({count} times)" for text, count in Counter(perturbations).items()]
+    if len(rows) <= MAX_INLINE:
+        return f"It happens when {join_names(rows)} ({origin})."
+    rest = [f"   … {len(rows) - MAX_LISTED + 1:,} more"] if len(rows) > MAX_LISTED else []
+    return "\n".join([f"It happens when ({origin})", *(f"   {text}" for text in rows[: MAX_LISTED - len(rest)]), *rest])
 
 
-def told(failure: BaseException, judge: Judge, because: str, again: str, test: RunningTest) -> BaseException:
-    """The failure as the test raises it. `because` says when it happens, `again` is a command."""
+def annotate_failure(
+    failure: BaseException, monitor: RuntimeMonitor, trigger: str, replay_command: str, test: RunningTest
+) -> BaseException:
+    """Return the exception for the test to raise, with the steps, the trigger and the replay command added."""
     if isinstance(failure, QuorateError):
-        # what the test uses or says is wrong, in whatever schedule
-        return failure.with_traceback(in_the_code(failure.__traceback__))
-    lines = [because, f"again: {again}", _drawn(judge, test)]
+        # A usage error does not depend on the schedule.
+        return failure.with_traceback(remove_harness_frames(failure.__traceback__))
+    lines = [trigger, f"again: {replay_command}", _save_diagram(monitor, test)]
     if isinstance(failure, NotAsTheModel):
-        text = "\n".join([up_to_failure(judge), "", *lines])
-        return NotAsTheModel(text).with_traceback(in_the_code(failure.__traceback__))
-    steps = last_steps(judge)
-    before = ["Before that, the code took these steps:", *steps, ""] if steps else []
-    failure.add_note("\n".join(["", *before, *lines]))
-    return failure.with_traceback(from_the_code(failure.__traceback__))
+        message = "\n".join([format_failing_run(monitor), "", *lines])
+        return NotAsTheModel(message).with_traceback(remove_harness_frames(failure.__traceback__))
+    steps = recent_steps(monitor)
+    history = ["Before that, the code took these steps:", *steps, ""] if steps else []
+    failure.add_note("\n".join(["", *history, *lines]))
+    return failure.with_traceback(skip_leading_harness_frames(failure.__traceback__))
 
 
-def _drawn(judge: Judge, test: RunningTest) -> str:
-    """Draw what the code did; where that is."""
-    path = Path("quorate-out") / test.name
+def _save_diagram(monitor: RuntimeMonitor, test: RunningTest) -> str:
+    """Save the trace as JSON and SVG, and return a report line with the path or the error."""
+    path = Path("quorate-out") / test.file_stem
     try:
         path.parent.mkdir(exist_ok=True)
-        trace = judge.run(MOST_DRAWN)
-        for ending in (".trace.json", ".svg"):
-            trace.save(path.with_name(path.name + ending))
+        trace = monitor.trace(MAX_FULL_TRACE_STEPS)
+        for suffix in (".trace.json", ".svg"):
+            trace.save(path.with_name(path.name + suffix))
     except OSError as error:
         return f"not drawn: {error.strerror or error}"
     return f"drawn: {path}.svg"

@@ -1,5 +1,4 @@
-"""Fixtures that are coroutines, or need one. They are made in each run, on its event loop: what is made on another loop
-cannot be used there."""
+"""Async pytest fixtures and their dependents, set up once per run because they are bound to its event loop."""
 
 from __future__ import annotations
 
@@ -8,61 +7,62 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from typing import Any
 
-IN_SCHEDULES = "quorate_in_schedules"
-"""The attribute of a test that runs in schedules. The plugin for pytest looks for it."""
-OF_RUNS = "quorate_fixtures_of_runs"
-"""The attribute of pytest's item with the fixtures that each run makes."""
+SCHEDULES_TEST_ATTR = "quorate_in_schedules"
+"""The attribute by which the pytest plugin recognizes a test decorated with `schedules`."""
+DEFERRED_FIXTURES_ATTR = "quorate_fixtures_of_runs"
+"""The attribute of a pytest item that lists its deferred fixtures."""
 
 
-def with_own_patches(given: Mapping[str, Any]) -> tuple[dict[str, Any], Callable[[], None]]:
-    """The same fixtures, whose patches are undone by what comes back. Pytest does so after the test, and would put back
-    the clocks and locks of a run.
+def isolate_monkeypatch(fixtures: Mapping[str, Any]) -> tuple[dict[str, Any], Callable[[], None]]:
+    """Replace `monkeypatch` fixtures with a private instance, and return the fixtures and its undo function.
+
+    pytest undoes patches only after the test, which would reinstall the simulated clocks and locks.
     """
-    if not given:
+    if not fixtures:
         return {}, lambda: None
     import pytest
 
-    own = pytest.MonkeyPatch()
-    return {name: own if isinstance(one, pytest.MonkeyPatch) else one for name, one in given.items()}, own.undo
+    scoped = pytest.MonkeyPatch()
+    return {name: scoped if isinstance(arg, pytest.MonkeyPatch) else arg for name, arg in fixtures.items()}, scoped.undo
 
 
-class FixtureOfRun:
-    """A fixture that pytest has left to the runs: its function, and what that is given."""
+class DeferredFixture:
+    """A fixture function and its arguments, to be set up in each run instead of by pytest."""
 
-    def __init__(self, function: Callable[..., Any], given: Mapping[str, Any]) -> None:
-        self._function, self._given = function, given
+    def __init__(self, function: Callable[..., Any], arguments: Mapping[str, Any]) -> None:
+        self._function, self._arguments = function, arguments
 
-    async def made(self, ends: AsyncExitStack, known: dict[FixtureOfRun, Any]) -> Any:
-        """The fixture in a run. `ends` is told what is to be done at its end, and `known` has those that are made."""
-        if self not in known:
-            given = {
-                name: await one.made(ends, known) if isinstance(one, FixtureOfRun) else one
-                for name, one in self._given.items()
+    async def set_up(self, teardown: AsyncExitStack, cache: dict[DeferredFixture, Any]) -> Any:
+        """Return the fixture's value for this run, memoized in `cache`, and register its cleanup with `teardown`."""
+        if self not in cache:
+            kwargs = {
+                name: await argument.set_up(teardown, cache) if isinstance(argument, DeferredFixture) else argument
+                for name, argument in self._arguments.items()
             }
             function = self._function
             if inspect.isasyncgenfunction(function):
-                known[self] = await ends.enter_async_context(asynccontextmanager(function)(**given))
+                cache[self] = await teardown.enter_async_context(asynccontextmanager(function)(**kwargs))
             elif inspect.isgeneratorfunction(function):
-                known[self] = ends.enter_context(contextmanager(function)(**given))
+                cache[self] = teardown.enter_context(contextmanager(function)(**kwargs))
             else:
-                found = function(**given)
-                known[self] = await found if inspect.isawaitable(found) else found
-        return known[self]
+                value = function(**kwargs)
+                cache[self] = await value if inspect.isawaitable(value) else value
+        return cache[self]
 
 
-def with_fixtures(
-    scenario: Callable[..., Any], given: Mapping[str, Any], others: Sequence[FixtureOfRun]
+def bind_fixtures(
+    scenario: Callable[..., Any], fixtures: Mapping[str, Any], deferred: Sequence[DeferredFixture]
 ) -> Callable[..., Coroutine[Any, Any, Any]]:
-    """A scenario that makes its fixtures, and `others` that only have to be there."""
+    """Wrap `scenario` in a coroutine function that sets up the `deferred` fixtures and tears them down afterward."""
 
-    async def run(*arguments: Any) -> None:
-        known = dict[FixtureOfRun, Any]()
-        async with AsyncExitStack() as ends:
-            for one in others:
-                await one.made(ends, known)
-            named = {name: known[one] if isinstance(one, FixtureOfRun) else one for name, one in given.items()}
-            ended = scenario(*arguments, **named)
-            if inspect.isawaitable(ended):
-                await ended
+    async def run(*args: Any) -> None:
+        cache = dict[DeferredFixture, Any]()
+        async with AsyncExitStack() as teardown:
+            for arg in deferred:
+                await arg.set_up(teardown, cache)
+            kwargs = {name: cache[arg] if isinstance(arg, DeferredFixture) else arg for name, arg in fixtures.items()}
+            result = scenario(*args, **kwargs)
+            if inspect.isawaitable(result):
+                await result
 
     return run

@@ -1,5 +1,4 @@
-"""Why a schedule does not end as it did before: the code remembers an earlier run, or goes through a set whose order is
-that of addresses in memory."""
+"""Diagnosis of flaky schedules: global state that leaks between runs, and sets ordered by memory address."""
 
 from __future__ import annotations
 
@@ -11,124 +10,120 @@ from types import FrameType, FunctionType, ModuleType
 from typing import Any, TypeAlias
 from weakref import WeakSet
 
-from quorate.analyses.conformance.simulation.deadlock_report import LIBRARIES, is_of_the_user
+from quorate.analyses.conformance.simulation.deadlock_report import LIBRARY_DIRS, is_user_code
 
-MOST_SEEN = 100_000
-"""The values that are compared."""
-DEEP = 6
-"""How deep they are looked for, in dicts, lists and objects."""
-MOST_NAMED = 3
-MOST_LOOKS = 1_000
-"""How often sets are looked for in a run."""
-BY_ADDRESS: Any = object.__hash__
-"""How objects are hashed whose class does not say how."""
-TOOLS = ("_pytest", "pytest", "pluggy", "hypothesis", "quorate", "quorate_reports", "xdist", "execnet")
-SIMPLE = (int, float, str, bytes, type(None))
+MAX_VALUES = 100_000
+"""The size limit of a snapshot of globals."""
+MAX_DEPTH = 6
+"""The longest access path that a snapshot follows through dicts, sequences and attributes."""
+MAX_SUSPECTS = 3
+MAX_STACK_SCANS = 1_000
+ADDRESS_HASH: Any = object.__hash__
+"""The default hash function, which depends on the object's memory address."""
+TEST_TOOL_PACKAGES = ("_pytest", "pytest", "pluggy", "hypothesis", "quorate", "quorate_reports", "xdist", "execnet")
+SCALAR_TYPES = (int, float, str, bytes, type(None))
 
-Values: TypeAlias = dict[tuple[str, ...], Any]
-"""Values that outlive a run, by the way to them: the file, the name there, and so on."""
+GlobalsSnapshot: TypeAlias = dict[tuple[str, ...], Any]
+"""The values that outlive a run, keyed by access path: file name, global name, then keys or attributes."""
 
 
-def values_of_modules() -> Values:
-    """What modules keep, in their names and those of their classes. The test and its neighbours come first."""
-    found: Values = {}
-    modules = [(Path(file), module) for module in list(sys.modules.values()) if (file := _file(module))]
-    for path, module in sorted(modules, key=lambda one: "site-packages" in one[0].parts):
-        for name, value in _own(module):
+def snapshot_globals() -> GlobalsSnapshot:
+    """Record module globals and class attributes, visiting project modules before installed packages."""
+    snapshot: GlobalsSnapshot = {}
+    modules = [(Path(file), module) for module in list(sys.modules.values()) if (file := _source_file(module))]
+    for path, module in sorted(modules, key=lambda item: "site-packages" in item[0].parts):
+        for name, value in _non_dunder_items(module):
             if not issubclass(type(value), type):
-                _add(found, (path.name, name), value)
+                _record_value(snapshot, (path.name, name), value)
             elif value.__module__ == module.__name__:
-                for attribute, one in _own(value):
-                    _add(found, (path.name, f"{name}.{attribute}"), one)
-    return found
+                for attribute, member in _non_dunder_items(value):
+                    _record_value(snapshot, (path.name, f"{name}.{attribute}"), member)
+    return snapshot
 
 
-def _own(place: ModuleType | type) -> list[tuple[str, Any]]:
-    """The values that a module or class has under names of its own."""
-    return [(name, value) for name, value in vars(place).items() if not name.startswith("__")]
+def _non_dunder_items(owner: ModuleType | type) -> list[tuple[str, Any]]:
+    return [(name, value) for name, value in vars(owner).items() if not name.startswith("__")]
 
 
-def _file(module: ModuleType) -> str:
-    """The file of a module, unless it belongs to Python or to what runs the test."""
+def _source_file(module: ModuleType) -> str:
+    """Return a module's file, or "" if the module belongs to the standard library or a test tool."""
     file, name = getattr(module, "__file__", None) or "", getattr(module, "__name__", "")
-    is_library = file.startswith(LIBRARIES) and "site-packages" not in file
-    return "" if is_library or name.partition(".")[0] in TOOLS else file
+    is_library = file.startswith(LIBRARY_DIRS) and "site-packages" not in file
+    return "" if is_library or name.partition(".")[0] in TEST_TOOL_PACKAGES else file
 
 
-def _add(found: Values, way: tuple[str, ...], value: Any) -> None:
-    # proxies of all kinds answer for others if they are asked what they are
-    kind = type(value)
-    if len(found) >= MOST_SEEN or len(way) > DEEP or issubclass(kind, type | ModuleType | FunctionType):
+def _record_value(snapshot: GlobalsSnapshot, path: tuple[str, ...], value: Any) -> None:
+    # Avoid isinstance(), which proxy objects can fool through `__class__`.
+    cls = type(value)
+    if len(snapshot) >= MAX_VALUES or len(path) > MAX_DEPTH or issubclass(cls, type | ModuleType | FunctionType):
         return
-    parts: Mapping[Any, Any] = {}
-    if issubclass(kind, dict):
-        parts = dict(value)
-    elif issubclass(kind, list | tuple):
-        parts = dict(enumerate(value))
-    elif not issubclass(kind, SIMPLE):
+    children: Mapping[Any, Any] = {}
+    if issubclass(cls, dict):
+        children = dict(value)
+    elif issubclass(cls, list | tuple):
+        children = dict(enumerate(value))
+    elif not issubclass(cls, SCALAR_TYPES):
         with suppress(Exception):
-            parts = dict(object.__getattribute__(value, "__dict__"))
-    found[way] = len(value) if issubclass(kind, set) else len(parts), FoundValue(value)
-    for key, one in parts.items():
-        _add(found, (*way, str(key) if issubclass(type(key), SIMPLE) else str(id(key))), one)
+            children = dict(object.__getattribute__(value, "__dict__"))
+    snapshot[path] = len(value) if issubclass(cls, set) else len(children), PinnedValue(value)
+    for key, child in children.items():
+        _record_value(snapshot, (*path, str(key) if issubclass(type(key), SCALAR_TYPES) else str(id(key))), child)
 
 
-class FoundValue:
-    """An object as it was found. It is kept, so that no other one gets its address."""
+class PinnedValue:
+    """A value compared by identity (scalars by equality), kept alive so that its address is not reused."""
 
     def __init__(self, value: Any) -> None:
         self.value = value
 
     def __eq__(self, other: object) -> bool:
-        if not isinstance(other, FoundValue):
+        if not isinstance(other, PinnedValue):
             return NotImplemented
-        return self.value is other.value or (type(self.value) in SIMPLE and bool(self.value == other.value))
+        return self.value is other.value or (type(self.value) in SCALAR_TYPES and bool(self.value == other.value))
 
     __hash__ = None  # type: ignore[assignment]
 
 
-def what_changed(before: Values, after: Values) -> list[str]:
-    """The names whose values differ: `CACHE in shop.py`."""
-    ways = [way for way in {**after, **before} if way not in before or way not in after or before[way] != after[way]]
-    return list(dict.fromkeys(f"{name} in {file}" for file, name, *_ in ways))[:MOST_NAMED]
+def changed_globals(before: GlobalsSnapshot, after: GlobalsSnapshot) -> list[str]:
+    """Name the first few globals that differ between two snapshots, as in `CACHE in shop.py`."""
+    keys = [key for key in {**after, **before} if key not in before or key not in after or before[key] != after[key]]
+    return list(dict.fromkeys(f"{name} in {file}" for file, name, *_ in keys))[:MAX_SUSPECTS]
 
 
-class SetsSeen:
-    """The sets without an order of their own that code can see while something takes its time, or where it fails."""
+class UnorderedSetDetector:
+    """A collector of address-ordered sets that user code can see at a choice point or in a traceback."""
 
     def __init__(self) -> None:
         self.names: list[str] = []
-        self._left = MOST_LOOKS
+        self._scans_left = MAX_STACK_SCANS
 
     def __call__(self) -> None:
-        """Look at whoever has called this."""
-        self._left -= 1
-        if self._left < 0:
+        self._scans_left -= 1
+        if self._scans_left < 0:
             return
         frame: FrameType | None = sys._getframe(1)
         while frame is not None:
-            self._look(frame)
+            self._scan_frame(frame)
             frame = frame.f_back
 
-    def look_at(self, failure: BaseException | None) -> None:
-        """Look at the lines that a failure came through."""
-        trace = None if failure is None else failure.__traceback__
-        while trace is not None:
-            self._look(trace.tb_frame)
-            trace = trace.tb_next
+    def scan_traceback(self, failure: BaseException | None) -> None:
+        traceback = None if failure is None else failure.__traceback__
+        while traceback is not None:
+            self._scan_frame(traceback.tb_frame)
+            traceback = traceback.tb_next
 
-    def _look(self, frame: FrameType) -> None:
+    def _scan_frame(self, frame: FrameType) -> None:
         code = frame.f_code
-        if len(self.names) >= MOST_NAMED or not is_of_the_user(code):
+        if len(self.names) >= MAX_SUSPECTS or not is_user_code(code):
             return
-        names: dict[str, Any] = {name: frame.f_globals.get(name) for name in code.co_names}
-        names |= frame.f_locals
+        variables: dict[str, Any] = {name: frame.f_globals.get(name) for name in code.co_names}
+        variables |= frame.f_locals
         with suppress(Exception):
-            own = object.__getattribute__(names.get("self"), "__dict__")
-            names |= {f"self.{name}": value for name, value in own.items()}
-        for name, value in names.items():
+            attributes = object.__getattribute__(variables.get("self"), "__dict__")
+            variables |= {f"self.{name}": value for name, value in attributes.items()}
+        for name, value in variables.items():
             if issubclass(type(value), set | frozenset | WeakSet) and len(value) > 1:
-                kind = next((type(one) for one in value if type(one).__hash__ is BY_ADDRESS), None)
-                told = f"{name}, a set of {kind and kind.__name__} ({Path(code.co_filename).name}, {code.co_name})"
-                if kind is not None and told not in self.names:
-                    self.names.append(told)
+                cls = next((type(item) for item in value if type(item).__hash__ is ADDRESS_HASH), None)
+                suspect = f"{name}, a set of {cls and cls.__name__} ({Path(code.co_filename).name}, {code.co_name})"
+                if cls is not None and suspect not in self.names:
+                    self.names.append(suspect)

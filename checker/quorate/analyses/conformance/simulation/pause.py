@@ -1,4 +1,4 @@
-"""Where reality takes time, and what stands in for it in a test does not."""
+"""Explicit delay points for test doubles, which otherwise return faster than the services that they replace."""
 
 from __future__ import annotations
 
@@ -6,39 +6,37 @@ import asyncio
 from collections.abc import Coroutine, Generator
 from typing import Any
 
-from quorate.analyses.conformance.simulation.event_loop import ControlledLoop
-from quorate.analyses.conformance.simulation.threads.scheduler import LATENCY, ThreadTurns
+from quorate.analyses.conformance.simulation.event_loop import SimulatedEventLoop
+from quorate.analyses.conformance.simulation.threads.scheduler import THREAD_LATENCY, ThreadScheduler
 
 
-class Pause(Coroutine[Any, Any, None]):
-    """One that is over already: a plain function has nothing to await."""
+class CompletedPause(Coroutine[Any, Any, None]):
+    """An already finished coroutine, returned by `pause` in synchronous code so that awaiting it is optional."""
 
     def send(self, _: Any) -> Any:
-        """There is nothing left to do."""
         raise StopIteration
 
     def throw(self, kind: Any, value: Any = None, trace: Any = None) -> Any:
-        """Whoever is cancelled here ends."""
         raise kind if value is None else value
 
     def close(self) -> None:
-        """There is nothing to end."""
+        """Do nothing: the coroutine has already finished."""
 
     def __await__(self) -> Generator[Any, None, None]:
         yield from ()
 
 
-def pause(what: str) -> Pause:
-    """Where reality takes time and a stand-in of the test does not: `await pause("the payment")`, or without `await` in
-    a plain function.
+def pause(what: str) -> CompletedPause:
+    """Mark a point in a test double where the real operation would take time.
 
-    How long it takes is for the schedule to choose. Elsewhere it takes no time.
+    Write `await pause("the payment")`, or omit `await` in a synchronous function. `what` names the operation in failure
+    reports. Under `schedules`, the schedule chooses the delay; elsewhere there is none.
     """
     loop = asyncio._get_running_loop()
     if loop is not None:
-        # a coroutine, which is as good as one
-        return loop.pause(what) if isinstance(loop, ControlledLoop) else asyncio.sleep(0)  # type: ignore[return-value]
-    turns = ThreadTurns.current
-    if turns is not None and turns.me() is not None:
-        turns.sleep(LATENCY + turns.accidents.longer(what))
-    return Pause()
+        # Both are coroutines, so callers can await them in the same way.
+        return loop.pause(what) if isinstance(loop, SimulatedEventLoop) else asyncio.sleep(0)  # type: ignore[return-value]
+    scheduler = ThreadScheduler.current
+    if scheduler is not None and scheduler.caller() is not None:
+        scheduler.sleep(THREAD_LATENCY + scheduler.choices.choose_delay(what))
+    return CompletedPause()

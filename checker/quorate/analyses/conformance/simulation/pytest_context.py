@@ -1,4 +1,4 @@
-"""The test that runs, as pytest knows it: its name on the command line, its options, and its part of the report."""
+"""Access to the running pytest test: its node ID, its options and its entries in the report."""
 
 from __future__ import annotations
 
@@ -8,71 +8,68 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.conformance.simulation.fixtures import OF_RUNS, FixtureOfRun
+from quorate.analyses.conformance.simulation.fixtures import DEFERRED_FIXTURES_ATTR, DeferredFixture
 from quorate.host import shell
-from quorate.host.files import allowed_name, relative
+from quorate.host.files import relative_path, safe_file_name
 
-REPLAY = "QUORATE_SCHEDULE"
-"""The environment variable with the accidents of the one run that is wanted."""
-SEED = "QUORATE_SEED"
-"""The one with a seed for all tests, so that a nightly build tries new schedules. `--quorate-seed` is the same."""
-NOTED = "for a receipt"
-"""What is kept of a test that passes, if somebody makes a receipt."""
-NEVER = "actions that the code never took"
-"""What is said in the report of a test that passes."""
+REPLAY_VAR = "QUORATE_SCHEDULE"
+"""The environment variable that holds a single schedule to replay."""
+SEED_VAR = "QUORATE_SEED"
+"""Overrides the seed of every test, like `--quorate-seed`, so that nightly builds can try new schedules."""
+RECEIPT_PROPERTY = "for a receipt"
+"""The pytest user property that holds a passing test's statistics for `quorate receipt`."""
+UNCOVERED_ACTIONS_PROPERTY = "actions that the code never took"
+"""The pytest user property that lists the model actions that a passing test never exercised."""
 
 
 @dataclass(frozen=True)
 class RunningTest:
-    """`request` is pytest's fixture of that name; None if somebody calls the test as a function."""
+    """The current test. `request` is pytest's `request` fixture, or None if the test is called directly."""
 
     request: Any = None
 
     @property
-    def name(self) -> str:
-        """Its name in its file, for the names of other files."""
-        return allowed_name(re.sub(r"\W+", "-", self._id().rpartition("::")[2]).strip("-") or "schedule")
+    def file_stem(self) -> str:
+        return safe_file_name(re.sub(r"\W+", "-", self._node_id().rpartition("::")[2]).strip("-") or "schedule")
 
     @property
     def command(self) -> str:
-        """The command that runs it, from the folder that pytest was started in."""
-        place = self._id()
+        """The shell command that runs this test from pytest's invocation directory."""
+        node_id = self._node_id()
         if self.request is not None:
-            file, _, rest = place.partition("::")
-            file = relative(self.request.node.path, self.request.config.invocation_params.dir)
-            place = f"{file}::{rest}"
-        return shell.join(["pytest", place])
+            file, _, rest = node_id.partition("::")
+            file = relative_path(self.request.node.path, self.request.config.invocation_params.dir)
+            node_id = f"{file}::{rest}"
+        return shell.join_command(["pytest", node_id])
 
     @property
-    def fixtures(self) -> list[FixtureOfRun]:
-        """Those that each run makes for itself."""
-        return [] if self.request is None else getattr(self.request.node, OF_RUNS, [])
+    def deferred_fixtures(self) -> list[DeferredFixture]:
+        return [] if self.request is None else getattr(self.request.node, DEFERRED_FIXTURES_ATTR, [])
 
     @property
-    def outside_seed(self) -> str | None:
-        """The seed that is given from outside."""
+    def seed_override(self) -> str | None:
+        """The seed from `--quorate-seed` or the environment, if any."""
         option: str | None = None if self.request is None else self.request.config.getoption("quorate_seed", None)
-        return option or os.environ.get(SEED) or None
+        return option or os.environ.get(SEED_VAR) or None
 
     @property
-    def whole(self) -> str:
-        """The command for all its schedules."""
-        seed = self.outside_seed
-        return self.command if seed is None else shell.with_variable(SEED, seed, self.command)
+    def seeded_command(self) -> str:
+        """The shell command that repeats the whole search with the same seed."""
+        seed = self.seed_override
+        return self.command if seed is None else shell.with_env_var(SEED_VAR, seed, self.command)
 
     @property
-    def is_noted(self) -> bool:
-        """True if somebody makes a receipt of this."""
+    def wants_receipt(self) -> bool:
         return self.request is not None and bool(self.request.config.getoption("quorate_receipt", None))
 
-    def report(self, actions: list[str], noted: Mapping[str, Any] | None) -> None:
-        """Say what the code never did, and what was noted for a receipt."""
-        if self.request is not None and actions:
-            self.request.node.user_properties.append((NEVER, ", ".join(actions)))
-        if noted is not None:
-            self.request.node.user_properties.append((NOTED, noted))
+    def report(self, uncovered: list[str], statistics: Mapping[str, Any] | None) -> None:
+        """Attach the uncovered actions and the receipt statistics to the test's pytest report."""
+        if self.request is not None and uncovered:
+            self.request.node.user_properties.append((UNCOVERED_ACTIONS_PROPERTY, ", ".join(uncovered)))
+        if statistics is not None:
+            self.request.node.user_properties.append((RECEIPT_PROPERTY, statistics))
 
-    def _id(self) -> str:
+    def _node_id(self) -> str:
         if self.request is not None:
             return str(self.request.node.nodeid)
         return os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" (")[0]

@@ -1,6 +1,6 @@
-"""Where clocks and locks were put away before a run: in modules, defaults, tables, classes and objects.
+"""Patching of references to time functions and locks that were captured before a run.
 
-They are found through the garbage collector.
+The garbage collector finds them in modules, default arguments, closures, dicts, classes and instances.
 """
 
 from __future__ import annotations
@@ -16,47 +16,46 @@ from functools import partial
 from threading import Thread
 from typing import Any, TypeAlias
 
-Known: TypeAlias = dict[int, Any]
-"""What is looked for, and its methods, by identity."""
-Counts: TypeAlias = dict[int, tuple[int, int]]
-"""How often things are referred to, in all and by known holders, by identity."""
-HERE = __name__.rpartition(".")[0]
-OF_DATES = ("datetime", "_datetime")
-MANY = 200
-"""For so many things, asking the garbage collector takes longer than looking at each object."""
-NO_HOLDERS = (tuple, list, set, type, types.FrameType, types.ModuleType, types.BuiltinFunctionType, Thread)
-"""A list may be one that somebody makes just now, and a thread ends by its own locks."""
-WAYS = (tuple, types.BuiltinFunctionType)
-"""Those through which others hold a thing."""
+TargetMap: TypeAlias = dict[int, Any]
+"""The objects to patch and their bound methods, keyed by `id`."""
+ReferenceCounts: TypeAlias = dict[int, tuple[int, int]]
+"""For each object's `id`: its total reference count, and the references from cached referrers."""
+SIMULATION_PACKAGE = __name__.rpartition(".")[0]
+DATETIME_MODULES = ("datetime", "_datetime")
+FULL_SCAN_THRESHOLD = 200
+"""From this many targets on, scanning every object is faster than `gc.get_referrers`."""
+UNPATCHED_TYPES = (tuple, list, set, type, types.FrameType, types.ModuleType, types.BuiltinFunctionType, Thread)
+"""Referrers that are never patched. A list may be under construction, and a thread needs its real locks to exit."""
+INDIRECT_REFERRER_TYPES = (tuple, types.BuiltinFunctionType)
+"""The types through which an object can hold a target indirectly."""
 
 
 @dataclass(frozen=True)
-class PutAway:
-    """Where a thing was put away, or one of its methods."""
+class PatchSite:
+    """A location that holds a reference to `target` or to one of its bound methods."""
 
-    put: Callable[[Any], None]
-    value: Any
-    thing: Any
-    is_in_module: bool = False
+    assign: Callable[[Any], None]
+    original: Any
+    target: Any
+    is_global: bool = False
 
     @property
     def method(self) -> str:
-        """The name of the method, if it is one."""
-        return "" if self.value is self.thing else self.value.__name__
+        """The name of the bound method stored here, or "" if the site holds the target itself."""
+        return "" if self.original is self.target else self.original.__name__
 
-    def exchange(self, others: Mapping[Any, Any]) -> None:
-        """Put there what stands in for it."""
-        other = others[self.thing]
-        self.put(getattr(other, self.method) if self.method else other)
+    def patch(self, replacements: Mapping[Any, Any]) -> None:
+        """Store the target's replacement, or the corresponding method of the replacement."""
+        replacement = replacements[self.target]
+        self.assign(getattr(replacement, self.method) if self.method else replacement)
 
     def restore(self) -> None:
-        """Put the thing there again."""
-        self.put(self.value)
+        self.assign(self.original)
 
 
 @contextmanager
-def all_objects() -> Iterator[None]:
-    """Let the garbage collector see those, too, that somebody has told it to leave alone."""
+def unfrozen_gc() -> Iterator[None]:
+    """Temporarily undo `gc.freeze()`, so that the garbage collector can enumerate frozen objects too."""
     is_frozen = gc.get_freeze_count() > 0
     if is_frozen:
         gc.unfreeze()
@@ -67,160 +66,160 @@ def all_objects() -> Iterator[None]:
             gc.freeze()
 
 
-class Holders:
-    """Who holds things. To look among all objects takes long, and each test asks.
+class ReferrerCache:
+    """A cache of referrers that spares most tests a slow scan of the heap.
 
-    So the holders of the first look are kept. What is referred to as often as when they were all, and as often by them,
-    has no others. They are kept for good: else something that a test has left open would be closed during another.
+    A target has no new referrers if its total reference count and its count from the cached referrers are unchanged.
+    Referrers are never released, because a resource leaked by one test would then be finalized during another.
     """
 
     def __init__(self) -> None:
-        # lists are no places, where dicts would be
-        self._things: list[Any] = []
-        self._holders: list[Any] = []
-        self._counts: Counts = {}
-        self._now: Counts = {}
+        # These are lists because dicts would be found as patch sites.
+        self._targets: list[Any] = []
+        self._referrers: list[Any] = []
+        self._counts: ReferenceCounts = {}
+        self._current: ReferenceCounts = {}
 
-    def of(self, things: Sequence[Any]) -> list[Any]:
-        """The objects that refer to these."""
-        held = _references(self._holders, {id(one) for one in self._things})
-        self._now = {id(one): (sys.getrefcount(one), held[id(one)]) for one in things}
-        # a type is referred to by whatever is of it
-        new = [one for one in things if self._counts.get(id(one)) != self._now[id(one)] or isinstance(one, type)]
-        return list({id(one): one for one in [*self._holders, *_look_for(new)]}.values())
+    def find(self, targets: Sequence[Any]) -> list[Any]:
+        """Return the cached referrers, plus those of every target whose reference counts have changed."""
+        cached = _count_references(self._referrers, {id(obj) for obj in self._targets})
+        self._current = {id(obj): (sys.getrefcount(obj), cached[id(obj)]) for obj in targets}
+        # Every instance refers to its type, so types are always rescanned.
+        stale = [obj for obj in targets if self._counts.get(id(obj)) != self._current[id(obj)] or isinstance(obj, type)]
+        return list({id(obj): obj for obj in [*self._referrers, *_find_referrers(stale)]}.values())
 
-    def keep(self, things: Sequence[Any], holders: Sequence[Any]) -> None:
-        """Know all holders of these, as they have been found now."""
-        known = {id(one) for one in self._holders}
-        unknown = [one for one in holders if id(one) not in known]
-        if not self._things or len(unknown) > MANY:
-            self._things += things
-            self._holders += unknown
+    def update(self, targets: Sequence[Any], referrers: Sequence[Any]) -> None:
+        """Record the complete list of referrers that was just found for `targets`."""
+        cached_ids = {id(obj) for obj in self._referrers}
+        uncached = [obj for obj in referrers if id(obj) not in cached_ids]
+        if not self._targets or len(uncached) > FULL_SCAN_THRESHOLD:
+            self._targets += targets
+            self._referrers += uncached
         else:
-            others = _references(unknown, self._now)
-            self._counts |= {which: count for which, count in self._now.items() if not others[which]}
+            uncached_counts = _count_references(uncached, self._current)
+            self._counts |= {key: count for key, count in self._current.items() if not uncached_counts[key]}
 
 
-def _references(holders: Iterable[Any], known: Collection[int]) -> Counter[int]:
-    """How often these refer to each known thing."""
-    return Counter(which for one in holders for which in map(id, gc.get_referents(one)) if which in known)
+def _count_references(referrers: Iterable[Any], target_ids: Collection[int]) -> Counter[int]:
+    """Count the references from `referrers` to each of the target IDs."""
+    return Counter(key for obj in referrers for key in map(id, gc.get_referents(obj)) if key in target_ids)
 
 
-def _look_for(things: Sequence[Any]) -> list[Any]:
-    """The objects that refer to these. The garbage collector compares each thing with each reference that there is."""
-    if not things:
+def _find_referrers(targets: Sequence[Any]) -> list[Any]:
+    """Find the referrers of `targets`. Long lists bypass `gc.get_referrers`, which costs targets times references."""
+    if not targets:
         return []
-    if len(things) < MANY:
-        return gc.get_referrers(*things)
-    is_none = {id(one) for one in things}.isdisjoint
-    return [one for one in gc.get_objects() if not is_none(map(id, gc.get_referents(one)))]
+    if len(targets) < FULL_SCAN_THRESHOLD:
+        return gc.get_referrers(*targets)
+    has_no_target = {id(obj) for obj in targets}.isdisjoint
+    return [obj for obj in gc.get_objects() if not has_no_target(map(id, gc.get_referents(obj)))]
 
 
-class HidingPlaces:
-    """Where things of a kind are put away."""
+class PatchSiteFinder:
+    """A finder of the patch sites for one group of targets, with referrer caches that persist across tests."""
 
     def __init__(self) -> None:
-        self._holders, self._further = Holders(), Holders()
+        self._direct, self._indirect = ReferrerCache(), ReferrerCache()
 
-    def of(self, things: Sequence[Any], ours: Sequence[Any] = ()) -> list[PutAway]:
-        """All places of these things, but for what is `ours`."""
-        known: Known = {id(thing): thing for thing in things}
-        holders = self._holders.of(things)
-        # `datetime.now` is another object whenever somebody asks for it
-        methods = [one for one in holders if isinstance(one, types.BuiltinMethodType) and id(one.__self__) in known]
-        methods = [one for one in methods if one.__name__ != "__new__"]
-        no_types = {id(one) for one in things if not isinstance(one, type)}
-        # types are in many tuples, and hardly ever in the defaults of a function; what asks has one with all things
-        tuples = [one for one in holders if type(one) is tuple and not no_types.isdisjoint(map(id, one))]
-        tuples = [one for one in tuples if len(one) != len(things)]
-        ways = [*methods, *tuples]
-        further = self._further.of(ways)
-        known |= {id(one): one for one in methods}
-        ignored = {id(one) for one in (known, *ours)}
+    def find(self, targets: Sequence[Any], excluded: Sequence[Any] = ()) -> list[PatchSite]:
+        """Return every patch site of `targets`, except those inside the `excluded` objects."""
+        by_id: TargetMap = {id(target): target for target in targets}
+        referrers = self._direct.find(targets)
+        # Each access to a method such as `datetime.now` creates a new bound method object.
+        methods = [obj for obj in referrers if isinstance(obj, types.BuiltinMethodType) and id(obj.__self__) in by_id]
+        methods = [obj for obj in methods if obj.__name__ != "__new__"]
+        non_type_ids = {id(obj) for obj in targets if not isinstance(obj, type)}
+        # Types occur in many tuples but rarely in default arguments. A tuple of all targets comes from this search.
+        tuples = [obj for obj in referrers if type(obj) is tuple and not non_type_ids.isdisjoint(map(id, obj))]
+        tuples = [obj for obj in tuples if len(obj) != len(targets)]
+        carriers = [*methods, *tuples]
+        outer = self._indirect.find(carriers)
+        by_id |= {id(obj): obj for obj in methods}
+        ignored = {id(obj) for obj in (by_id, *excluded)}
 
-        def places(holders: Sequence[Any]) -> tuple[list[PutAway], list[Any]]:
-            """The places that these have, and those of them that have one."""
-            found, having = list[PutAway](), list[Any]()
-            for holder in holders:
-                # each object refers to its type
-                if id(holder) in ignored or id(type(holder)) in known or isinstance(holder, NO_HOLDERS):
+        def collect_sites(referrers: Sequence[Any]) -> tuple[list[PatchSite], list[Any]]:
+            """Return the patch sites in `referrers`, and the referrers that contain one."""
+            sites, owners = list[PatchSite](), list[Any]()
+            for referrer in referrers:
+                # Every instance refers to its type, which is not a patch site.
+                if id(referrer) in ignored or id(type(referrer)) in by_id or isinstance(referrer, UNPATCHED_TYPES):
                     continue
-                if its := list(_in_object(holder, known)):
-                    # an object refers to what is in it until somebody asks for its dict, which does so from then on
-                    both = [holder, getattr(holder, "__dict__", holder)]
-                    ignored.update(map(id, both))
-                    found += its
-                    having += both
-            return found, having
+                if new_sites := list(_sites_in_object(referrer, by_id)):
+                    # An instance refers to its attributes directly until its `__dict__` is first accessed.
+                    aliases = [referrer, getattr(referrer, "__dict__", referrer)]
+                    ignored.update(map(id, aliases))
+                    sites += new_sites
+                    owners += aliases
+            return sites, owners
 
-        (direct, holders), (indirect, further) = places(holders), places(further)
-        self._holders.keep(things, ways + holders)
-        self._further.keep(ways, further)
+        (direct, referrers), (indirect, outer) = collect_sites(referrers), collect_sites(outer)
+        self._direct.update(targets, carriers + referrers)
+        self._indirect.update(carriers, outer)
         return direct + indirect
 
 
-def _put_away(put: Callable[[Any], None], value: Any, known: Known, *, is_in_module: bool = False) -> PutAway:
+def _make_site(assign: Callable[[Any], None], value: Any, targets: TargetMap, *, is_global: bool = False) -> PatchSite:
     owner = getattr(value, "__self__", None)
-    is_method = isinstance(value, types.BuiltinMethodType) and id(owner) in known
-    return PutAway(put, value, owner if is_method else value, is_in_module)
+    is_method = isinstance(value, types.BuiltinMethodType) and id(owner) in targets
+    return PatchSite(assign, value, owner if is_method else value, is_global)
 
 
-def _in_defaults(function: types.FunctionType, known: Known) -> Iterator[PutAway]:
-    before = function.__defaults__ or ()
+def _sites_in_defaults(function: types.FunctionType, targets: TargetMap) -> Iterator[PatchSite]:
+    original = function.__defaults__ or ()
 
-    def put(at: int, value: Any) -> None:
+    def assign(index: int, value: Any) -> None:
         defaults = function.__defaults__ or ()
-        after = (*defaults[:at], value, *defaults[at + 1 :])
-        function.__defaults__ = before if [*map(id, after)] == [*map(id, before)] else after
+        updated = (*defaults[:index], value, *defaults[index + 1 :])
+        function.__defaults__ = original if [*map(id, updated)] == [*map(id, original)] else updated
 
-    for at, value in enumerate(before):
-        if id(value) in known:
-            yield _put_away(partial(put, at), value, known)
+    for index, value in enumerate(original):
+        if id(value) in targets:
+            yield _make_site(partial(assign, index), value, targets)
 
 
-def _in_object(holder: Any, known: Known) -> Iterator[PutAway]:
+def _sites_in_object(holder: Any, targets: TargetMap) -> Iterator[PatchSite]:
     if isinstance(holder, dict):
         module = str(holder.get("__name__")) if "__spec__" in holder else ""
-        # whoever pickles a date looks it up in its module, and what is here knows the real functions
-        if module in OF_DATES or module.startswith(HERE):
+        # pickle needs the real classes in `datetime`, and this package needs the real functions.
+        if module in DATETIME_MODULES or module.startswith(SIMULATION_PACKAGE):
             return
         for key, value in list(holder.items()):
-            if id(value) in known:
-                owner = _class_with(holder, key)
-                put = partial(holder.__setitem__, key) if owner is None else partial(_set_in_class, owner, key)
-                yield _put_away(put, value, known, is_in_module=bool(module))
+            if id(value) in targets:
+                owner = _owning_class(holder, key)
+                assign = partial(holder.__setitem__, key) if owner is None else partial(_set_class_attr, owner, key)
+                yield _make_site(assign, value, targets, is_global=bool(module))
     elif isinstance(holder, types.FunctionType):
-        yield from _in_defaults(holder, known)
+        yield from _sites_in_defaults(holder, targets)
     elif isinstance(holder, types.CellType):
-        if id(holder.cell_contents) in known:
-            yield _put_away(partial(setattr, holder, "cell_contents"), holder.cell_contents, known)
-    elif not type(holder).__module__.startswith(HERE):
-        yield from _in_object(getattr(holder, "__dict__", {}), known)
-        for name, slot in _slots(type(holder)):
+        if id(holder.cell_contents) in targets:
+            yield _make_site(partial(setattr, holder, "cell_contents"), holder.cell_contents, targets)
+    elif not type(holder).__module__.startswith(SIMULATION_PACKAGE):
+        yield from _sites_in_object(getattr(holder, "__dict__", {}), targets)
+        for name, slot in _slot_descriptors(type(holder)):
             value = getattr(holder, name, None)
-            if id(value) in known:
+            if id(value) in targets:
                 with suppress(AttributeError, TypeError):
-                    # some cannot be written to
+                    # Skip read-only slots.
                     slot.__set__(holder, value)
-                    yield _put_away(partial(slot.__set__, holder), value, known)
+                    yield _make_site(partial(slot.__set__, holder), value, targets)
 
 
-def _set_in_class(owner: type, name: str, value: Any) -> None:
-    """Functions of C are no methods there, and what stands in for them must not be either."""
+def _set_class_attr(owner: type, name: str, value: Any) -> None:
+    """Set a class attribute. Functions become static methods, because the C functions that they replace do not bind."""
     setattr(owner, name, staticmethod(value) if isinstance(value, types.FunctionType) else value)
 
 
-def _slots(kind: type) -> Iterator[tuple[str, types.MemberDescriptorType]]:
-    for one in kind.__mro__:
-        for name, slot in vars(one).items():
+def _slot_descriptors(cls: type) -> Iterator[tuple[str, types.MemberDescriptorType]]:
+    for base in cls.__mro__:
+        for name, slot in vars(base).items():
             if isinstance(slot, types.MemberDescriptorType):
                 yield name, slot
 
 
-def _class_with(names: dict[str, Any], name: str) -> type | None:
-    """The class that these are the names of: it has to hear of a change."""
-    if "__module__" not in names:
+def _owning_class(namespace: dict[str, Any], name: str) -> type | None:
+    """Return the class whose `__dict__` is `namespace`, if any. Only `setattr` invalidates its attribute cache."""
+    if "__module__" not in namespace:
         return None
-    # what Python puts there knows it; asking the garbage collector takes long
-    owners = [getattr(one, "__objclass__", None) for one in names.values()] or gc.get_referrers(names)
-    return next((one for one in owners if isinstance(one, type) and vars(one).get(name) is names[name]), None)
+    # Built-in descriptors name their class, which is much faster than a garbage collector search.
+    owners = [getattr(obj, "__objclass__", None) for obj in namespace.values()] or gc.get_referrers(namespace)
+    return next((obj for obj in owners if isinstance(obj, type) and vars(obj).get(name) is namespace[name]), None)

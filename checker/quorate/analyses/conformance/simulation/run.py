@@ -1,4 +1,4 @@
-"""One run of a program: on an event loop or without one, until all that it has begun is over."""
+"""Execution of a single simulated run, including the cleanup of its tasks and threads."""
 
 from __future__ import annotations
 
@@ -7,138 +7,137 @@ import contextlib
 from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
-from quorate.analyses.conformance.simulation.choice_sequence import Accidents
-from quorate.analyses.conformance.simulation.clock import Clock
-from quorate.analyses.conformance.simulation.event_loop import MOST_CALLBACKS, ControlledLoop
-from quorate.analyses.conformance.simulation.sqlite_snapshots import OpenDatabases
-from quorate.analyses.conformance.simulation.threads.lifecycle import taking_turns
-from quorate.analyses.conformance.simulation.threads.scheduler import WITHIN, NeverEnds, ThreadTurns
-from quorate.analyses.conformance.simulation.unhandled_exceptions import is_no_failure
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS, SimulatedEventLoop
+from quorate.analyses.conformance.simulation.sqlite_snapshots import DatabaseSnapshot
+from quorate.analyses.conformance.simulation.threads.lifecycle import schedule_threads
+from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds, ThreadScheduler
+from quorate.analyses.conformance.simulation.unhandled_exceptions import is_test_interruption
 
-LONGEST_END = 60.0
-"""How long tasks may take to end when a run is over, in seconds of its own time."""
-MOST_STOPS = 100
-"""How often what a run left behind may stop the loop that ends it."""
-ONLY_PRINTED = "A thread ended with this. Python only prints it, and the program goes on."
+SHUTDOWN_TIMEOUT = 60.0
+"""The time that canceled tasks get to finish after a run, in virtual seconds."""
+MAX_SHUTDOWN_ATTEMPTS = 100
+"""The limit on restarts of the loop when leftover callbacks stop it during shutdown."""
+THREAD_ERROR_NOTE = "A thread ended with this. Python only prints it, and the program goes on."
 
 
 def run(
     program: Callable[[], Any],
-    accidents: Accidents,
-    clock: Clock,
-    watch: Callable[[], None],
+    choices: ChoiceSequence,
+    clock: VirtualClock,
+    after_callback: Callable[[], None],
     faults: Collection[str] = (),
-    within: float = WITHIN,
-    patience: int | None = None,
+    time_limit: float = TIME_LIMIT,
+    callback_budget: int | None = None,
     *,
-    has_loop: bool = True,
+    is_async: bool = True,
 ) -> tuple[BaseException | None, int]:
-    """Run a program with these accidents: a coroutine, or a plain function if it `has_loop` not. How it fails, or None;
-    and how many callbacks and turns of threads it took. With `patience` it goes on for ever after that many callbacks
-    without an accident.
+    """Run `program` once under `choices`. Return its failure, if any, and the number of callbacks and thread switches.
 
-    What is no failure goes on: Ctrl-C, and a test that skips itself.
+    `program` is a coroutine function if `is_async`. The run counts as nonterminating after `callback_budget` callbacks
+    without a perturbation. KeyboardInterrupt and test outcomes such as skips propagate.
     """
-    clock.restart()
-    if OpenDatabases.current is not None:
-        OpenDatabases.current.begin_run()
-    loops = list[ControlledLoop]()
+    clock.reset()
+    if DatabaseSnapshot.current is not None:
+        DatabaseSnapshot.current.begin_run()
+    loops = list[SimulatedEventLoop]()
 
-    def new_loop() -> ControlledLoop:
-        loops.append(ControlledLoop(turns, watch, faults, patience))
+    def new_loop() -> SimulatedEventLoop:
+        loops.append(SimulatedEventLoop(scheduler, after_callback, faults, callback_budget))
         return loops[-1]
 
-    with taking_turns(clock, accidents, within) as turns, _apart():
-        turns.new_loop = new_loop
-        # that of a plain function has nothing to do until the end
+    with schedule_threads(clock, choices, time_limit) as scheduler, _suspend_outer_loop():
+        scheduler.new_loop = new_loop
+        # A synchronous program uses this loop only for the cleanup.
         main = new_loop()
         try:
-            if has_loop:
+            if is_async:
                 asyncio.set_event_loop(main)
-                failure = _failure(lambda: main.run_until_complete(program()))
+                failure = _first_failure(lambda: main.run_until_complete(program()))
             else:
-                failure = _failure(turns.check, watch, before=_failure(program))
+                failure = _first_failure(scheduler.raise_pending_error, after_callback, default=_first_failure(program))
             for loop in loops:
-                failure = loop.failure(failure)
-            failure = _with_threads(failure, turns)
+                failure = loop.final_failure(failure)
+            failure = _or_thread_failure(failure, scheduler)
         finally:
-            _close(main)
-            # no circle is left: it would take long to clear away hundreds of runs
-            del turns.new_loop
+            _shut_down_loop(main)
+            # Break the reference cycle, because collecting hundreds of runs would be slow.
+            del scheduler.new_loop
     for loop in loops:
         if not loop.is_closed():
             loop.close()
-    return failure, sum(loop.callbacks for loop in loops) + turns.count
+    return failure, sum(loop.callbacks for loop in loops) + scheduler.switches
 
 
-def _failure(*steps: Callable[[], Any], before: BaseException | None = None) -> BaseException | None:
-    """What the first of these steps raises that does so; else what was raised `before`."""
+def _first_failure(*steps: Callable[[], Any], default: BaseException | None = None) -> BaseException | None:
+    """Call `steps` in order and return the first exception, or `default` if none raises."""
     for step in steps:
         try:
             step()
         except BaseException as error:
-            if is_no_failure(error):
+            if is_test_interruption(error):
                 raise
             return error
-    return before
+    return default
 
 
-def _with_threads(failure: BaseException | None, turns: ThreadTurns) -> BaseException | None:
-    """The failure of a run, which may be that of a thread."""
-    if failure is None and turns.died:
-        failure = turns.died[0]
-        if ONLY_PRINTED not in getattr(failure, "__notes__", ()):
-            failure.add_note(ONLY_PRINTED)
+def _or_thread_failure(failure: BaseException | None, scheduler: ThreadScheduler) -> BaseException | None:
+    """Return `failure`, or else the first uncaught exception of a thread."""
+    if failure is None and scheduler.thread_errors:
+        failure = scheduler.thread_errors[0]
+        if THREAD_ERROR_NOTE not in getattr(failure, "__notes__", ()):
+            failure.add_note(THREAD_ERROR_NOTE)
     return failure
 
 
 @contextlib.contextmanager
-def _apart() -> Iterator[None]:
-    """Run apart from a loop that may be running around the test, as in a notebook."""
-    around = asyncio._get_running_loop()
+def _suspend_outer_loop() -> Iterator[None]:
+    """Hide an event loop that is already running in this thread, as in a notebook."""
+    outer_loop = asyncio._get_running_loop()
     tasks: Any = asyncio.tasks
-    outer = None if around is None else asyncio.current_task(around)
-    if outer is not None:
-        # from Python 3.14 on a thread has one task at a time, whatever the loop
-        tasks._leave_task(around, outer)
+    outer_task = None if outer_loop is None else asyncio.current_task(outer_loop)
+    if outer_task is not None:
+        # Since Python 3.14, the current task is per thread instead of per loop.
+        tasks._leave_task(outer_loop, outer_task)
     asyncio._set_running_loop(None)
     try:
         yield
     finally:
         asyncio.set_event_loop(None)
-        asyncio._set_running_loop(around)
-        if outer is not None:
-            tasks._enter_task(around, outer)
+        asyncio._set_running_loop(outer_loop)
+        if outer_task is not None:
+            tasks._enter_task(outer_loop, outer_task)
 
 
-def _close(loop: ControlledLoop) -> None:
-    """End all that is left, in peace."""
-    if not loop.has_begun and (OpenDatabases.current is None or OpenDatabases.current.are_none):
-        # most runs leave nothing behind
+def _shut_down_loop(loop: SimulatedEventLoop) -> None:
+    """Clean up leftover tasks and database connections without perturbations, then close the loop."""
+    if not loop.has_pending_work and (DatabaseSnapshot.current is None or DatabaseSnapshot.current.has_no_pools):
+        # Fast path: most runs leave nothing to clean up.
         loop.is_ending = True
         loop.close()
         return
     callbacks, loop.callbacks = loop.callbacks, 0
-    loop.is_ending, loop.most = True, MOST_CALLBACKS
-    loop.turns.accidents = loop.accidents = Accidents()
-    last = loop.create_task(_end(loop, loop.tasks()))
+    loop.is_ending, loop.callback_limit = True, MAX_CALLBACKS
+    loop.scheduler.choices = loop.choices = ChoiceSequence()
+    cleanup = loop.create_task(_clean_up(loop, loop.pending_tasks()))
     with contextlib.suppress(NeverEnds):
-        for _ in range(MOST_STOPS):
-            # a run that failed may have left callbacks that stop the loop
+        for _ in range(MAX_SHUTDOWN_ATTEMPTS):
+            # A failed run may have left callbacks that stop the loop.
             with contextlib.suppress(RuntimeError):
-                loop.run_until_complete(last)
-            if last.done():
+                loop.run_until_complete(cleanup)
+            if cleanup.done():
                 break
     loop.callbacks = callbacks
     loop.close()
 
 
-async def _end(loop: ControlledLoop, left: list[asyncio.Task[Any]]) -> None:
-    """Cancel what is left. Who waits for ever all the same is left behind."""
-    for task in left:
+async def _clean_up(loop: SimulatedEventLoop, tasks: list[asyncio.Task[Any]]) -> None:
+    """Cancel `tasks`, abandoning any that outlast the timeout, then close async generators and database pools."""
+    for task in tasks:
         task.cancel()
-    if left:
-        await asyncio.wait(left, timeout=LONGEST_END)
+    if tasks:
+        await asyncio.wait(tasks, timeout=SHUTDOWN_TIMEOUT)
     await loop.shutdown_asyncgens()
-    if OpenDatabases.current is not None:
-        await OpenDatabases.current.end_run()
+    if DatabaseSnapshot.current is not None:
+        await DatabaseSnapshot.current.end_run()

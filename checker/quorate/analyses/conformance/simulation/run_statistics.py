@@ -1,4 +1,4 @@
-"""What a test with schedules has shown of the code, for a receipt: how many runs, which steps, and who took them."""
+"""Statistics of a simulation test for `quorate receipt`: run counts, and the files that reported each action."""
 
 from __future__ import annotations
 
@@ -9,33 +9,31 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from quorate.analyses.conformance.monitor import Rules
-from quorate.analyses.conformance.tracebacks import OURS
+from quorate.analyses.conformance.monitor import MonitorAutomaton
+from quorate.analyses.conformance.tracebacks import HARNESS_DIR
 from quorate.language.model import Model
 
-HERE = str(Path(__file__).parent)
-STANDARD = str(Path(inspect.__file__).parent)
+SIMULATION_DIR = str(Path(__file__).parent)
+STDLIB_DIR = str(Path(inspect.__file__).parent)
 
 
-class NotedRuns:
-    """Notes what happens in the runs of one test."""
+class RunStatistics:
+    """The schedules that one test has run, and the source files that reported each action."""
 
     def __init__(self) -> None:
         self.callers: dict[str, set[str]] = {}
         self.runs: dict[tuple[int, ...], int] = {}
 
-    def step(self, action: str) -> None:
-        """A step is reported by whoever calls this: note the files that led to it."""
+    def record_step(self, action: str) -> None:
+        """Record the files on the call stack as callers of `action`, until at least two are known."""
         if action not in self.callers or len(self.callers[action]) < 2:
-            self.callers.setdefault(action, set()).update(_files(sys._getframe(1)))
+            self.callers.setdefault(action, set()).update(_caller_files(sys._getframe(1)))
 
-    def run(self, accidents: list[int]) -> None:
-        """A run has ended."""
-        key = tuple(accidents)
+    def record_run(self, choices: list[int]) -> None:
+        key = tuple(choices)
         self.runs[key] = self.runs.get(key, 0) + 1
 
-    def to_data(self, rules: Rules) -> Mapping[str, Any]:
-        """All of it as plain data."""
+    def to_data(self, rules: MonitorAutomaton) -> Mapping[str, Any]:
         model: type[Model] = type(rules.model)
         return {
             "model": model.__name__,
@@ -43,21 +41,21 @@ class NotedRuns:
             "runs": sum(self.runs.values()),
             "different": len(self.runs),
             "callers": {action: sorted(files) for action, files in self.callers.items()},
-            "never": rules.never,
+            "never": rules.unused_actions,
             "hidden": [event.action for event in rules.hidden],
         }
 
 
-def _files(frame: FrameType | None) -> set[str]:
-    """The files of the code that led to a frame, up to what runs it."""
-    found, has_begun = set(), False
+def _caller_files(frame: FrameType | None) -> set[str]:
+    """Collect the files on the stack up to the simulator's frames, except Quorate's and the standard library's."""
+    files, left_quorate = set(), False
     while frame is not None:
         file = frame.f_code.co_filename
-        if not file.startswith(OURS):
-            has_begun = True
-            if not file.startswith((STANDARD, "<")) or "-packages" in file:
-                found.add(str(Path(file).resolve()))
-        elif has_begun and file.startswith(HERE):
+        if not file.startswith(HARNESS_DIR):
+            left_quorate = True
+            if not file.startswith((STDLIB_DIR, "<")) or "-packages" in file:
+                files.add(str(Path(file).resolve()))
+        elif left_quorate and file.startswith(SIMULATION_DIR):
             break
         frame = frame.f_back
-    return found
+    return files

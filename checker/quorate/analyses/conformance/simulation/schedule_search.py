@@ -1,4 +1,4 @@
-"""Looks for a schedule in which a test fails, for the fewest accidents that do it, and whether it always does."""
+"""Random search for a failing schedule, followed by shrinking and a check that the failure is reproducible."""
 
 from __future__ import annotations
 
@@ -13,220 +13,240 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.analyses.conformance.adapter import Adapter
-from quorate.analyses.conformance.monitor import Judge, Rules
-from quorate.analyses.conformance.monitored_run import HINT, NO_STEP, listening
-from quorate.analyses.conformance.simulation.choice_sequence import PAUSES, Accidents, shrink, trimmed
-from quorate.analyses.conformance.simulation.clock import Clock
-from quorate.analyses.conformance.simulation.event_loop import MOST_CALLBACKS
-from quorate.analyses.conformance.simulation.failure_report import NONE, parsed, told, when, written
-from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import SetsSeen, values_of_modules, what_changed
-from quorate.analyses.conformance.simulation.pytest_context import REPLAY, RunningTest
+from quorate.analyses.conformance.monitor import MonitorAutomaton, RuntimeMonitor
+from quorate.analyses.conformance.monitored_run import NO_STEP_HINT, NO_STEP_MESSAGE, attach_monitor
+from quorate.analyses.conformance.simulation.choice_sequence import DELAYS, ChoiceSequence, shrink, strip_trailing_zeros
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS
+from quorate.analyses.conformance.simulation.failure_report import (
+    EMPTY_SCHEDULE,
+    annotate_failure,
+    describe_trigger,
+    format_schedule,
+    parse_schedule,
+)
+from quorate.analyses.conformance.simulation.nondeterminism_diagnosis import (
+    UnorderedSetDetector,
+    changed_globals,
+    snapshot_globals,
+)
+from quorate.analyses.conformance.simulation.pytest_context import REPLAY_VAR, RunningTest
 from quorate.analyses.conformance.simulation.run import run
-from quorate.analyses.conformance.simulation.run_statistics import NotedRuns
-from quorate.analyses.conformance.simulation.threads.scheduler import CALM, WITHIN, NeverEnds
-from quorate.data.errors import NothingCheckedError, QuorateError, listed
+from quorate.analyses.conformance.simulation.run_statistics import RunStatistics
+from quorate.analyses.conformance.simulation.threads.scheduler import NO_PREEMPTION, TIME_LIMIT, NeverEnds
+from quorate.data.errors import NothingCheckedError, QuorateError, join_names
 from quorate.host import shell
-from quorate.language.model import instance
+from quorate.language.model import as_model_instance
 
-MOST_TRIES = 400
-"""The runs that a failure is shrunk in; fewer, if they are long."""
-SHORT = 2_000
-"""The callbacks without an accident after which a run that is to go on for ever is taken to do so."""
-REPEATS = 5
-"""How often a schedule runs again before its failure is told; once, if it is long."""
+MAX_SHRINK_RUNS = 400
+"""Shrinking stops after this many runs, or earlier if the runs are long."""
+REPLAY_CALLBACK_BUDGET = 2_000
+"""The number of unperturbed callbacks after which a replay of a nonterminating run counts as nonterminating."""
+MAX_REPLAYS = 5
+"""The number of replays that confirm that a failure is deterministic. A very long run is replayed only once."""
 
 
 @dataclass(frozen=True)
-class Ended:
-    """The end of a run: its failure, if it has one, the accidents, what the judge heard, and how many callbacks ran."""
+class SimulatedRunResult:
+    """The result of one run: its failure, if any, its choices, its conformance monitor and its callback count."""
 
     failure: BaseException | None
-    accidents: Accidents
-    judge: Judge
+    choices: ChoiceSequence
+    monitor: RuntimeMonitor
     callbacks: int
 
     @property
-    def done(self) -> tuple[int, int]:
-        """How much happened: the things that took their time, and the steps."""
-        return len(self.accidents.taken), self.judge.events
+    def event_counts(self) -> tuple[int, int]:
+        """The number of choice points and the number of reported steps."""
+        return len(self.choices.values), self.monitor.event_count
 
-    def is_like(self, other: Ended) -> bool:
-        """True if both fail in the same way."""
+    def fails_like(self, other: SimulatedRunResult) -> bool:
+        """Return whether both runs ended with the same exception type."""
         return type(self.failure) is type(other.failure)
 
 
 class ScheduleSearch:
-    """Looks for a run of a scenario that fails."""
+    """A randomized search for a schedule under which a test scenario fails."""
 
     def __init__(
         self,
         adapter: type[Adapter],
         scenario: Callable[[], Any],
         test: RunningTest,
-        longest: float = PAUSES[-1],
-        within: float = WITHIN,
+        max_delay: float = DELAYS[-1],
+        time_limit: float = TIME_LIMIT,
         faults: Collection[str] = (),
         after_run: Callable[[], None] = lambda: None,
     ) -> None:
         self.adapter, self.scenario, self.test = adapter, scenario, test
         self.after_run = after_run
-        self.longest, self.within, self.faults = longest, within, faults
-        self.has_loop = inspect.iscoroutinefunction(scenario)
-        self.chances = self.moments = 0
-        self.began: Ended | None = None
-        """The first run."""
-        self.clock, self.rules = Clock(), Rules(instance(adapter.model), adapter.hidden)
-        self.noted = NotedRuns() if test.is_noted else None
+        self.max_delay, self.time_limit, self.faults = max_delay, time_limit, faults
+        self.is_async = inspect.iscoroutinefunction(scenario)
+        self.choice_points = self.preemption_points = 0
+        self.first_result: SimulatedRunResult | None = None
+        self.clock, self.rules = VirtualClock(), MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
+        self.statistics = RunStatistics() if test.wants_receipt else None
 
-    def failure(self, runs: int, seed: object, reach: Callable[[], None] = lambda: None) -> BaseException | None:
-        """The exception that the test fails with, or None. `reach` gives modules that the first run has loaded the
-        clock of the runs."""
-        wanted = os.environ.get(REPLAY)
-        if wanted is not None:
-            *earlier, wanted = wanted.split("/")
-            for one in earlier:
-                with quiet():
-                    self.first(parsed(one), reach)
-            ended, _ = self.first(parsed(wanted), reach)
-            return self.told(ended, when(ended.accidents.told, "as asked for"))
-        heard = 0
-        for number in range(runs):
-            with quiet():
-                ended, is_first = self.first((), reach) if not number else (self.run(seed=f"{seed}/{number}"), False)
-            heard += ended.judge.events
-            self.began = self.began or ended
-            self.chances = self.chances or len(ended.accidents.taken)
-            self.moments = self.moments or ended.accidents.moments
-            if ended.failure is not None:
-                return self.explained(ended, f"run {number + 1} of {runs}, seed {seed}", is_first=is_first)
-        if not heard:
-            return NothingCheckedError(NO_STEP, hint=HINT)
+    def find_failure(self, runs: int, seed: object, repatch: Callable[[], None] = lambda: None) -> BaseException | None:
+        """Try `runs` schedules, or replay the one in the environment. Return the exception to raise, or None.
+
+        `repatch` installs the virtual clock in modules that the first run imports.
+        """
+        replay = os.environ.get(REPLAY_VAR)
+        if replay is not None:
+            *warmups, replay = replay.split("/")
+            for warmup in warmups:
+                with suppress_output():
+                    self.run_first(parse_schedule(warmup), repatch)
+            result, _ = self.run_first(parse_schedule(replay), repatch)
+            return self.report_failure(result, describe_trigger(result.choices.descriptions, "as asked for"))
+        steps = 0
+        for i in range(runs):
+            with suppress_output():
+                result, is_first = self.run_first((), repatch) if not i else (self.run(seed=f"{seed}/{i}"), False)
+            steps += result.monitor.event_count
+            self.first_result = self.first_result or result
+            self.choice_points = self.choice_points or len(result.choices.values)
+            self.preemption_points = self.preemption_points or result.choices.preemption_points
+            if result.failure is not None:
+                return self.explain_failure(result, f"run {i + 1} of {runs}, seed {seed}", is_first=is_first)
+        if not steps:
+            return NothingCheckedError(NO_STEP_MESSAGE, hint=NO_STEP_HINT)
         return None
 
-    def first(self, given: Sequence[int], reach: Callable[[], None]) -> tuple[Ended, bool]:
-        """The first run, and False if another has passed before it. That is so if it loads modules: they then had the
-        clock of the machine."""
+    def run_first(self, prefix: Sequence[int], repatch: Callable[[], None]) -> tuple[SimulatedRunResult, bool]:
+        """Run `prefix`, and run it again if it imported modules, which then still saw the real clock.
+
+        The returned flag is False if a passing run preceded the returned one.
+        """
         loaded = len(sys.modules)
-        ended = self.run(given)
-        if len(sys.modules) == loaded or isinstance(ended.failure, QuorateError):
-            return ended, True
-        reach()
-        return self.run(given), ended.failure is not None
+        result = self.run(prefix)
+        if len(sys.modules) == loaded or isinstance(result.failure, QuorateError):
+            return result, True
+        repatch()
+        return self.run(prefix), result.failure is not None
 
     def run(
         self,
-        given: Sequence[int] = (),
+        prefix: Sequence[int] = (),
         seed: str | None = None,
         *,
-        seen: SetsSeen | None = None,
-        patience: int | None = None,
-    ) -> Ended:
-        """One run. `seen` is told when something takes its time."""
-        accidents = Accidents(given, seed, longest=self.longest, chances=self.chances, moments=self.moments, heard=seen)
-        judge = Judge(self.rules)
-        with listening(self.adapter(), judge, CALM) as heard:
-            heard.told = None if self.noted is None else self.noted.step
+        detector: UnorderedSetDetector | None = None,
+        callback_budget: int | None = None,
+    ) -> SimulatedRunResult:
+        """Execute one run. `detector` is called at every choice point."""
+        choices = ChoiceSequence(
+            prefix,
+            seed,
+            max_delay=self.max_delay,
+            choice_points=self.choice_points,
+            preemption_points=self.preemption_points,
+            on_choice=detector,
+        )
+        monitor = RuntimeMonitor(self.rules)
+        with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
+            listener.told = None if self.statistics is None else self.statistics.record_step
             try:
                 failure, callbacks = run(
                     self.scenario,
-                    accidents,
+                    choices,
                     self.clock,
-                    heard.stop,
+                    listener.stop,
                     self.faults,
-                    self.within,
-                    patience,
-                    has_loop=self.has_loop,
+                    self.time_limit,
+                    callback_budget,
+                    is_async=self.is_async,
                 )
             finally:
                 self.after_run()
-        if self.noted is not None:
-            self.noted.run(accidents.taken)
-        return Ended(failure, accidents, judge, callbacks)
+        if self.statistics is not None:
+            self.statistics.record_run(choices.values)
+        return SimulatedRunResult(failure, choices, monitor, callbacks)
 
-    # -- a failure
+    # -- failure analysis
 
-    def explained(self, ended: Ended, found: str, *, is_first: bool) -> BaseException | None:
-        """The failure with the fewest accidents, if it depends on nothing else."""
-        if isinstance(ended.failure, QuorateError):
-            return self.told(ended, "")
-        with quiet():
-            why = "" if is_first else self.unlike_before((), None)
-            ended = ended if why else self.shrunk(ended)
-            why = why or self.unlike_before(ended.accidents.taken, ended)
-        if why:
-            return self.told(ended, f"{why} ({found})", self.test.whole)
-        if not isinstance(ended.failure, NeverEnds):
-            # once more, so that pytest shows what this run prints and logs
-            ended = self.run(ended.accidents.taken)
-        earlier = "" if is_first or self.begins_as_before() else f"{NONE}/"
-        again = shell.with_variable(REPLAY, f"{earlier}{written(ended.accidents.taken)}", self.test.command)
-        return self.told(ended, when(ended.accidents.told, found), again)
+    def explain_failure(self, result: SimulatedRunResult, origin: str, *, is_first: bool) -> BaseException | None:
+        """Shrink and report a failure, or explain why it is not reproducible."""
+        if isinstance(result.failure, QuorateError):
+            return self.report_failure(result, "")
+        with suppress_output():
+            flakiness = "" if is_first else self.diagnose_flakiness((), None)
+            result = result if flakiness else self.shrink_failure(result)
+            flakiness = flakiness or self.diagnose_flakiness(result.choices.values, result)
+        if flakiness:
+            return self.report_failure(result, f"{flakiness} ({origin})", self.test.seeded_command)
+        if not isinstance(result.failure, NeverEnds):
+            # Rerun with output enabled, so that pytest captures this run's prints and logs.
+            result = self.run(result.choices.values)
+        warmup = "" if is_first or self.matches_first_run() else f"{EMPTY_SCHEDULE}/"
+        command = shell.with_env_var(REPLAY_VAR, f"{warmup}{format_schedule(result.choices.values)}", self.test.command)
+        return self.report_failure(result, describe_trigger(result.choices.descriptions, origin), command)
 
-    def begins_as_before(self) -> bool:
-        """False if a first run does other things than a later one: it connects to a database, and a pool keeps that."""
-        with quiet():
-            now = self.run()
-        return self.began is not None and now.done == self.began.done
+    def matches_first_run(self) -> bool:
+        """Return whether an unperturbed run still behaves like the first, which may have filled a connection pool."""
+        with suppress_output():
+            rerun = self.run()
+        return self.first_result is not None and rerun.event_counts == self.first_result.event_counts
 
-    def told(self, ended: Ended, because: str, again: str = "") -> BaseException | None:
-        """The failure of a run as the test raises it."""
-        if ended.failure is None:
+    def report_failure(self, result: SimulatedRunResult, trigger: str, command: str = "") -> BaseException | None:
+        """Return the run's failure with its report attached, or None if the run passed."""
+        if result.failure is None:
             return None
-        again = again or shell.with_variable(REPLAY, written(ended.accidents.taken), self.test.command)
-        return told(ended.failure, ended.judge, because, again, self.test)
+        command = command or shell.with_env_var(REPLAY_VAR, format_schedule(result.choices.values), self.test.command)
+        return annotate_failure(result.failure, result.monitor, trigger, command, self.test)
 
-    def shrunk(self, ended: Ended) -> Ended:
-        """The same failure with the fewest accidents."""
-        tries, callbacks, patience = 0, 0, _patience(ended)
+    def shrink_failure(self, result: SimulatedRunResult) -> SimulatedRunResult:
+        """Return a run that fails in the same way with as few perturbations as the shrinker can find."""
+        tries, callbacks, budget = 0, 0, _replay_budget(result)
 
-        def fails(accidents: list[int]) -> bool:
+        def fails(choices: list[int]) -> bool:
             nonlocal tries, callbacks
-            if tries == MOST_TRIES or callbacks > 2 * MOST_CALLBACKS:
+            if tries == MAX_SHRINK_RUNS or callbacks > 2 * MAX_CALLBACKS:
                 return False
-            again = self.run(accidents, patience=patience)
-            tries, callbacks = tries + 1, callbacks + again.callbacks
-            return again.is_like(ended)
+            attempt = self.run(choices, callback_budget=budget)
+            tries, callbacks = tries + 1, callbacks + attempt.callbacks
+            return attempt.fails_like(result)
 
-        found = shrink(ended.accidents.taken, fails)
-        # with more patience it may come to its end
-        last = ended if found == trimmed(ended.accidents.taken) else self.run(found)
-        return last if last.is_like(ended) else ended
+        minimal = shrink(result.choices.values, fails)
+        # Confirm with the full callback budget, under which the run may terminate after all.
+        confirmed = result if minimal == strip_trailing_zeros(result.choices.values) else self.run(minimal)
+        return confirmed if confirmed.fails_like(result) else result
 
-    def unlike_before(self, accidents: Sequence[int], before: Ended | None) -> str:
-        """Why a schedule does not always end as it did `before` (None: well); nothing if it does."""
-        ends, callbacks, moved = list[Ended](), 0, list[object]()
-        while len(ends) < REPEATS and callbacks <= MOST_CALLBACKS:
-            # other objects get other addresses
-            moved += [object() for _ in range(7 * len(ends))]
-            ends.append(self.run(accidents, patience=_patience(before)))
-            callbacks += ends[-1].callbacks
-        expected = None if before is None else type(before.failure)
-        unlike = [one for one in ends if (None if one.failure is None else type(one.failure)) is not expected]
-        if not unlike:
+    def diagnose_flakiness(self, choices: Sequence[int], original: SimulatedRunResult | None) -> str:
+        """Explain why replays of `choices` do not all end like `original` (None: pass), or return "" if they do."""
+        replays, callbacks, padding = list[SimulatedRunResult](), 0, list[object]()
+        while len(replays) < MAX_REPLAYS and callbacks <= MAX_CALLBACKS:
+            # Shift the heap, so that each replay's objects get different addresses.
+            padding += [object() for _ in range(7 * len(replays))]
+            replays.append(self.run(choices, callback_budget=_replay_budget(original)))
+            callbacks += replays[-1].callbacks
+        expected = None if original is None else type(original.failure)
+        deviating = [end for end in replays if (None if end.failure is None else type(end.failure)) is not expected]
+        if not deviating:
             return ""
-        seen, values = SetsSeen(), values_of_modules()
-        for one in [*ends, self.run(accidents, seen=seen), *([] if before is None else [before])]:
-            seen.look_at(one.failure)
-        changed = what_changed(values, values_of_modules())
-        if changed and (len(unlike) == len(ends) or not seen.names):
-            keep = "keeps" if len(changed) == 1 else "keep"
-            return f"It happens because {listed(changed)} {keep} what an earlier run did: make it in the test"
-        what = f"the order of {listed(seen.names)}" if seen.names else "something that is another in each run"
-        return f"The same schedule ends otherwise when it runs again. The code depends on {what}"
+        sets, snapshot = UnorderedSetDetector(), snapshot_globals()
+        for end in [*replays, self.run(choices, detector=sets), *([] if original is None else [original])]:
+            sets.scan_traceback(end.failure)
+        changed = changed_globals(snapshot, snapshot_globals())
+        if changed and (len(deviating) == len(replays) or not sets.names):
+            verb = "keeps" if len(changed) == 1 else "keep"
+            return f"It happens because {join_names(changed)} {verb} what an earlier run did: make it in the test"
+        cause = f"the order of {join_names(sets.names)}" if sets.names else "something that is another in each run"
+        return f"The same schedule ends otherwise when it runs again. The code depends on {cause}"
 
 
-def _patience(ended: Ended | None) -> int | None:
-    """How long is waited for a run that is to end like another: who has gone on for ever soon does so again."""
-    return SHORT if ended is not None and isinstance(ended.failure, NeverEnds) else None
+def _replay_budget(result: SimulatedRunResult | None) -> int | None:
+    """Return a reduced callback budget if `result` did not terminate, since its replays diverge early too."""
+    return REPLAY_CALLBACK_BUDGET if result is not None and isinstance(result.failure, NeverEnds) else None
 
 
 @contextmanager
-def quiet() -> Iterator[None]:
-    """Drop what is printed and logged: it would be that of hundreds of runs."""
-    root, nowhere = logging.getLogger(), io.StringIO()
+def suppress_output() -> Iterator[None]:
+    """Discard printed and logged output, which would otherwise pile up over hundreds of runs."""
+    root, sink = logging.getLogger(), io.StringIO()
     handlers, root.handlers = root.handlers, []
     try:
-        with redirect_stdout(nowhere), redirect_stderr(nowhere):
+        with redirect_stdout(sink), redirect_stderr(sink):
             yield
     finally:
         root.handlers = handlers

@@ -1,4 +1,4 @@
-"""Tests that run real code again and again, with other accidents each time, and its model as the judge."""
+"""The `schedules` decorator, which runs a test under many schedules and checks its steps against a model."""
 
 from __future__ import annotations
 
@@ -8,24 +8,24 @@ import warnings
 from collections.abc import Callable, Collection
 from typing import Any
 
-from quorate.analyses.conformance.adapter import Adapter, refuse_other
-from quorate.analyses.conformance.simulation.choice_sequence import PAUSES
-from quorate.analyses.conformance.simulation.clock import controlled
-from quorate.analyses.conformance.simulation.fixtures import IN_SCHEDULES, with_fixtures, with_own_patches
-from quorate.analyses.conformance.simulation.network.streams import FAULTS as OF_MESSAGES
+from quorate.analyses.conformance.adapter import Adapter, require_adapter_class
+from quorate.analyses.conformance.simulation.choice_sequence import DELAYS
+from quorate.analyses.conformance.simulation.clock import use_virtual_time
+from quorate.analyses.conformance.simulation.fixtures import SCHEDULES_TEST_ATTR, bind_fixtures, isolate_monkeypatch
+from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAULTS as NETWORK_FAULTS
 from quorate.analyses.conformance.simulation.pytest_context import RunningTest
 from quorate.analyses.conformance.simulation.schedule_search import ScheduleSearch
-from quorate.analyses.conformance.simulation.sqlite_snapshots import with_open_databases
-from quorate.analyses.conformance.simulation.threads.existing_locks import with_locks_put_away
-from quorate.analyses.conformance.simulation.threads.scheduler import WITHIN
-from quorate.analyses.conformance.simulation.unsupported_apis import stand_ins, watch_the_system
-from quorate.data.errors import UsageError, listed, nearest
+from quorate.analyses.conformance.simulation.sqlite_snapshots import snapshot_databases
+from quorate.analyses.conformance.simulation.threads.existing_locks import patch_existing_locks
+from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT
+from quorate.analyses.conformance.simulation.unsupported_apis import build_patches, install_audit_hook
+from quorate.data.errors import UsageError, did_you_mean, join_names
 
 REQUEST = "request"
-"""The fixture by which pytest says what it knows of a test."""
+"""The name of the pytest fixture that describes the running test."""
 
-FAULTS = (*OF_MESSAGES, "crash")
-"""What may go wrong beside things that take longer, if the test wants it."""
+SUPPORTED_FAULTS = (*NETWORK_FAULTS, "crash")
+"""The faults that a test can enable in addition to delays."""
 
 Scenario = Callable[..., Any]
 
@@ -35,63 +35,69 @@ def schedules(
     *,
     runs: int = 300,
     seed: int = 1,
-    longest: float = PAUSES[-1],
-    within: float = WITHIN,
+    longest: float = DELAYS[-1],
+    within: float = TIME_LIMIT,
     faults: Collection[str] = (),
 ) -> Callable[[Scenario], Callable[..., None]]:
-    """Make a test of a coroutine, or of a plain function with threads: it runs again and again, under virtual time, and
-    the model judges what it reports.
+    """Turn a coroutine function, or a function that uses threads, into a deterministic simulation test.
+
+    The test runs up to `runs` times in virtual time, and the steps that it reports are checked against the model of
+    `adapter`:
 
         @schedules(Jobs)
         async def test_a_deploy():
             ...
 
-    Each run has other accidents: what takes time takes longer. The first has none. A failure tells the fewest accidents
-    that cause it, the steps that the code took, and how to see it again. Each run begins afresh, so make in the test
-    whatever it changes.
+    The first run is unperturbed; the others get random delays derived from `seed`. A failure is shrunk to the fewest
+    perturbations that cause it, and is reported with the steps taken and a replay command. Every run must start from
+    the same state, so create mutable objects inside the test.
 
-    Something takes at most `longest` seconds longer, and a run that has not ended `within` some seconds never does.
-    With `faults` more goes wrong than in a world of reliable connections and machines: messages know "loss",
-    "duplication", "reordering" and "disconnection", and a `Machine` a "crash".
+    `longest` is the maximum injected delay, and `within` is the time limit of a run, both in virtual seconds. `faults`
+    enables "loss", "duplication", "reordering" and "disconnection" for messages, and "crash" for a `Machine`.
 
-    The test fails with `NotAsTheModel` for a step that the model forbids, `NeverEnds` for a run that does not end, and
-    whatever the code itself raises; with NothingCheckedError if no run reports a step.
+    The test raises `NotAsTheModel` for a step that the model forbids, `NeverEnds` for a run that does not terminate,
+    and NothingCheckedError if no run reports a step. Exceptions from the code under test also fail it.
     """
-    refuse_other(adapter)
+    require_adapter_class(adapter)
     faults = [faults] if isinstance(faults, str) else faults
     for fault in faults:
-        if fault not in FAULTS:
-            hint = nearest(fault, FAULTS) or f"there is {listed(FAULTS)}"
+        if fault not in SUPPORTED_FAULTS:
+            hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"there is {join_names(SUPPORTED_FAULTS)}"
             raise UsageError(f"{fault!r} is no fault of a schedule", hint=hint)
     if runs < 1:
         raise UsageError(f"runs={runs} checks nothing", hint="give it at least 1")
 
     def decorate(scenario: Scenario) -> Callable[..., None]:
         @functools.wraps(scenario)
-        def test(*arguments: Any, **fixtures: Any) -> None:
+        def test(*args: Any, **fixtures: Any) -> None:
             __tracebackhide__ = True
-            running = RunningTest(fixtures.get(REQUEST) if REQUEST in wanted else fixtures.pop(REQUEST, None))
-            of_runs = running.fixtures
-            fixtures, undo_patches = with_own_patches(fixtures)
-            whole = with_fixtures(scenario, fixtures, of_runs) if of_runs else functools.partial(scenario, **fixtures)
-            program = functools.partial(whole, *arguments)
-            search = ScheduleSearch(adapter, program, running, longest, within, faults, after_run=undo_patches)
-            watch_the_system()
-            # a run ends wherever it is, and leaves connections open
-            calm = warnings.catch_warnings(action="ignore", category=ResourceWarning)
-            with calm, with_locks_put_away(), with_open_databases(), controlled(search.clock, stand_ins()) as reach:
-                failure = search.failure(runs, running.outside_seed or seed, reach)
+            context = RunningTest(fixtures.get(REQUEST) if REQUEST in params else fixtures.pop(REQUEST, None))
+            deferred = context.deferred_fixtures
+            fixtures, undo_patches = isolate_monkeypatch(fixtures)
+            bound = bind_fixtures(scenario, fixtures, deferred) if deferred else functools.partial(scenario, **fixtures)
+            program = functools.partial(bound, *args)
+            search = ScheduleSearch(adapter, program, context, longest, within, faults, after_run=undo_patches)
+            install_audit_hook()
+            # A run can be aborted at any point, which leaves connections open.
+            ignore_leaks = warnings.catch_warnings(action="ignore", category=ResourceWarning)
+            with (
+                ignore_leaks,
+                patch_existing_locks(),
+                snapshot_databases(),
+                use_virtual_time(search.clock, build_patches()) as repatch,
+            ):
+                failure = search.find_failure(runs, context.seed_override or seed, repatch)
             if failure is not None:
                 raise failure
-            noted = None if search.noted is None else search.noted.to_data(search.rules)
-            running.report(search.rules.never, noted)
+            statistics = None if search.statistics is None else search.statistics.to_data(search.rules)
+            context.report(search.rules.unused_actions, statistics)
 
-        # pytest gives it what the scenario asks for, and itself
+        # Make pytest pass the `request` fixture in addition to the scenario's own.
         signature = inspect.signature(scenario)
-        wanted = signature.parameters
-        more = [] if REQUEST in wanted else [inspect.Parameter(REQUEST, inspect.Parameter.KEYWORD_ONLY)]
-        setattr(test, IN_SCHEDULES, True)
-        test.__signature__ = signature.replace(parameters=sorted([*wanted.values(), *more], key=lambda one: one.kind))  # type: ignore[attr-defined]
+        params = signature.parameters
+        extra = [] if REQUEST in params else [inspect.Parameter(REQUEST, inspect.Parameter.KEYWORD_ONLY)]
+        setattr(test, SCHEDULES_TEST_ATTR, True)
+        test.__signature__ = signature.replace(parameters=sorted([*params.values(), *extra], key=lambda p: p.kind))  # type: ignore[attr-defined]
         return test
 
     return decorate

@@ -1,4 +1,4 @@
-"""Machines of a controlled run: tasks that lose their power together."""
+"""Simulated machines: groups of tasks that crash and restart together."""
 
 from __future__ import annotations
 
@@ -10,61 +10,60 @@ from typing import Any, TypeAlias
 
 Program: TypeAlias = Coroutine[Any, Any, Any] | Callable[[], Coroutine[Any, Any, Any]]
 
-RESTART = 1.0
-"""After how many seconds a machine that has lost its power begins anew."""
+RESTART_DELAY = 1.0
+"""The time from a crash to the restart, in seconds."""
 
 
 class Machine:
-    """Tasks that lose their power together.
+    """A simulated machine: a group of tasks that crash together, as in a power failure.
 
-    After `crash()` none of their callbacks runs any more: no `finally`, no `except`. What was in memory is gone; what
-    the test holds, and hands to each new life, is what was on disk. With `faults=["crash"]` a schedule cuts the power
-    by itself, of programs that are given as functions, and they begin anew.
+    After `crash()`, none of their callbacks run, not even `finally` or `except` blocks. In-memory state is lost;
+    objects that the test passes to each restart play the role of the disk. With `faults=["crash"]`, schedules also
+    crash and restart machines whose programs were given as functions.
     """
 
     def __init__(self, name: str) -> None:
-        self.name, self._life = name, 0
+        self.name, self._incarnation = name, 0
         self._programs: list[tuple[Callable[[], Coroutine[Any, Any, Any]], asyncio.Future[Any], Context]] = []
-        self._left: list[Callable[[], None]] = []
+        self._crash_callbacks: list[Callable[[], None]] = []
         self.tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
-        self._dead: list[asyncio.Task[Any]] = []
+        self._crashed_tasks: list[asyncio.Task[Any]] = []
 
     def start(self, program: Program) -> asyncio.Future[Any]:
-        """Run a program on it: a coroutine, or a function that makes one. What comes back is its result."""
+        """Run `program`, a coroutine or a restartable function that returns one, and return a future for its result."""
         if not callable(program):
-            return self._begin(program)
+            return self._create_task(program)
         result = asyncio.get_running_loop().create_future()
         self._programs.append((program, result, copy_context()))
-        self._run(program, result)
+        self._launch(program, result)
         return result
 
     def crash(self) -> None:
-        """Cut the power."""
-        self._life += 1
-        # Python would run their `finally` when it clears them away
-        self._dead += self.tasks
+        """Stop all tasks of the machine at once, without running their cleanup code."""
+        self._incarnation += 1
+        # Keep the tasks alive, because garbage collection would run their `finally` blocks.
+        self._crashed_tasks += self.tasks
         self.tasks.clear()
-        left, self._left = self._left, []
-        for leave in left:
-            leave()
+        callbacks, self._crash_callbacks = self._crash_callbacks, []
+        for callback in callbacks:
+            callback()
 
     def send_signal(self, sig: int) -> None:
-        """Send a signal to what runs on it, such as `signal.SIGTERM`: a deploy does. Who has no handler for it ends at
-        once."""
+        """Send the signal `sig`, such as `signal.SIGTERM`. An unhandled terminating signal crashes the machine."""
         loop: Any = asyncio.get_running_loop()
         loop.send_signal(sig, self)
 
     def crash_and_restart(self) -> None:
-        """Cut the power, and have it back a second later."""
+        """Crash the machine, and restart its unfinished programs one second later."""
         self.crash()
-        for program, result, around in self._programs:
-            # what runs here has no power to begin anything
-            asyncio.get_running_loop().call_later(RESTART, self._run, program, result, context=around)
+        for program, result, context in self._programs:
+            # Use the original context, because the current one may belong to the crashed machine.
+            asyncio.get_running_loop().call_later(RESTART_DELAY, self._launch, program, result, context=context)
 
-    def _run(self, program: Callable[[], Coroutine[Any, Any, Any]], result: asyncio.Future[Any]) -> None:
-        def ended(_: Any) -> None:
+    def _launch(self, program: Callable[[], Coroutine[Any, Any, Any]], result: asyncio.Future[Any]) -> None:
+        def propagate_result(_: Any) -> None:
             if result.cancelled() or task.cancelled():
-                # whoever cancels one of them means both
+                # Canceling either one cancels both.
                 task.cancel()
                 result.cancel()
             elif not result.done() and (error := task.exception()):
@@ -73,36 +72,36 @@ class Machine:
                 result.set_result(task.result())
 
         if not result.done():
-            task = self._begin(program())
-            task.add_done_callback(ended)
-            result.add_done_callback(ended)
+            task = self._create_task(program())
+            task.add_done_callback(propagate_result)
+            result.add_done_callback(propagate_result)
 
-    def _begin(self, program: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
+    def _create_task(self, program: Coroutine[Any, Any, Any]) -> asyncio.Task[Any]:
         context = copy_context()
-        context.run(WHERE.set, (self, self._life))
+        context.run(CURRENT_INCARNATION.set, (self, self._incarnation))
         return asyncio.get_running_loop().create_task(program, name=self.name, context=context)
 
     @property
     def restarts(self) -> bool:
-        """True if a program would begin anew after a power cut."""
+        """True if the machine has an unfinished program that would restart after a crash."""
         return any(not result.done() for _, result, _ in self._programs)
 
     def when_it_crashes(self, leave: Callable[[], None]) -> None:
-        """Call this when the power is cut."""
-        self._left.append(leave)
+        """Register the callback `leave` to be called once, at the next crash."""
+        self._crash_callbacks.append(leave)
 
 
-WHERE: ContextVar[tuple[Machine, int] | None] = ContextVar("machine", default=None)
-"""The machine that something runs on, and in which of its lives."""
+CURRENT_INCARNATION: ContextVar[tuple[Machine, int] | None] = ContextVar("machine", default=None)
+"""The machine that the current code runs on, and the machine's crash count when that code started."""
 
 
-def here(context: Context | None = None) -> Machine | None:
-    """The machine that this runs on, or what runs in a context."""
-    where = WHERE.get() if context is None else context.get(WHERE)
-    return None if where is None else where[0]
+def current_machine(context: Context | None = None) -> Machine | None:
+    """Return the machine of `context`, by default the current context, or None outside any machine."""
+    incarnation = CURRENT_INCARNATION.get() if context is None else context.get(CURRENT_INCARNATION)
+    return None if incarnation is None else incarnation[0]
 
 
-def is_dead(context: Context) -> bool:
-    """True if what runs there has lost its power."""
-    where = context.get(WHERE)
-    return where is not None and where[0]._life != where[1]
+def has_crashed(context: Context) -> bool:
+    """Return whether the machine of `context` has crashed since the context was created."""
+    incarnation = context.get(CURRENT_INCARNATION)
+    return incarnation is not None and incarnation[0]._incarnation != incarnation[1]

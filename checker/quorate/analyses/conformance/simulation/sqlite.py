@@ -1,4 +1,4 @@
-"""SQLite in a schedule: each call takes its time, and who finds the file locked waits in the time of the run."""
+"""SQLite under simulation: calls get injected delays, and lock waits use virtual time."""
 
 from __future__ import annotations
 
@@ -7,54 +7,50 @@ import sqlite3
 from collections.abc import Callable
 from typing import Any
 
-from quorate.analyses.conformance.simulation.threads.scheduler import LATENCY, ThreadTurns
+from quorate.analyses.conformance.simulation.threads.scheduler import THREAD_LATENCY, ThreadScheduler
 
-SLOWEST = 1.0
-"""How much longer a call takes at most, in seconds: less than the 5 s after which others give up."""
-LOOKS_AGAIN = 0.01
-"""How often somebody looks whether a file is still locked, in seconds."""
-BUSY = 5
-"""SQLITE_BUSY, in the lowest byte of an error code."""
-OPENS = ("BEGIN", "PRAGMA", "SAVEPOINT")
-"""Statements after which a transaction has read nothing yet."""
+MAX_CALL_DELAY = 1.0
+"""The longest injected delay, in seconds. It stays below SQLite's default busy timeout of 5 s."""
+BUSY_POLL_INTERVAL = 0.01
+"""The time between retries on a locked database, in seconds."""
+SQLITE_BUSY = 5
+"""The primary result code, which is the low byte of an extended error code."""
+NON_READING_STATEMENTS = ("BEGIN", "PRAGMA", "SAVEPOINT")
+"""The statements that do not count as a read by the transaction."""
 
 
 class TimedConnection(sqlite3.Connection):
-    """A connection whose calls take time. Each `factory` that a program gives gets these methods, too."""
+    """A connection whose calls take virtual time. It is also mixed into user-supplied `factory` classes."""
 
     patience = 5.0
-    """How long it waits for a lock, in seconds."""
+    """The busy timeout, in seconds."""
     reads = False
-    """True if its transaction has read something. Then it cannot wait for a lock: who has it may wait for this one."""
+    """True once the transaction has read. It must then not wait for a lock, because that could deadlock."""
 
     def cursor(self, factory: Any = sqlite3.Cursor) -> Any:
-        """A cursor whose calls take time."""
-        return super().cursor(_timed(factory, TimedCursor))
+        return super().cursor(_with_mixin(factory, TimedCursor))
 
-    def execute(self, *arguments: Any) -> Any:
-        """The same as with a cursor; what C does by itself takes no time."""
-        return self.cursor().execute(*arguments)
+    def execute(self, *args: Any) -> Any:
+        """Execute through `cursor()`, which the C implementation would bypass."""
+        return self.cursor().execute(*args)
 
-    def executemany(self, *arguments: Any) -> Any:
-        """The same for many rows."""
-        return self.cursor().executemany(*arguments)
+    def executemany(self, *args: Any) -> Any:
+        return self.cursor().executemany(*args)
 
-    def executescript(self, *arguments: Any) -> Any:
-        """The same for many statements."""
-        return self.cursor().executescript(*arguments)
+    def executescript(self, *args: Any) -> Any:
+        return self.cursor().executescript(*args)
 
     def commit(self) -> None:
-        """Wait until nobody reads any more."""
+        """Commit, waiting in virtual time for readers to release their locks."""
         if self.in_transaction:
-            _take_time(self, "COMMIT", super().commit)
+            _call_with_delay(self, "COMMIT", super().commit)
 
     def rollback(self) -> None:
-        """Takes time, too."""
         if self.in_transaction:
-            _take_time(self, "ROLLBACK", super().rollback)
+            _call_with_delay(self, "ROLLBACK", super().rollback)
 
-    def __exit__(self, kind: Any, error: Any, trace: Any) -> Any:
-        if kind is not None:
+    def __exit__(self, error_type: Any, error: Any, traceback: Any) -> Any:
+        if error_type is not None:
             self.rollback()
             return False
         try:
@@ -66,24 +62,23 @@ class TimedConnection(sqlite3.Connection):
 
 
 class TimedCursor(sqlite3.Cursor):
-    """A cursor of such a connection."""
+    """A cursor whose statements take virtual time."""
 
-    def execute(self, sql: str, *arguments: Any) -> Any:
-        """Run a statement."""
-        return _take_time(self.connection, sql, lambda: super(TimedCursor, self).execute(sql, *arguments))
+    def execute(self, sql: str, *args: Any) -> Any:
+        return _call_with_delay(self.connection, sql, lambda: super(TimedCursor, self).execute(sql, *args))
 
     def executemany(self, sql: str, rows: Any) -> Any:
-        """Run it for many rows, which may be asked for only once."""
+        """Execute `sql` for each row. `rows` is copied first, because a retry would find an iterator exhausted."""
         rows = list(rows)
-        return _take_time(self.connection, sql, lambda: super(TimedCursor, self).executemany(sql, rows))
+        return _call_with_delay(self.connection, sql, lambda: super(TimedCursor, self).executemany(sql, rows))
 
     def executescript(self, sql: str) -> Any:
-        """Run many. Nobody else can lock the file between them, so that none of them runs twice."""
+        """Wait until the database is unlocked, then run the script uninterrupted, so that no statement is retried."""
         self.connection.commit()
-        _take_time(self.connection, "BEGIN", self._wait_for_everybody)
+        _call_with_delay(self.connection, "BEGIN", self._probe_exclusive_lock)
         return super().executescript(sql)
 
-    def _wait_for_everybody(self) -> None:
+    def _probe_exclusive_lock(self) -> None:
         try:
             super().execute("BEGIN EXCLUSIVE")
         except sqlite3.OperationalError as error:
@@ -94,49 +89,49 @@ class TimedCursor(sqlite3.Cursor):
 
 
 def _is_busy(error: sqlite3.OperationalError) -> bool:
-    return getattr(error, "sqlite_errorcode", 0) & 0xFF == BUSY
+    return getattr(error, "sqlite_errorcode", 0) & 0xFF == SQLITE_BUSY
 
 
 @functools.cache
-def _timed(kind: type, methods: type) -> type:
-    """The same class, whose methods take time."""
-    return kind if issubclass(kind, methods) else type(kind.__name__, (methods, kind), {})
+def _with_mixin(base: type, mixin: type) -> type:
+    """Return a subclass of `base` with the methods of `mixin`, or `base` itself if it already has them."""
+    return base if issubclass(base, mixin) else type(base.__name__, (mixin, base), {})
 
 
-def _take_time(connection: Any, sql: str, call: Callable[[], Any]) -> Any:
-    turns = ThreadTurns.current
-    if turns is None or turns.me() is None or turns.is_ending:
+def _call_with_delay(connection: Any, sql: str, call: Callable[[], Any]) -> Any:
+    scheduler = ThreadScheduler.current
+    if scheduler is None or scheduler.caller() is None or scheduler.is_ending:
         return call()
-    what = sql.split(maxsplit=1)[0].upper() if sql else ""
-    turns.sleep(LATENCY)
-    turns.late(f"{what} in the database", SLOWEST)
-    end = turns.clock.now + connection.patience
+    keyword = sql.split(maxsplit=1)[0].upper() if sql else ""
+    scheduler.sleep(THREAD_LATENCY)
+    scheduler.maybe_delay(f"{keyword} in the database", MAX_CALL_DELAY)
+    deadline = scheduler.clock.now + connection.patience
     while True:
         try:
-            found = call()
+            result = call()
         except sqlite3.OperationalError as error:
-            if not _is_busy(error) or turns.clock.now >= end or (connection.reads and what != "COMMIT"):
+            if not _is_busy(error) or scheduler.clock.now >= deadline or (connection.reads and keyword != "COMMIT"):
                 raise
         else:
-            connection.reads = connection.in_transaction and (connection.reads or what not in OPENS)
-            return found
-        turns.sleep(LOOKS_AGAIN)
+            connection.reads = connection.in_transaction and (connection.reads or keyword not in NON_READING_STATEMENTS)
+            return result
+        scheduler.sleep(BUSY_POLL_INTERVAL)
 
 
-def _connect(database: Any, *more: Any, **named: Any) -> Any:
-    if ThreadTurns.current is None or ThreadTurns.current.me() is None:
-        return connect(database, *more, **named)
-    named |= zip(OPTIONS, more, strict=False)
-    kind = _timed(named.pop("factory", sqlite3.Connection), TimedConnection)
-    patience = named.pop("timeout", TimedConnection.patience)
-    made: Any = connect(database, timeout=0, factory=kind, **named)
-    made.patience = patience
-    # no run loses the power of this machine, and the disk would take most of its time
-    sqlite3.Connection.execute(made, "PRAGMA synchronous=OFF").close()
-    return made
+def _simulated_connect(database: Any, *args: Any, **kwargs: Any) -> Any:
+    if ThreadScheduler.current is None or ThreadScheduler.current.caller() is None:
+        return real_connect(database, *args, **kwargs)
+    kwargs |= zip(ARG_NAMES, args, strict=False)
+    factory = _with_mixin(kwargs.pop("factory", sqlite3.Connection), TimedConnection)
+    timeout = kwargs.pop("timeout", TimedConnection.patience)
+    connection: Any = real_connect(database, timeout=0, factory=factory, **kwargs)
+    connection.patience = timeout
+    # The host never loses power in a simulation, and syncing would dominate the run time.
+    sqlite3.Connection.execute(connection, "PRAGMA synchronous=OFF").close()
+    return connection
 
 
-OPTIONS = ("timeout", "detect_types", "isolation_level", "check_same_thread", "factory", "cached_statements", "uri")
-"""Those of `connect`, in its order."""
-connect = sqlite3.connect
-OF_DATABASES: dict[Any, Any] = {connect: _connect}
+ARG_NAMES = ("timeout", "detect_types", "isolation_level", "check_same_thread", "factory", "cached_statements", "uri")
+"""The optional parameters of `sqlite3.connect`, in positional order."""
+real_connect = sqlite3.connect
+SQLITE_PATCHES: dict[Any, Any] = {real_connect: _simulated_connect}

@@ -1,7 +1,7 @@
-"""Databases that were open before a test: each run finds them as they were then.
+"""Snapshots of the databases that are open before a test, so that every run starts from the same state.
 
-Engines of SQLAlchemy keep connections for the next one who asks, and are usually made when a module is loaded. In each
-run their pools are new. What an SQLite database in memory holds is put back.
+SQLAlchemy engines are usually created at import time and pool their connections, so each run gets fresh pools.
+In-memory SQLite databases are restored from a backup.
 """
 
 from __future__ import annotations
@@ -14,100 +14,101 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any, ClassVar, TypeAlias
 
-from quorate.analyses.conformance.simulation.reference_patching import all_objects
+from quorate.analyses.conformance.simulation.reference_patching import unfrozen_gc
 
-# its own kinds of connections refer to the class, too
-from quorate.analyses.conformance.simulation.sqlite import OF_DATABASES  # noqa: F401
+# Imported early because its Connection subclasses affect the reference counts.
+from quorate.analyses.conformance.simulation.sqlite import SQLITE_PATCHES  # noqa: F401
 
-Pool: TypeAlias = Any
-"""One of SQLAlchemy, which is loaded by those who use it."""
+SQLAlchemyPool: TypeAlias = Any
+"""A connection pool. It is untyped because SQLAlchemy is an optional dependency."""
 
 
-class OpenOnes:
-    """Finds the open connections and pools. To look among all objects takes long, and each test asks.
+class ConnectionFinder:
+    """A finder of live SQLite connections and SQLAlchemy pools that avoids a slow heap scan for most tests.
 
-    Each of them refers to its class, so the classes are referred to as often as when there was none just if there is
-    none now.
+    Every instance refers to its class, so there is none if the classes' reference counts equal their counts without
+    instances.
     """
 
     def __init__(self) -> None:
-        self._unused: dict[int, int] = {}
+        self._baseline_counts: dict[int, int] = {}
 
-    def now(self) -> list[Any]:
-        """Those that there are."""
-        kinds = _kinds()
-        counts = _references(kinds)
-        if counts == self._unused:
+    def find(self) -> list[Any]:
+        classes = _tracked_classes()
+        counts = _refcounts(classes)
+        if counts == self._baseline_counts:
             return []
-        with all_objects():
-            found = [one for one in gc.get_referrers(*kinds) if isinstance(one, tuple(kinds))]
-        instances = Counter(id(type(one)) for one in found)
-        self._unused = {which: count - instances[which] for which, count in counts.items()}
-        return found
+        with unfrozen_gc():
+            live = [obj for obj in gc.get_referrers(*classes) if isinstance(obj, tuple(classes))]
+        instances = Counter(id(type(obj)) for obj in live)
+        self._baseline_counts = {key: count - instances[key] for key, count in counts.items()}
+        return live
 
 
-class OpenDatabases:
-    """Those of a test."""
+class DatabaseSnapshot:
+    """The state of the in-memory databases and connection pools at the start of a test."""
 
-    current: ClassVar[OpenDatabases | None] = None
+    current: ClassVar[DatabaseSnapshot | None] = None
 
     def __init__(self) -> None:
-        found = OPEN.now()
-        self._memories = [(one, _copy(one)) for one in found if _is_in_memory(one)]
-        pools = [one for one in found if not isinstance(one, sqlite3.Connection)]
-        self._kept = [pool for pool in pools if _keeps_a_memory(pool)]
-        self._before = {pool: dict(vars(pool)) for pool in pools if pool not in self._kept}
-        self._has_looked_again, self._references = False, _references(_kinds())
+        live = CONNECTION_FINDER.find()
+        self._backups = [(obj, _copy_to_memory(obj)) for obj in live if _is_in_memory(obj)]
+        pools = [obj for obj in live if not isinstance(obj, sqlite3.Connection)]
+        self._in_memory_pools = [pool for pool in pools if _holds_in_memory_database(pool)]
+        self._before = {pool: dict(vars(pool)) for pool in pools if pool not in self._in_memory_pools}
+        self._has_rescanned, self._class_refcounts = False, _refcounts(_tracked_classes())
         for pool in self._before:
-            _renew(pool)
+            _reset_pool(pool)
 
     def begin_run(self) -> None:
-        """Have what was in memory when the test began."""
-        for connection, copy in self._memories:
+        """Restore the in-memory databases from their backups."""
+        for connection, copy in self._backups:
             connection.rollback()
             copy.backup(connection)
 
     @property
-    def are_none(self) -> bool:
-        """True if it is known that runs open nothing."""
-        return self._has_looked_again and not self._before
+    def has_no_pools(self) -> bool:
+        """True once a completed run has confirmed that there are no pools to dispose of."""
+        return self._has_rescanned and not self._before
 
     async def end_run(self) -> None:
-        """Close what the run has opened."""
-        if not self._has_looked_again:
-            # an engine may be made when it is first needed, and kept
-            self._has_looked_again = True
-            if _references(_kinds()) != self._references:
-                pools = {one for one in OPEN.now() if not isinstance(one, sqlite3.Connection)}
-                self._before |= {pool: vars(pool.recreate()) for pool in pools - self._before.keys() - set(self._kept)}
+        """Close the pooled connections that the run opened, and reset the pools."""
+        if not self._has_rescanned:
+            # The first run may have created and cached an engine.
+            self._has_rescanned = True
+            if _refcounts(_tracked_classes()) != self._class_refcounts:
+                pools = {obj for obj in CONNECTION_FINDER.find() if not isinstance(obj, sqlite3.Connection)}
+                self._before |= {
+                    pool: vars(pool.recreate()) for pool in pools - self._before.keys() - set(self._in_memory_pools)
+                }
         for pool in self._before:
             with suppress(Exception):
                 if pool._is_asyncio:
                     await sys.modules["sqlalchemy.util"].greenlet_spawn(pool.dispose)
                 else:
                     pool.dispose()
-            _renew(pool)
+            _reset_pool(pool)
 
     def restore(self) -> None:
-        """Have them as they were."""
+        """Return the databases and pools to their state before the test."""
         self.begin_run()
-        for _, copy in self._memories:
+        for _, copy in self._backups:
             copy.close()
-        for pool, names in self._before.items():
-            _set(pool, names)
+        for pool, state in self._before.items():
+            _set_pool_state(pool, state)
 
 
-OPEN = OpenOnes()
+CONNECTION_FINDER = ConnectionFinder()
 
 
 @contextmanager
-def with_open_databases() -> Iterator[None]:
-    """Let each run in this block find them as they are now."""
-    OpenDatabases.current = databases = OpenDatabases()
+def snapshot_databases() -> Iterator[None]:
+    """Make every run in this block start with the databases in their current state."""
+    DatabaseSnapshot.current = databases = DatabaseSnapshot()
     try:
         yield
     finally:
-        OpenDatabases.current = None
+        DatabaseSnapshot.current = None
         databases.restore()
 
 
@@ -117,43 +118,43 @@ def _is_in_memory(connection: Any) -> bool:
     try:
         return not sqlite3.Connection.execute(connection, "PRAGMA database_list").fetchone()[2]
     except sqlite3.Error:
-        # it is closed, or belongs to another thread
+        # The connection is closed or belongs to another thread.
         return False
 
 
-def _copy(connection: sqlite3.Connection) -> sqlite3.Connection:
+def _copy_to_memory(connection: sqlite3.Connection) -> sqlite3.Connection:
     copy = sqlite3.connect(":memory:")
     connection.backup(copy)
     return copy
 
 
-def _kinds() -> set[type]:
-    """The classes of what may be open."""
+def _tracked_classes() -> set[type]:
+    """Return the SQLite connection classes and, if SQLAlchemy is loaded, its pool classes."""
     module = sys.modules.get("sqlalchemy.pool")
     return _with_subclasses(sqlite3.Connection) | (set() if module is None else _with_subclasses(module.Pool))
 
 
-def _references(kinds: set[type]) -> dict[int, int]:
-    """The number of references to each of these, by identity. Sets and dicts with them as keys would count too."""
-    return {id(kind): sys.getrefcount(kind) for kind in kinds}
+def _refcounts(classes: set[type]) -> dict[int, int]:
+    """Return the reference count of each class, keyed by `id` so that the result adds no references."""
+    return {id(cls): sys.getrefcount(cls) for cls in classes}
 
 
-def _with_subclasses(kind: type) -> set[type]:
-    return {kind}.union(*map(_with_subclasses, kind.__subclasses__()))
+def _with_subclasses(cls: type) -> set[type]:
+    return {cls}.union(*map(_with_subclasses, cls.__subclasses__()))
 
 
-def _keeps_a_memory(pool: Pool) -> bool:
-    """True for the pools that SQLAlchemy has for databases in memory, if they have a connection."""
+def _holds_in_memory_database(pool: SQLAlchemyPool) -> bool:
+    """Return whether `pool` is one of SQLAlchemy's pools for in-memory databases and has a connection."""
     return "connection" in vars(pool) or bool(vars(pool).get("_all_conns"))
 
 
-def _renew(pool: Pool) -> None:
-    _set(pool, vars(pool.recreate()))
+def _reset_pool(pool: SQLAlchemyPool) -> None:
+    _set_pool_state(pool, vars(pool.recreate()))
 
 
-def _set(pool: Pool, names: dict[str, Any]) -> None:
-    """Give a pool the state of another; who listens to it stays."""
-    its: dict[str, Any] = pool.__dict__
-    its |= {**names, "dispatch": pool.dispatch}
-    for name in its.keys() - names.keys():
-        del its[name]
+def _set_pool_state(pool: SQLAlchemyPool, state: dict[str, Any]) -> None:
+    """Replace the pool's attributes with `state`, but keep its event listeners."""
+    attributes: dict[str, Any] = pool.__dict__
+    attributes |= {**state, "dispatch": pool.dispatch}
+    for name in attributes.keys() - state.keys():
+        del attributes[name]

@@ -1,6 +1,6 @@
-"""Errors that nobody awaits: a worker that died, a callback that raised, a coroutine without `await`.
+"""Detection of unhandled errors: failed tasks and callbacks, and coroutines that are never awaited.
 
-asyncio logs them, and the program goes on without what failed. In a test they are what it looks for.
+asyncio only logs these errors and continues. A simulation test fails on them.
 """
 
 from __future__ import annotations
@@ -15,112 +15,109 @@ from pathlib import Path
 from types import CoroutineType
 from typing import Any
 
-from quorate.analyses.conformance.tracebacks import place_of_call
+from quorate.analyses.conformance.tracebacks import caller_traceback
 
-ONLY_LOGGED = "Nobody awaits what raised this. asyncio only logs it, and the program goes on."
+UNHANDLED_ERROR_NOTE = "Nobody awaits what raised this. asyncio only logs it, and the program goes on."
 
-NO_FAILURES = (
+TEST_OUTCOMES = (
     ("_pytest.outcomes", "Skipped"),
     ("_pytest.outcomes", "XFailed"),
     ("_pytest.outcomes", "Exit"),
     ("unittest.case", "SkipTest"),
 )
-"""Exceptions by which a test says something else than that it fails, and where they are if somebody uses them."""
+"""The (module, name) pairs of the exceptions that test frameworks raise to skip, xfail or exit."""
 
 
-class HearingLoop(asyncio.BaseEventLoop):
-    """The part of a loop that keeps what others only log, unless the program has an exception handler of its own."""
+class ErrorCollectingLoop(asyncio.BaseEventLoop):
+    """The event loop layer that collects unhandled errors, unless the program sets its own exception handler."""
 
     def __init__(self) -> None:
         super().__init__()
         self.is_ending = False
-        self.unheard: list[BaseException] = []
-        # asyncio tells of a task that failed when it is cleared away, which may be never
-        self.started: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
-        self.answers_client = False
-        """True while a server is told of a client: a task that begins then answers it."""
-        self.answering: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
+        self.unhandled: list[BaseException] = []
+        # asyncio reports a failed task only when it is garbage collected, which may never happen.
+        self.started_tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
+        self.is_accepting = False
+        """True during a server's `connection_made` call. Tasks created then are connection handlers."""
+        self.handler_tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
 
     def default_exception_handler(self, context: Mapping[str, Any]) -> None:
-        """Something has failed, and nobody awaits it."""
         error = context.get("exception")
         if error is not None and not _is_expected(error, "transport" in context):
-            self.keep(error)
+            self.record_error(error)
 
-    def keep(self, error: BaseException) -> None:
-        """Keep an error for the end of the run."""
-        if not self.is_ending and all(error is not other for other in self.unheard):
-            self.unheard.append(error)
+    def record_error(self, error: BaseException) -> None:
+        """Store an error for the end of the run, ignoring duplicates and errors during shutdown."""
+        if not self.is_ending and all(error is not other for other in self.unhandled):
+            self.unhandled.append(error)
 
-    def failure(self, failure: BaseException | None) -> BaseException | None:
-        """How the run fails, now that its program has ended, with this failure or without one."""
-        # the ones that were awaited have been told already
-        left = sorted((one for one in self.started if one.done() and one._log_traceback), key=hash)
-        for one in left:
-            # Python 3.11.2 and others do not ask how such a task has ended
-            if (error := one.exception()) and not _is_expected(error, one in self.answering):
-                self.keep(error)
-        others = [error for error in self.unheard if error is not failure]
+    def final_failure(self, failure: BaseException | None) -> BaseException | None:
+        """Return `failure`, or else the first unhandled error, with the remaining errors listed in a note."""
+        # `_log_traceback` is cleared once a task's exception has been retrieved.
+        unretrieved = sorted((task for task in self.started_tasks if task.done() and task._log_traceback), key=hash)
+        for task in unretrieved:
+            # Some Python versions, such as 3.11.2, never retrieve a connection handler's exception.
+            if (error := task.exception()) and not _is_expected(error, task in self.handler_tasks):
+                self.record_error(error)
+        others = [error for error in self.unhandled if error is not failure]
         if failure is None and others:
             failure, *others = others
-            _note(failure, ONLY_LOGGED)
-        # what fails everywhere is told once
-        lines = {} if failure is None else dict.fromkeys(_in_a_line(one) for one in others)
-        if failure is not None and lines.keys() - {_in_a_line(failure)}:
-            _note(failure, "\n".join(["Nobody awaited these errors:", *(f"   {one}" for one in lines)]))
+            _add_note_once(failure, UNHANDLED_ERROR_NOTE)
+        # Report identical errors only once.
+        lines = {} if failure is None else dict.fromkeys(_summarize_error(other) for other in others)
+        if failure is not None and lines.keys() - {_summarize_error(failure)}:
+            _add_note_once(failure, "\n".join(["Nobody awaited these errors:", *(f"   {line}" for line in lines)]))
         return failure
 
 
-def is_no_failure(error: BaseException) -> bool:
-    """True for what ends the whole test: Ctrl-C, or that it skips itself."""
-    known = [getattr(sys.modules.get(module), name, KeyboardInterrupt) for module, name in NO_FAILURES]
-    return isinstance(error, (KeyboardInterrupt, *known))
+def is_test_interruption(error: BaseException) -> bool:
+    """Return whether `error` ends the whole test without failing it, as Ctrl-C or a skip does."""
+    outcome_types = [getattr(sys.modules.get(module), name, KeyboardInterrupt) for module, name in TEST_OUTCOMES]
+    return isinstance(error, (KeyboardInterrupt, *outcome_types))
 
 
-def _is_expected(error: BaseException, in_a_handler: bool) -> bool:
-    """True for what ends a task in peace. Whoever answers a client may end with the connection."""
-    return isinstance(error, asyncio.CancelledError) or (in_a_handler and isinstance(error, ConnectionError))
+def _is_expected(error: BaseException, in_handler: bool) -> bool:
+    """Return whether `error` is a cancellation, or a ConnectionError in a connection handler."""
+    return isinstance(error, asyncio.CancelledError) or (in_handler and isinstance(error, ConnectionError))
 
 
-def _note(failure: BaseException, text: str) -> None:
-    # a program may raise the same object in each run
-    if text not in getattr(failure, "__notes__", ()):
-        failure.add_note(text)
+def _add_note_once(failure: BaseException, note: str) -> None:
+    # A program may raise the same exception object in every run.
+    if note not in getattr(failure, "__notes__", ()):
+        failure.add_note(note)
 
 
-def _in_a_line(error: BaseException) -> str:
-    """An error, and where it was raised."""
-    trace, place = error.__traceback__, ""
-    while trace is not None:
-        code = trace.tb_frame.f_code
-        place, trace = f" in {code.co_name}, {Path(code.co_filename).name}:{trace.tb_lineno}", trace.tb_next
-    text = str(error).partition("\n")[0]
-    return f"{type(error).__name__}{text and f': {text}'}{place}"
+def _summarize_error(error: BaseException) -> str:
+    tb, location = error.__traceback__, ""
+    while tb is not None:
+        code = tb.tb_frame.f_code
+        location, tb = f" in {code.co_name}, {Path(code.co_filename).name}:{tb.tb_lineno}", tb.tb_next
+    message = str(error).partition("\n")[0]
+    return f"{type(error).__name__}{message and f': {message}'}{location}"
 
 
-def never_awaited() -> dict[Callable[..., Any], Callable[..., Any]]:
-    """A function in place of the one that Python calls for a coroutine that was never awaited. Who has told Python to
-    ignore such warnings has them ignored."""
+def unawaited_hook_patch() -> dict[Callable[..., Any], Callable[..., Any]]:
+    """Map Python's "never awaited" hook to one that fails the run, unless the warning filters ignore the warning."""
     real: Callable[[CoroutineType[Any, Any, Any]], None] = warnings._warn_unawaited_coroutine  # type: ignore[attr-defined]
 
     @functools.wraps(real)
-    def instead(coroutine: CoroutineType[Any, Any, Any]) -> None:
+    def warn_unawaited(coroutine: CoroutineType[Any, Any, Any]) -> None:
         loop = asyncio._get_running_loop()
-        if not isinstance(loop, HearingLoop):
+        if not isinstance(loop, ErrorCollectingLoop):
             real(coroutine)
             return
-        if _is_told(lambda: real(coroutine)):
+        if _emits_warning(lambda: real(coroutine)):
             error = RuntimeWarning(f"coroutine {coroutine.__qualname__} was never awaited")
-            loop.keep(error.with_traceback(place_of_call(sys._getframe())))
+            loop.record_error(error.with_traceback(caller_traceback(sys._getframe())))
 
-    return {real: instead}
+    return {real: warn_unawaited}
 
 
-def _is_told(warn: Callable[[], None]) -> bool:
-    """True if a warning would be shown, or is an error here."""
-    with warnings.catch_warnings(record=True) as told:
+def _emits_warning(warn: Callable[[], None]) -> bool:
+    """Call `warn` and return whether its warning would be shown or raised under the current filters."""
+    with warnings.catch_warnings(record=True) as caught:
         try:
             warn()
         except Warning:
             return True
-    return bool(told)
+    return bool(caught)

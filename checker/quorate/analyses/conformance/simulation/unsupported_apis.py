@@ -1,4 +1,4 @@
-"""What code in a controlled run cannot use, because no schedule would control it, is refused by name."""
+"""Rejection of APIs that would escape the simulation, such as subprocesses, raw sockets and uvloop."""
 
 from __future__ import annotations
 
@@ -10,17 +10,16 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from quorate.analyses.conformance.simulation.external_service_hints import instead_of_server, of_servers
-from quorate.analyses.conformance.simulation.signals import OF_SIGNALS
-from quorate.analyses.conformance.simulation.sqlite import OF_DATABASES
-from quorate.analyses.conformance.simulation.threads.lifecycle import OF_THREADS
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns
-from quorate.analyses.conformance.simulation.unhandled_exceptions import never_awaited
+from quorate.analyses.conformance.simulation.external_service_hints import connector_patches, substitute_hint
+from quorate.analyses.conformance.simulation.signals import SIGNAL_PATCHES
+from quorate.analyses.conformance.simulation.sqlite import SQLITE_PATCHES
+from quorate.analyses.conformance.simulation.threads.lifecycle import THREAD_PATCHES
+from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
+from quorate.analyses.conformance.simulation.unhandled_exceptions import unawaited_hook_patch
 from quorate.data.errors import UsageError
 
-IMPORTS = "<frozen importlib._bootstrap>"
-"""The file of what loads modules."""
-OF_THE_SYSTEM = {
+IMPORTLIB_FILENAME = "<frozen importlib._bootstrap>"
+UNSUPPORTED_AUDIT_EVENTS = {
     "_winapi.CreateProcess": "subprocesses",
     "os.exec": "subprocesses",
     "os.fork": "subprocesses",
@@ -33,18 +32,18 @@ OF_THE_SYSTEM = {
     "socket.sendto": "sockets of its own",
     "subprocess.Popen": "subprocesses",
 }
-"""What Python tells its audit hooks before it asks the system for something."""
+"""The audit events to reject, each with the feature to name in the error."""
 
 
-def _heard(event: str, about: tuple[Any, ...], known: dict[str, str] = OF_THE_SYSTEM) -> None:
-    # when Python ends, the names of this module go before its last events come
-    if event in known and not _is_importing() and not _is_socket_pair(sys._getframe().f_back):
+def _audit_hook(event: str, args: tuple[Any, ...], features: dict[str, str] = UNSUPPORTED_AUDIT_EVENTS) -> None:
+    # `features` is a default argument because module globals are cleared before the last events at exit.
+    if event in features and not _is_importing() and not _is_socket_pair(sys._getframe().f_back):
         try:
-            _refuse(known[event])
+            _reject_if_simulated(features[event])
         except UsageError:
-            if isinstance(about[0], socket.socket):
-                # its owner expects other errors, and would leave it open until another test runs
-                about[0].close()
+            if isinstance(args[0], socket.socket):
+                # The socket's owner does not expect UsageError and would leak it into a later test.
+                args[0].close()
             raise
 
 
@@ -54,50 +53,48 @@ def _is_socket_pair(caller: FrameType | None) -> bool:
 
 
 def _is_importing() -> bool:
-    """True while a module is loaded, which may ask the system for anything: `ctypes` looks for libraries so."""
+    """Return whether an import is in progress. Imports are exempt: `ctypes` spawns processes to find libraries."""
     frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_code.co_filename != IMPORTS:
+    while frame is not None and frame.f_code.co_filename != IMPORTLIB_FILENAME:
         frame = frame.f_back
     return frame is not None
 
 
-def _refuse(what: str) -> None:
-    """Refuse something if a controlled run asks for it; other threads and tests may have it."""
-    turns = ThreadTurns.current
-    if turns is not None and turns.me() is not None:
-        turns.refuse(what, *filter(None, [instead_of_server(sys._getframe())]))
+def _reject_if_simulated(feature: str) -> None:
+    """Fail the run if the calling thread is simulated. Other threads may use `feature` freely."""
+    scheduler = ThreadScheduler.current
+    if scheduler is not None and scheduler.caller() is not None:
+        scheduler.reject(feature, *filter(None, [substitute_hint(sys._getframe())]))
 
 
 @functools.cache
-def watch_the_system() -> None:
-    """Refuse what goes past the event loop from now on. Python takes no hook back, so there is one for good."""
-    sys.addaudithook(_heard)
+def install_audit_hook() -> None:
+    """Install the hook that rejects unsupported system calls, once per process because hooks cannot be removed."""
+    sys.addaudithook(_audit_hook)
 
 
-def stand_ins() -> dict[Callable[..., Any], Callable[..., Any]]:
-    """What stands in for all functions that go past a schedule."""
-    found = {asyncio.new_event_loop: _in_a_run(asyncio.new_event_loop)}
+def build_patches() -> dict[Callable[..., Any], Callable[..., Any]]:
+    """Map every function or type that would bypass the scheduler to its replacement."""
+    loops = {asyncio.new_event_loop: _wrap_new_event_loop(asyncio.new_event_loop)}
     if "uvloop" in sys.modules:
-        makers = [getattr(sys.modules["uvloop"], name) for name in ("run", "new_event_loop")]
-        found |= {one: _refusing(one, "uvloop") for one in makers}
-    return found | OF_THREADS | OF_DATABASES | OF_SIGNALS | of_servers() | never_awaited()
+        factories = [getattr(sys.modules["uvloop"], name) for name in ("run", "new_event_loop")]
+        loops |= {factory: _rejecting_wrapper(factory, "uvloop") for factory in factories}
+    return loops | THREAD_PATCHES | SQLITE_PATCHES | SIGNAL_PATCHES | connector_patches() | unawaited_hook_patch()
 
 
-def _in_a_run(real: Callable[[], Any]) -> Callable[[], Any]:
-    """A plain function, or a thread, may have an event loop of its own."""
-
+def _wrap_new_event_loop(real: Callable[[], Any]) -> Callable[[], Any]:
     @functools.wraps(real)
     def new_event_loop() -> Any:
-        turns = ThreadTurns.current
-        return real() if turns is None or turns.me() is None else turns.new_loop()
+        scheduler = ThreadScheduler.current
+        return real() if scheduler is None or scheduler.caller() is None else scheduler.new_loop()
 
     return new_event_loop
 
 
-def _refusing(real: Callable[..., Any], what: str) -> Callable[..., Any]:
+def _rejecting_wrapper(real: Callable[..., Any], feature: str) -> Callable[..., Any]:
     @functools.wraps(real)
-    def instead(*arguments: Any, **more: Any) -> Any:
-        _refuse(what)
-        return real(*arguments, **more)
+    def wrapper(*args: Any, **kwargs: Any) -> Any:
+        _reject_if_simulated(feature)
+        return real(*args, **kwargs)
 
-    return instead
+    return wrapper

@@ -1,4 +1,4 @@
-"""The states and steps of a specification, as TLC writes them with `-dump dot,actionlabels`."""
+"""A parser for the state graph that TLC writes with `-dump dot,actionlabels`."""
 
 from __future__ import annotations
 
@@ -9,88 +9,87 @@ from pathlib import Path
 
 import numpy as np
 
-from quorate.analyses.diff.shared_numbering import Ids
-from quorate.analyses.diff.tla.tlc_values import Value, read_value
+from quorate.analyses.diff.shared_numbering import IdArray
+from quorate.analyses.diff.tla.tlc_values import TlaValue, parse_tla_value
 from quorate.data.errors import LoadError
-from quorate.host.input import Lines
+from quorate.host.input import LogLines
 
-LABEL = r'\[label="((?:[^"\\]|\\.)*)"'
-STATE = re.compile(rf"(-?\d+) {LABEL}(.*)")
-STEP = re.compile(rf"(-?\d+) -> (-?\d+)(?: {LABEL})?")
-VARIABLE = re.compile(r"(?:^|\n)(?:/\\ )?(\w+) = ")
+LABEL_PATTERN = r'\[label="((?:[^"\\]|\\.)*)"'
+STATE_LINE = re.compile(rf"(-?\d+) {LABEL_PATTERN}(.*)")
+EDGE_LINE = re.compile(rf"(-?\d+) -> (-?\d+)(?: {LABEL_PATTERN})?")
+ASSIGNMENT = re.compile(r"(?:^|\n)(?:/\\ )?(\w+) = ")
 
 
 @dataclass(frozen=True)
 class SpecificationGraph:
-    """The states and steps that TLC has found. States have numbers in the order of a breadth-first search.
+    """The state graph of a TLA+ specification, with states numbered in breadth-first order.
 
-    `parents` has the state that each was first reached from, -1 for an initial one. `labels` has the names of the
-    actions with their arguments, as `RMPrepare(r1)`, one for each step.
+    The first `initial` states are the initial states. `parents` holds each state's BFS parent, or -1 for an initial
+    state. `labels` holds each transition's action with its arguments, such as `RMPrepare(r1)`.
     """
 
     name: str
-    states: tuple[Mapping[str, Value], ...]
+    states: tuple[Mapping[str, TlaValue], ...]
     initial: int
     parents: tuple[int, ...]
-    sources: Ids
-    targets: Ids
+    sources: IdArray
+    targets: IdArray
     labels: tuple[str, ...]
 
 
-def read_graph(path: Path, name: str) -> SpecificationGraph:
-    """The graph in a file that TLC wrote of the specification `name`.
+def read_tlc_dump(path: Path, name: str) -> SpecificationGraph:
+    """Parse the DOT file that TLC dumped for the specification `name`.
 
-    Raises LoadError for a file that is none, and UsageError for one that cannot be read.
+    Raises LoadError if the file is not a complete dump, and UsageError if it cannot be read.
     """
-    states, initial, steps = dict[str, Mapping[str, Value]](), list[str](), dict[tuple[str, str], str]()
-    for line in Lines(path):
-        if found := STEP.match(line):
-            steps.setdefault((found[1], found[2]), _text(found[3] or ""))
-        elif found := STATE.match(line):
-            states[found[1]] = _variables(_text(found[2]))
-            if "style = filled" in found[3]:
-                initial.append(found[1])
-    if not initial or any(end not in states for pair in steps for end in pair):
+    states, initial, edges = dict[str, Mapping[str, TlaValue]](), list[str](), dict[tuple[str, str], str]()
+    for line in LogLines(path):
+        if match := EDGE_LINE.match(line):
+            edges.setdefault((match[1], match[2]), _unescape(match[3] or ""))
+        elif match := STATE_LINE.match(line):
+            states[match[1]] = _parse_state(_unescape(match[2]))
+            if "style = filled" in match[3]:
+                initial.append(match[1])
+    if not initial or any(end not in states for pair in edges for end in pair):
         hint = "TLC writes one with `-dump dot,actionlabels FILE.dot`; it is whole once TLC has ended"
         raise LoadError(f"{path} is no whole graph of states by TLC", hint=hint)
-    return _in_order(name, states, initial, steps)
+    return _build_bfs_graph(name, states, initial, edges)
 
 
-def _text(label: str) -> str:
-    """A label without its escapes."""
-    return re.sub(r"\\(.)", lambda found: "\n" if found[1] == "n" else found[1], label)
+def _unescape(label: str) -> str:
+    return re.sub(r"\\(.)", lambda match: "\n" if match[1] == "n" else match[1], label)
 
 
-def _variables(text: str) -> Mapping[str, Value]:
-    """The variables of a state that is printed as `/\\ x = 1`, a line each."""
-    begins = list(VARIABLE.finditer(text))
-    ends = [*(one.start() for one in begins[1:]), len(text)]
-    return {one[1]: read_value(text[one.end() : end].strip()) for one, end in zip(begins, ends, strict=True)}
+def _parse_state(text: str) -> Mapping[str, TlaValue]:
+    """Parse a state that is printed as a conjunction with one `/\\ x = 1` per line."""
+    heads = list(ASSIGNMENT.finditer(text))
+    ends = [*(head.start() for head in heads[1:]), len(text)]
+    return {head[1]: parse_tla_value(text[head.end() : end].strip()) for head, end in zip(heads, ends, strict=True)}
 
 
-def _in_order(
-    name: str, states: Mapping[str, Mapping[str, Value]], initial: list[str], steps: Mapping[tuple[str, str], str]
+def _build_bfs_graph(
+    name: str, states: Mapping[str, Mapping[str, TlaValue]], initial: list[str], edges: Mapping[tuple[str, str], str]
 ) -> SpecificationGraph:
-    """The graph with its states in the order of a breadth-first search."""
-    leaving = dict[str, list[str]]()
-    for source, target in steps:
-        leaving.setdefault(source, []).append(target)
+    """Build the graph, renumbering its states in breadth-first order."""
+    successors = dict[str, list[str]]()
+    for source, target in edges:
+        successors.setdefault(source, []).append(target)
     parents = dict.fromkeys(initial, -1)
     order = list(initial)
     for number, state in enumerate(order):
-        for target in leaving.get(state, ()):
+        for target in successors.get(state, ()):
             if target not in parents:
                 parents[target] = number
                 order.append(target)
     numbers = {state: number for number, state in enumerate(order)}
-    # what no path leads to was outside a constraint
-    kept = {pair: label for pair, label in steps.items() if pair[0] in numbers}
+    # States that no path reaches were excluded by a constraint.
+    reachable = {pair: label for pair, label in edges.items() if pair[0] in numbers}
     return SpecificationGraph(
         name,
         tuple(states[state] for state in order),
         len(initial),
         tuple(parents.values()),
-        np.array([numbers[source] for source, _ in kept], np.int64),
-        np.array([numbers[target] for _, target in kept], np.int64),
-        tuple(kept.values()),
+        np.array([numbers[source] for source, _ in reachable], np.int64),
+        np.array([numbers[target] for _, target in reachable], np.int64),
+        tuple(reachable.values()),
     )

@@ -1,33 +1,35 @@
-"""The same function in other shapes. A specification has one of pairs where a model has a map in a map, and may leave
-out arguments at which the model's value never changes."""
+"""Reshaping of a model's maps to match a specification's functions.
+
+A specification may use a function of tuples where the model nests maps, and may omit keys whose value is constant.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 
-from quorate.analyses.diff.tla.tlc_values import TlaFunction, Value
+from quorate.analyses.diff.tla.tlc_values import TlaFunction, TlaValue
 from quorate.analyses.diff.tla.to_tlc_values import Term
 
 
-def alike(values: Collection[Value], terms: Collection[Term]) -> Mapping[Term, Term]:
-    """The values that a variable of the model has, with the shape that those of the specification have."""
-    width = {len(key) if isinstance(key, tuple) else 1 for one in values for key in _arguments(one)}
-    deep = width.pop() if len(width) == 1 else 1
-    if deep < 2 or any(isinstance(key, tuple) for one in terms for key in _arguments(one)):
+def match_function_shape(spec_values: Collection[TlaValue], terms: Collection[Term]) -> Mapping[Term, Term]:
+    """Map each value of a model variable to its uncurried form if the specification uses functions of tuples."""
+    arities = {len(key) if isinstance(key, tuple) else 1 for value in spec_values for key in _domain(value)}
+    arity = arities.pop() if len(arities) == 1 else 1
+    if arity < 2 or any(isinstance(key, tuple) for value in terms for key in _domain(value)):
         return {term: term for term in terms}
-    return {term: _flat(term, deep) for term in terms}
+    return {term: _uncurry(term, arity) for term in terms}
 
 
-def _arguments(value: Value | Term) -> Iterable[Term]:
+def _domain(value: TlaValue | Term) -> Iterable[Term]:
     return [key for key, _ in value] if isinstance(value, TlaFunction) else ()
 
 
-def _flat(term: Term, deep: int) -> Term:
-    """A function of functions as one of tuples; itself where it is none."""
+def _uncurry(term: Term, arity: int) -> Term:
+    """Convert nested functions to one function of `arity`-tuples. Return any other term unchanged."""
     if not isinstance(term, TlaFunction):
         return term
     pairs: list[tuple[tuple[Term, ...], Term]] = [((key,), item) for key, item in term]
-    for _ in range(deep - 1):
+    for _ in range(arity - 1):
         inner = [(keys, item) for keys, item in pairs if isinstance(item, TlaFunction)]
         if len(inner) < len(pairs):
             return term
@@ -35,22 +37,22 @@ def _flat(term: Term, deep: int) -> Term:
     return TlaFunction(frozenset(pairs))
 
 
-def never_changing(theirs: Collection[Term], ours: Collection[Term]) -> frozenset[Term]:
-    """The arguments that the specification leaves out, and at which the model always has the same value."""
-    if not all(isinstance(one, TlaFunction) for one in (*theirs, *ours)):
+def constant_extra_keys(spec_terms: Collection[Term], model_terms: Collection[Term]) -> frozenset[Term]:
+    """Return the keys that the specification's function lacks and at which the model's value never changes."""
+    if not all(isinstance(term, TlaFunction) for term in (*spec_terms, *model_terms)):
         return frozenset()
-    known = {key for one in theirs for key in _arguments(one)}
-    found = dict[Term, set[Term]]()
-    for one in ours:
-        assert isinstance(one, TlaFunction)
-        for key, item in one:
-            if key not in known:
-                found.setdefault(key, set()).add(item)
-    return frozenset(key for key, items in found.items() if len(items) == 1)
+    spec_keys = {key for term in spec_terms for key in _domain(term)}
+    values = dict[Term, set[Term]]()
+    for term in model_terms:
+        assert isinstance(term, TlaFunction)
+        for key, item in term:
+            if key not in spec_keys:
+                values.setdefault(key, set()).add(item)
+    return frozenset(key for key, items in values.items() if len(items) == 1)
 
 
-def without(term: Term, left_out: frozenset[Term]) -> Term:
-    """A function without some of its arguments."""
-    if not left_out or not isinstance(term, TlaFunction):
+def drop_keys(term: Term, keys: frozenset[Term]) -> Term:
+    """Remove keys from a function's domain. Return any other term unchanged."""
+    if not keys or not isinstance(term, TlaFunction):
         return term
-    return TlaFunction(frozenset((key, item) for key, item in term if key not in left_out))
+    return TlaFunction(frozenset((key, item) for key, item in term if key not in keys))

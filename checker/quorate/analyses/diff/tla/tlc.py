@@ -1,4 +1,4 @@
-"""TLC, the model checker for TLA+, as the user has installed it: it finds the states of a specification."""
+"""Invocation of the user's installation of TLC, the TLA+ model checker, to dump a specification's state graph."""
 
 from __future__ import annotations
 
@@ -15,29 +15,29 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from quorate.analyses.diff.diff import LARGEST_MAPPED
-from quorate.analyses.diff.tla.dump_parser import SpecificationGraph, read_graph
+from quorate.analyses.diff.diff import MAX_NATIVE_STATES
+from quorate.analyses.diff.tla.dump_parser import SpecificationGraph, read_tlc_dump
 from quorate.data.errors import LoadError, UsageError
-from quorate.host.deadline import OutOfPatience, Patience
-from quorate.host.input import text_of
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.input import read_input_text
 
-JAR = "tla2tools.jar"
-VARIABLE = "TLA2TOOLS"
-"""The environment variable that names the jar."""
-USUAL = (
+JAR_NAME = "tla2tools.jar"
+JAR_ENV_VAR = "TLA2TOOLS"
+"""The environment variable that holds the path of the jar."""
+JAR_SEARCH_GLOBS = (
     ".vscode*/extensions/*tlaplus*/tools",
     ".cursor*/extensions/*tlaplus*/tools",
     ".local/lib",
     ".local/share/tlaplus",
 )
-"""The usual folders below the home folder, that of the extension for Visual Studio Code among them."""
-STATE = re.compile(rb"^-?\d+ \[", re.MULTILINE)
-"""The beginning of a state in a graph, not of a step."""
-TOKEN = re.compile(r'"(?:[^"\\\n]|\\.)*"|\\\*[^\n]*|\(\*|\w+|.', re.DOTALL)
+"""The usual locations of the jar under the home directory, including the VS Code extension's."""
+STATE_LINE = re.compile(rb"^-?\d+ \[", re.MULTILINE)
+"""The start of a state line, as opposed to an edge line, in a DOT dump."""
+CONFIG_TOKEN = re.compile(r'"(?:[^"\\\n]|\\.)*"|\\\*[^\n]*|\(\*|\w+|.', re.DOTALL)
 """A token of a TLC configuration: a string, a line comment, the start of a block comment, a word or a character."""
-IN_COMMENT = re.compile(r"\(\*|\*\)|.", re.DOTALL)
-MEANT = ("SPECIFICATION", "INIT", "NEXT", "CONSTANTS?", "CONSTRAINTS?", "ACTION_CONSTRAINTS?")
-LEFT = (
+COMMENT_TOKEN = re.compile(r"\(\*|\*\)|.", re.DOTALL)
+KEPT_SECTIONS = ("SPECIFICATION", "INIT", "NEXT", "CONSTANTS?", "CONSTRAINTS?", "ACTION_CONSTRAINTS?")
+DROPPED_SECTIONS = (
     "INVARIANTS?",
     "PROPERTY",
     "PROPERTIES",
@@ -49,15 +49,15 @@ LEFT = (
     "_PERIODIC",
     "_RL_REWARD",
 )
-"""Parts of a configuration about more than the steps, and those that would have TLC leave out states."""
+"""Configuration sections that do not define the transition relation, or that would make TLC omit states."""
 
-NOISE = (
+NOISE_PATTERN = (
     r"Starting|Finished|Semantic errors:|\*+ Errors|Fatal errors|Error: Parsing or|Error: TLC threw|TLC threw|"
     r"This was probably|See the User|The exception was"
 )
 
 
-def find_states(
+def dump_state_graph(
     specification: Path,
     *,
     configuration: Path | None = None,
@@ -66,148 +66,148 @@ def find_states(
     model_states: int | None = None,
     interrupted: Callable[[], bool] = lambda: False,
 ) -> SpecificationGraph:
-    """All states and steps of a specification: a `.tla` file, or a `.dot` file that TLC has written of one.
+    """Return the state graph of a `.tla` file by running TLC, or read it from a `.dot` file that TLC dumped.
 
-    `configuration` is the `.cfg` file that TLC reads, the one beside the specification if none is given; `jar` is
-    `tla2tools.jar`. Raises UsageError for what is missing, too large, or takes too long, and LoadError for what TLC
-    refuses. `model_states`, how many the model has, is for these messages.
+    `configuration` defaults to the `.cfg` file next to the specification, and `jar` is the path of `tla2tools.jar`.
+    `model_states` is the model's state count, for error messages. Raises UsageError if a tool or the configuration is
+    missing or a limit is exceeded, and LoadError if the specification is missing or TLC rejects it.
     """
     if ".dot" in specification.suffixes:
-        return read_graph(specification, specification.name)
-    own = configuration or specification.with_suffix(".cfg")
+        return read_tlc_dump(specification, specification.name)
+    config = configuration or specification.with_suffix(".cfg")
     if not specification.exists():
         raise LoadError(f"there is no file {specification}")
-    if not own.exists():
+    if not config.exists():
         hint = "TLC reads there what the constants are; --config names another file"
-        raise UsageError(f"{specification} has no configuration {own.name} beside it", hint=hint)
-    command = [*_java(jar), "-DTLA-Library=" + str(specification.resolve().parent), "tlc2.TLC"]
+        raise UsageError(f"{specification} has no configuration {config.name} beside it", hint=hint)
+    command = [*_java_command(jar), "-DTLA-Library=" + str(specification.resolve().parent), "tlc2.TLC"]
     with TemporaryDirectory(prefix="quorate-") as folder:
-        kept, graph = Path(folder) / "behaviour.cfg", Path(folder) / "states.dot"
-        kept.write_text(steps_of(text_of(own)), encoding="utf-8")
-        command += ["-deadlock", "-metadir", folder, "-config", str(kept), "-dump", "dot,actionlabels", str(graph)]
-        progress = _WrittenStates(graph, specification.name, model_states)
-        _run([*command, specification.name], specification.resolve().parent, Patience(max_time, interrupted), progress)
-        return read_graph(graph, specification.name)
+        stripped, graph = Path(folder) / "behaviour.cfg", Path(folder) / "states.dot"
+        stripped.write_text(strip_config(read_input_text(config)), encoding="utf-8")
+        command += ["-deadlock", "-metadir", folder, "-config", str(stripped), "-dump", "dot,actionlabels", str(graph)]
+        progress = _DumpProgress(graph, specification.name, model_states)
+        _run([*command, specification.name], specification.resolve().parent, Deadline(max_time, interrupted), progress)
+        return read_tlc_dump(graph, specification.name)
 
 
-def steps_of(configuration: str) -> str:
-    """The part of a configuration that is about the steps: no properties, symmetry or views."""
-    kept, is_kept, comments = list[str](), False, 0
+def strip_config(configuration: str) -> str:
+    """Keep only the sections of a TLC configuration that define behavior, dropping properties, symmetry and views."""
+    tokens, keep, comment_depth = list[str](), False, 0
     position = 0
     while position < len(configuration):
-        token = (IN_COMMENT if comments else TOKEN).match(configuration, position)
+        token = (COMMENT_TOKEN if comment_depth else CONFIG_TOKEN).match(configuration, position)
         assert token is not None
         text, position = token[0], token.end()
-        if text == "(*" or comments or text.startswith("\\*"):
-            # block comments nest
-            comments += {"(*": 1, "*)": -1}.get(text, 0)
-            text = "" if comments else " "
-        elif re.fullmatch("|".join((*MEANT, *LEFT)), text):
-            is_kept = re.fullmatch("|".join(MEANT), text) is not None
-        if is_kept:
-            kept.append(text)
-    return "".join(kept)
+        if text == "(*" or comment_depth or text.startswith("\\*"):
+            # Block comments nest.
+            comment_depth += {"(*": 1, "*)": -1}.get(text, 0)
+            text = "" if comment_depth else " "
+        elif re.fullmatch("|".join((*KEPT_SECTIONS, *DROPPED_SECTIONS)), text):
+            keep = re.fullmatch("|".join(KEPT_SECTIONS), text) is not None
+        if keep:
+            tokens.append(text)
+    return "".join(tokens)
 
 
-def _java(jar: Path | None) -> Iterator[str]:
-    """The words that run something of the tools, with the community's modules if they lie beside them."""
+def _java_command(jar: Path | None) -> Iterator[str]:
+    """Yield the `java` command and its class path, including any CommunityModules jars next to the tools jar."""
     java = shutil.which("java")
-    found = jar or _jar()
-    if java is None or found is None or not found.is_file():
-        missing = "Java" if java is None else f"{found or JAR}"
+    tools = jar or _find_jar()
+    if java is None or tools is None or not tools.is_file():
+        missing = "Java" if java is None else f"{tools or JAR_NAME}"
         raise UsageError(
             f"TLC finds the states of a specification, and there is no {missing}",
-            hint=f"--tlc names {JAR}; or have TLC write a file elsewhere, with `-deadlock -dump dot,actionlabels "
+            hint=f"--tlc names {JAR_NAME}; or have TLC write a file elsewhere, with `-deadlock -dump dot,actionlabels "
             "Spec.dot`, and compare with that",
         )
-    jars = [found, *sorted(found.parent.glob("CommunityModules*.jar"))]
-    yield from (java, "-XX:+UseParallelGC", "-cp", os.pathsep.join(str(one.resolve()) for one in jars))
+    jars = [tools, *sorted(tools.parent.glob("CommunityModules*.jar"))]
+    yield from (java, "-XX:+UseParallelGC", "-cp", os.pathsep.join(str(path.resolve()) for path in jars))
 
 
-def _jar() -> Path | None:
-    """The newest of those that are where they usually are."""
-    if given := os.environ.get(VARIABLE):
-        return Path(given)
-    if Path(JAR).is_file():
-        return Path(JAR)
-    found = [jar for place in USUAL for jar in Path.home().glob(f"{place}/{JAR}")]
-    return max(found, key=lambda jar: jar.stat().st_mtime, default=None)
+def _find_jar() -> Path | None:
+    """Find the tools jar in the environment, the current directory, or else the newest in the usual locations."""
+    if configured := os.environ.get(JAR_ENV_VAR):
+        return Path(configured)
+    if Path(JAR_NAME).is_file():
+        return Path(JAR_NAME)
+    candidates = [jar for pattern in JAR_SEARCH_GLOBS for jar in Path.home().glob(f"{pattern}/{JAR_NAME}")]
+    return max(candidates, key=lambda jar: jar.stat().st_mtime, default=None)
 
 
-class _WrittenStates:
-    """Counts the states in a graph while TLC writes it, and ends TLC soon after there are too many."""
+class _DumpProgress:
+    """A count of the states that TLC has dumped so far, used to stop it when there are too many to compare."""
 
     def __init__(self, graph: Path, name: str, model_states: int | None) -> None:
         self.graph, self.name, self.model_states = graph, name, model_states
-        self.count, self.end = 0, 0
+        self.count, self.offset = 0, 0
 
-    def stopped(self, why: str) -> UsageError:
-        """The error that says how far TLC came."""
+    def limit_error(self, reason: str) -> UsageError:
+        """Return an error that reports how many states TLC had found."""
         model = "" if self.model_states is None else f"; the model has {self.model_states:,}"
         hint = (
             "are the constants those of the model? --config names a smaller configuration, and --max-time waits longer"
         )
-        return UsageError(f"{why}: TLC has found {self.count:,} states of {self.name}{model}", hint=hint)
+        return UsageError(f"{reason}: TLC has found {self.count:,} states of {self.name}{model}", hint=hint)
 
     def check(self) -> None:
-        """Raises UsageError once there are too many to be compared."""
+        """Count the newly written states, and raise UsageError if the total exceeds the limit."""
         if not self.graph.exists():
             return
         with self.graph.open("rb") as file:
-            file.seek(self.end)
-            more = file.read()
-        # an unfinished line is read again
-        self.end += more.rfind(b"\n") + 1
-        self.count += len(STATE.findall(more[: more.rfind(b"\n") + 1]))
-        if self.count > LARGEST_MAPPED:
-            raise self.stopped(f"more than {LARGEST_MAPPED:,} states are not compared")
+            file.seek(self.offset)
+            chunk = file.read()
+        # An incomplete last line is read again next time.
+        self.offset += chunk.rfind(b"\n") + 1
+        self.count += len(STATE_LINE.findall(chunk[: chunk.rfind(b"\n") + 1]))
+        if self.count > MAX_NATIVE_STATES:
+            raise self.limit_error(f"more than {MAX_NATIVE_STATES:,} states are not compared")
 
 
 @contextmanager
-def _ended_with_us() -> Iterator[None]:
-    """Meanwhile a request to end, as by `timeout`, raises SystemExit, so that nothing is left running."""
+def _exit_on_sigterm() -> Iterator[None]:
+    """Turn SIGTERM (as sent by `timeout`) into SystemExit within the block, so that the child process is killed."""
 
-    def end(number: int, _: object) -> None:
-        raise SystemExit(128 + number)
+    def handler(signum: int, _: object) -> None:
+        raise SystemExit(128 + signum)
 
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    before = signal.signal(signal.SIGTERM, end)
+    previous = signal.signal(signal.SIGTERM, handler)
     try:
         yield
     finally:
-        signal.signal(signal.SIGTERM, before)
+        signal.signal(signal.SIGTERM, previous)
 
 
-def _run(command: list[str], folder: Path, patience: Patience, progress: _WrittenStates) -> None:
-    """Run TLC to its end. Raises LoadError with what it says if it finds none."""
-    # Ctrl-C is for us, who end it then
-    pipes: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "start_new_session": True}
-    with _ended_with_us(), subprocess.Popen(command, cwd=folder, **pipes) as process:
+def _run(command: list[str], folder: Path, deadline: Deadline, progress: _DumpProgress) -> None:
+    """Run TLC to completion. Raises LoadError with TLC's message if it fails, and UsageError at a limit."""
+    # In a new session TLC does not receive Ctrl-C; this process handles it and kills TLC.
+    options: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "start_new_session": True}
+    with _exit_on_sigterm(), subprocess.Popen(command, cwd=folder, **options) as process:
         try:
             while True:
-                patience.check()
+                deadline.check()
                 progress.check()
                 try:
-                    told, _ = process.communicate(timeout=0.2)
+                    output, _ = process.communicate(timeout=0.2)
                     break
                 except subprocess.TimeoutExpired:
                     continue
-        except OutOfPatience:
+        except DeadlineExceeded:
             process.kill()
-            raise progress.stopped("TLC did not find all states in time") from None
+            raise progress.limit_error("TLC did not find all states in time") from None
         except BaseException:
             process.kill()
             raise
     if process.returncode != 0:
-        raise LoadError(f"TLC refuses {command[-1]}: {_reason(told.decode(errors='replace'))}")
+        raise LoadError(f"TLC refuses {command[-1]}: {_extract_error(output.decode(errors='replace'))}")
 
 
-def _reason(told: str) -> str:
-    """The error in TLC's output, without its remarks about itself and the way there."""
-    lines = [line.strip() for line in told.splitlines() if line.strip()]
-    begins = (number for number, line in enumerate(lines) if re.search(r"error|exception", line, re.IGNORECASE))
-    said = takewhile(lambda line: not re.match(r"Error: The (behavior|error)", line), lines[next(begins, 0) :])
-    text = " ".join(line for line in dict.fromkeys(said) if not re.match(NOISE, line))
+def _extract_error(output: str) -> str:
+    """Extract the error message from TLC's output, without its status lines and error trace."""
+    lines = [line.strip() for line in output.splitlines() if line.strip()]
+    error_lines = (i for i, line in enumerate(lines) if re.search(r"error|exception", line, re.IGNORECASE))
+    relevant = takewhile(lambda line: not re.match(r"Error: The (behavior|error)", line), lines[next(error_lines, 0) :])
+    text = " ".join(line for line in dict.fromkeys(relevant) if not re.match(NOISE_PATTERN, line))
     return text.removeprefix("Error: ").lstrip(": ")[:1000]

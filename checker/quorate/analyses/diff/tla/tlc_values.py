@@ -1,4 +1,4 @@
-"""Values of TLA+, as TLC prints them."""
+"""TLA+ values, and a parser for the syntax in which TLC prints them."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from typing import Any, TypeAlias
 
 from quorate.data.errors import LoadError
 
-Value: TypeAlias = "bool | int | str | tuple[Value, ...] | frozenset[Value] | TlaFunction"
-"""A string and a model value are both a text: TLC compares neither with the other. Sequences are tuples."""
+TlaValue: TypeAlias = "bool | int | str | tuple[TlaValue, ...] | frozenset[TlaValue] | TlaFunction"
+"""A TLA+ value. Strings and model values are both `str`, since TLC never compares the two. Sequences are tuples."""
 
 TOKEN = re.compile(r'\s*("(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|\.\.|-?\d+(?!\w)|\w+|[{}\[\](),])')
 
 
 @dataclass(frozen=True)
 class TlaFunction:
-    """A function, as pairs of an argument and its value. A record is one whose arguments are texts."""
+    """A TLA+ function as a set of (argument, value) pairs. A record is a function on strings."""
 
     pairs: frozenset[tuple[Any, Any]]
 
@@ -27,78 +27,77 @@ class TlaFunction:
 
 
 @functools.lru_cache(maxsize=100_000)
-def read_value(text: str) -> Value:
-    """The value that a text means. Raises LoadError for one that TLC has not written out, such as `[S -> T]`."""
-    reader = _ValueReader(text)
-    value = reader.value()
-    if reader.token:
-        raise reader.refusal()
+def parse_tla_value(text: str) -> TlaValue:
+    """Parse a value printed by TLC. Raises LoadError for one that TLC did not enumerate, such as `[S -> T]`."""
+    parser = _TlaValueParser(text)
+    value = parser.parse_value()
+    if parser.token:
+        raise parser.error()
     return value
 
 
-class _ValueReader:
-    """Reads a value from left to right. `token` is the next one, empty at the end."""
+class _TlaValueParser:
+    """A recursive descent parser. `token` is the lookahead, which is empty at the end of the input."""
 
     def __init__(self, text: str) -> None:
-        self.text, self.end, self.token = text, 0, ""
-        self._next()
+        self.text, self.position, self.token = text, 0, ""
+        self._advance()
 
-    def _next(self) -> str:
-        """The token, and on to the one after it."""
-        taken, found = self.token, TOKEN.match(self.text, self.end)
-        if found is None and self.text[self.end :].strip():
-            raise self.refusal()
-        self.token, self.end = (found[1], found.end()) if found else ("", self.end)
-        return taken
+    def _advance(self) -> str:
+        current, match = self.token, TOKEN.match(self.text, self.position)
+        if match is None and self.text[self.position :].strip():
+            raise self.error()
+        self.token, self.position = (match[1], match.end()) if match else ("", self.position)
+        return current
 
-    def refusal(self) -> LoadError:
+    def error(self) -> LoadError:
         return LoadError(
             f"TLC prints a value that is not written out: {self.text[:200]}",
             hint="--map FILE.py:FUNCTION leaves the variable out, if the function does not name it",
         )
 
-    def _expect(self, wanted: str) -> None:
-        if self._next() != wanted:
-            raise self.refusal()
+    def _expect(self, expected: str) -> None:
+        if self._advance() != expected:
+            raise self.error()
 
-    def value(self) -> Value:
-        token = self._next()
+    def parse_value(self) -> TlaValue:
+        token = self._advance()
         match token:
             case "{":
-                return frozenset(self._items("}"))
+                return frozenset(self._parse_items("}"))
             case "<<":
-                return tuple(self._items(">>"))
+                return tuple(self._parse_items(">>"))
             case "[":
-                return self._function("|->", ",", "]")
+                return self._parse_function("|->", ",", "]")
             case "(":
-                return self._function(":>", "@@", ")")
+                return self._parse_function(":>", "@@", ")")
             case "TRUE" | "FALSE":
                 return token == "TRUE"
         if token.startswith('"'):
             return re.sub(r"\\(.)", r"\1", token[1:-1])
         if not re.fullmatch(r"-?\d+", token):
             if not re.fullmatch(r"\w+", token):
-                raise self.refusal()
+                raise self.error()
             return token
         if self.token != "..":
             return int(token)
-        self._next()
-        return frozenset(range(int(token), int(self._next()) + 1))
+        self._advance()
+        return frozenset(range(int(token), int(self._advance()) + 1))
 
-    def _items(self, end: str) -> Iterator[Value]:
-        while self.token != end:
-            yield self.value()
-            if self.token != end:
+    def _parse_items(self, closing: str) -> Iterator[TlaValue]:
+        while self.token != closing:
+            yield self.parse_value()
+            if self.token != closing:
                 self._expect(",")
-        self._next()
+        self._advance()
 
-    def _function(self, arrow: str, between: str, end: str) -> TlaFunction:
+    def _parse_function(self, arrow: str, separator: str, closing: str) -> TlaFunction:
         pairs = []
         while True:
-            argument = self.value()
+            argument = self.parse_value()
             self._expect(arrow)
-            pairs.append((argument, self.value()))
-            if self.token == end:
-                self._next()
+            pairs.append((argument, self.parse_value()))
+            if self.token == closing:
+                self._advance()
                 return TlaFunction(frozenset(pairs))
-            self._expect(between)
+            self._expect(separator)

@@ -1,4 +1,4 @@
-"""Places inside the states of a model, at which a specification has other names and shapes for the same thing."""
+"""Shape inference for a model's values, used to convert TLA+ values to the model's names and structure."""
 
 from __future__ import annotations
 
@@ -6,169 +6,168 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from quorate.analyses.diff.tla.tlc_values import TlaFunction, Value
+from quorate.analyses.diff.tla.tlc_values import TlaFunction, TlaValue
 from quorate.analyses.diff.tla.to_tlc_values import Term, TlaBag, TlaRecord
 
-NOTHING = ("none", "nil", "null", "nobody", "noval", "novalue", "noone", "nothing")
-"""Names that specifications give to the absence of a value."""
+NULL_NAMES = ("none", "nil", "null", "nobody", "noval", "novalue", "noone", "nothing")
+"""Normalized names that specifications commonly use for an absent value."""
 
 
-def plain(name: str) -> str:
-    """A name without capitals and underscores: `rm_state` is `rmState`."""
+def fold_name(name: str) -> str:
+    """Fold case and remove punctuation, so that `rm_state` matches `rmState`."""
     return re.sub(r"[\W_]", "", name).casefold()
 
 
-def natural(name: str) -> tuple[Any, ...]:
-    """A key for sorting by which `s10` comes after `s2`."""
+def natural_sort_key(name: str) -> tuple[Any, ...]:
+    """Return a sort key that orders `s2` before `s10`."""
     return tuple((len(part), part) if part.isdigit() else (0, part) for part in re.split(r"(\d+)", name))
 
 
-def _alike(one: str, other: str) -> bool:
-    """True if one name is a part of the other: `Vote` and `VoteMessage`."""
-    return plain(one) in plain(other) or plain(other) in plain(one)
+def _names_overlap(a: str, b: str) -> bool:
+    """Return True if either normalized name contains the other, as with `Vote` and `VoteMessage`."""
+    return fold_name(a) in fold_name(b) or fold_name(b) in fold_name(a)
 
 
-class Position:
-    """A place inside the states: a variable, or the elements, keys, values or a field of what stands at another one.
+class ValueShape:
+    """The inferred shape of the values at one path in a state: a variable, or its elements, keys, values or fields.
 
-    It learns from the model's values what to expect, and reads the specification's values so. `names` are those that
-    the model has here, `theirs` those of the specification, and `known` says which is which once that was found out.
-    Records of several types may have the same fields: `doubts` has those that one may be of, by the name of its type in
-    the specification, and `types` what was decided.
+    `learn` infers the shape from the model's values, and `convert` applies it to the specification's. `name_map` maps
+    the `spec_names` seen at this path to `model_names` once they are matched. Several record types may have the same
+    fields: `ambiguous` lists the possible tags for a specification's type name, and `tag_map` the resolved ones.
     """
 
     def __init__(self) -> None:
-        self.kinds = set[type]()
-        self.names, self.theirs = set[str](), set[str]()
-        self.known = dict[str, str | None]()
-        self.parts = dict[Any, Position]()
+        self.term_types = set[type]()
+        self.model_names, self.spec_names = set[str](), set[str]()
+        self.name_map = dict[str, str | None]()
+        self.children = dict[Any, ValueShape]()
         self.records = dict[tuple[str | None, tuple[str, ...]], None]()
-        self.doubts, self.types = dict[str, list[str]](), dict[str, str]()
+        self.ambiguous, self.tag_map = dict[str, list[str]](), dict[str, str]()
 
-    def all(self) -> Iterator[Position]:
-        """This place, and all inside it."""
+    def walk(self) -> Iterator[ValueShape]:
+        """Yield this shape and all of its descendants."""
         yield self
-        for part in self.parts.values():
-            yield from part.all()
+        for child in self.children.values():
+            yield from child.walk()
 
-    def _part(self, key: Any) -> Position:
-        return self.parts.setdefault(key, Position())
+    def _child(self, key: Any) -> ValueShape:
+        return self.children.setdefault(key, ValueShape())
 
     def learn(self, term: Term) -> None:
-        """Note a value of the model."""
-        self.kinds.add(type(term))
+        """Update the shape with one value of the model."""
+        self.term_types.add(type(term))
         match term:
             case str():
-                self.names.add(term)
+                self.model_names.add(term)
             case frozenset() | tuple():
                 for item in term:
-                    self._part("item").learn(item)
+                    self._child("item").learn(item)
             case TlaBag():
                 for item, _ in term.counts:
-                    self._part("item").learn(item)
+                    self._child("item").learn(item)
             case TlaFunction():
                 for key, item in term:
-                    self._part("key").learn(key)
-                    self._part("value").learn(item)
+                    self._child("key").learn(key)
+                    self._child("value").learn(item)
             case TlaRecord():
                 self.records[term.tag, tuple(name for name, _ in term.fields)] = None
                 for name, item in term.fields:
-                    self._part((term.tag, name)).learn(item)
+                    self._child((term.tag, name)).learn(item)
 
-    def read(self, value: Value) -> Term:
-        """A value of the specification as the model would have it."""
-        wrapped = self._wrapped(value)
+    def convert(self, value: TlaValue) -> Term:
+        """Convert a value of the specification to the model's representation."""
+        wrapped = self._wrap_scalar(value)
         if wrapped is not None:
             return wrapped
         match value:
             case bool():
                 return value
-            case int() if int in self.kinds or not self.names:
+            case int() if int in self.term_types or not self.model_names:
                 return value
             case int() | str():
-                self.theirs.add(str(value))
-                return self.known.get(str(value), str(value))
+                self.spec_names.add(str(value))
+                return self.name_map.get(str(value), str(value))
             case frozenset():
-                items = frozenset(map(self._part("item").read, value))
-                return TlaBag(frozenset((item, 1) for item in items)) if TlaBag in self.kinds else items
+                items = frozenset(map(self._child("item").convert, value))
+                return TlaBag(frozenset((item, 1) for item in items)) if TlaBag in self.term_types else items
             case tuple():
-                return self._sequence(value)
+                return self._convert_sequence(value)
             case TlaFunction():
-                return self._function(value)
+                return self._convert_function(value)
 
-    def _wrapped(self, value: Value) -> TlaRecord | None:
-        """A number or name in the record that the model has around it: `Floor \\cup Lift` is `At | Inside` there, each
-        with one field."""
-        if self.kinds - {type(None)} != {TlaRecord} or not isinstance(value, int | str):
+    def _wrap_scalar(self, value: TlaValue) -> TlaRecord | None:
+        """Wrap a number or name in a one-field record if the model does, as with `At | Inside` for `Floor \\cup
+        Lift`."""
+        if self.term_types - {type(None)} != {TlaRecord} or not isinstance(value, int | str):
             return None
-        fields = {(tag, names[0]): self._part((tag, names[0])) for tag, names in self.records if len(names) == 1}
+        fields = {(tag, names[0]): self._child((tag, names[0])) for tag, names in self.records if len(names) == 1}
         if len(fields) < len(self.records):
             return None
         kind = int if isinstance(value, int) else str
-        fitting = [place for place, part in fields.items() if kind in part.kinds]
-        same = [one for one in fitting if plain(str(value)) in map(plain, fields[one].names)]
-        if not fitting:
+        options = [key for key, child in fields.items() if kind in child.term_types]
+        exact = [key for key in options if fold_name(str(value)) in map(fold_name, fields[key].model_names)]
+        if not options:
             return None
-        tag, name = (same or fitting)[0]
-        return self._filled(tag, (name,), (value,))
+        tag, name = (exact or options)[0]
+        return self._build_record(tag, (name,), (value,))
 
-    def _sequence(self, value: tuple[Value, ...]) -> Term:
-        """A sequence, or what else TLC prints as one: a function of 1..n, and all that is empty."""
-        if TlaBag in self.kinds and not value:
+    def _convert_sequence(self, value: tuple[TlaValue, ...]) -> Term:
+        """Convert a sequence, which is also how TLC prints a function on 1..n and any empty function or bag."""
+        if TlaBag in self.term_types and not value:
             return TlaBag(frozenset())
-        if TlaFunction in self.kinds and tuple not in self.kinds:
-            return self._function(TlaFunction(frozenset(enumerate(value, 1))))
-        if self.kinds == {TlaRecord} and [len(names) for _, names in self.records] == [len(value)]:
-            # `<<0, v1>>` where the model gives both a name
-            return self._filled(*next(iter(self.records)), value)
-        return tuple(map(self._part("item").read, value))
+        if TlaFunction in self.term_types and tuple not in self.term_types:
+            return self._convert_function(TlaFunction(frozenset(enumerate(value, 1))))
+        if self.term_types == {TlaRecord} and [len(names) for _, names in self.records] == [len(value)]:
+            # The specification has a tuple such as `<<0, v1>>` where the model has a record.
+            return self._build_record(*next(iter(self.records)), value)
+        return tuple(map(self._child("item").convert, value))
 
-    def _function(self, value: TlaFunction) -> Term:
-        if TlaBag in self.kinds:
-            read = self._part("item").read
-            return TlaBag(frozenset((read(item), times) for item, times in value if isinstance(times, int)))
-        record = self._record(value)
+    def _convert_function(self, value: TlaFunction) -> Term:
+        if TlaBag in self.term_types:
+            convert = self._child("item").convert
+            return TlaBag(frozenset((convert(item), times) for item, times in value if isinstance(times, int)))
+        record = self._convert_record(value)
         if record is not None:
             return record
-        key, item = self._part("key").read, self._part("value").read
-        return TlaFunction(frozenset((key(one), item(two)) for one, two in value))
+        key, item = self._child("key").convert, self._child("value").convert
+        return TlaFunction(frozenset((key(k), item(v)) for k, v in value))
 
-    def _record(self, value: TlaFunction) -> TlaRecord | None:
-        """The record of the model that has the same fields. One of several types has its name in a field more."""
-        given = {plain(name): item for name, item in value if isinstance(name, str)}
-        if len(given) < len(value.pairs):
+    def _convert_record(self, value: TlaFunction) -> TlaRecord | None:
+        """Convert a function to the model's record with the same fields. One extra field may hold the type tag."""
+        fields = {fold_name(name): item for name, item in value if isinstance(name, str)}
+        if len(fields) < len(value.pairs):
             return None
-        fitting, said = list[tuple[str | None, tuple[str, ...]]](), ""
+        candidates, label = list[tuple[str | None, tuple[str, ...]]](), ""
         for tag, names in self.records:
-            more = [item for name, item in given.items() if name not in map(plain, names)]
-            if len(given) - len(more) == len(names) and len(more) <= (tag is not None):
-                said = str(more[0]) if more else ""
-                if (said and self.types.get(said, said) == tag) or plain(said) == plain(tag or "-"):
-                    fitting = [(tag, names)]
+            extra = [item for name, item in fields.items() if name not in map(fold_name, names)]
+            if len(fields) - len(extra) == len(names) and len(extra) <= (tag is not None):
+                label = str(extra[0]) if extra else ""
+                if (label and self.tag_map.get(label, label) == tag) or fold_name(label) == fold_name(tag or "-"):
+                    candidates = [(tag, names)]
                     break
-                fitting.append((tag, names))
-        if len(fitting) > 1 and said and said not in self.types:
-            self.doubts[said] = [str(tag) for tag, _ in fitting]
+                candidates.append((tag, names))
+        if len(candidates) > 1 and label and label not in self.tag_map:
+            self.ambiguous[label] = [str(tag) for tag, _ in candidates]
             return TlaRecord(None, (("", value),))
-        if len(fitting) != 1:
+        if len(candidates) != 1:
             return None
-        tag, names = fitting[0]
-        return self._filled(tag, names, [given[plain(name)] for name in names])
+        tag, names = candidates[0]
+        return self._build_record(tag, names, [fields[fold_name(name)] for name in names])
 
-    def decide(self) -> bool:
-        """Find out which records are meant by the names of types that are in doubt. True if one is known."""
-        left = {said: [one for one in tags if _alike(said, one)] or tags for said, tags in self.doubts.items()}
-        self.doubts, before = {}, len(self.types)
-        while certain := {said: tags[0] for said, tags in left.items() if len(tags) == 1}:
-            self.types |= certain
-            left = {
-                said: [one for one in tags if one not in certain.values()]
-                for said, tags in left.items()
-                if said not in certain
+    def resolve_tags(self) -> bool:
+        """Resolve ambiguous type tags by name similarity and elimination. Return True if any was resolved."""
+        pending = {name: [t for t in tags if _names_overlap(name, t)] or tags for name, tags in self.ambiguous.items()}
+        self.ambiguous, before = {}, len(self.tag_map)
+        while resolved := {name: tags[0] for name, tags in pending.items() if len(tags) == 1}:
+            self.tag_map |= resolved
+            pending = {
+                name: [t for t in tags if t not in resolved.values()]
+                for name, tags in pending.items()
+                if name not in resolved
             }
-        return len(self.types) > before
+        return len(self.tag_map) > before
 
-    def _filled(self, tag: str | None, names: Sequence[str], values: Sequence[Value]) -> TlaRecord:
-        """A record of the model with the specification's values."""
+    def _build_record(self, tag: str | None, names: Sequence[str], values: Sequence[TlaValue]) -> TlaRecord:
+        """Build a record of the model from the specification's field values."""
         pairs = zip(names, values, strict=True)
-        return TlaRecord(tag, tuple((name, self._part((tag, name)).read(value)) for name, value in pairs))
+        return TlaRecord(tag, tuple((name, self._child((tag, name)).convert(value)) for name, value in pairs))

@@ -1,4 +1,4 @@
-"""Finds the variables and names of a model that stand for those of a specification."""
+"""Heuristic matching of a TLA+ specification's variables and symbolic values to those of a model."""
 
 from __future__ import annotations
 
@@ -8,154 +8,152 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from quorate.analyses.diff.shared_numbering import Ids, numbered
-from quorate.analyses.diff.tla.function_reshaping import alike, never_changing, without
-from quorate.analyses.diff.tla.program_counters import PC, parted
-from quorate.analyses.diff.tla.tlc_values import Value
-from quorate.analyses.diff.tla.to_tlc_values import Term, printed
-from quorate.analyses.diff.tla.value_paths import NOTHING, Position, natural, plain
-from quorate.data.errors import UsageError, listed
+from quorate.analyses.diff.shared_numbering import IdArray, assign_row_ids
+from quorate.analyses.diff.tla.function_reshaping import constant_extra_keys, drop_keys, match_function_shape
+from quorate.analyses.diff.tla.program_counters import PC, split_pc
+from quorate.analyses.diff.tla.tlc_values import TlaValue
+from quorate.analyses.diff.tla.to_tlc_values import Term, format_key
+from quorate.analyses.diff.tla.value_paths import NULL_NAMES, ValueShape, fold_name, natural_sort_key
+from quorate.data.errors import UsageError, join_names
 
 
 @dataclass(frozen=True)
-class Counterparts:
-    """The variables and names of a specification, with those of a model that were taken for the same.
+class SpecCorrespondence:
+    """The correspondence between the variables and symbolic names of a specification and those of a model.
 
-    `variables` and `names` lead from the specification's to the model's; a name that leads to None stands for the
-    absence of a value. `only_there` and `only_here` are variables that have no counterpart, and were left aside;
-    `unknown` are names of the specification without one. `constant` has places of the model that never change, such as
-    `parent[L]`, and that the specification does not have.
+    `variables` and `names` map from the specification to the model; a name that maps to None means an absent value.
+    `spec_only` and `model_only` are unmatched variables, which the comparison ignores. `unknown` lists unmatched names
+    of the specification. `constant` lists model locations, such as `parent[L]`, that never change and that it omits.
     """
 
     variables: Mapping[str, str]
     names: Mapping[str, str | None]
-    only_there: tuple[str, ...]
-    only_here: tuple[str, ...]
+    spec_only: tuple[str, ...]
+    model_only: tuple[str, ...]
     unknown: tuple[str, ...]
     constant: tuple[str, ...]
 
 
-def matched(
-    theirs: Sequence[Mapping[str, Value]], ours: Sequence[Mapping[str, Term]]
-) -> tuple[Counterparts, tuple[Ids, Ids]]:
-    """The counterparts of a specification's states and a model's, and the states of both numbered together.
+def match_states(
+    spec: Sequence[Mapping[str, TlaValue]], model: Sequence[Mapping[str, Term]]
+) -> tuple[SpecCorrespondence, tuple[IdArray, IdArray]]:
+    """Match a specification's variables and names to a model's, and give the states of both sides shared IDs.
 
     Raises UsageError if they have no variable in common.
     """
-    variables = _variables(list(theirs[0]), list(ours[0]))
-    free = [name for name in ours[0] if name not in variables.values()]
-    processes = {} if PC in variables else parted(theirs, ours, free)
+    variables = _match_variables(list(spec[0]), list(model[0]))
+    unmatched = [name for name in model[0] if name not in variables.values()]
+    processes = {} if PC in variables else split_pc(spec, model, unmatched)
     if not variables and not processes:
-        both = f"the specification has {listed([*theirs[0]])}, and the model {listed([*ours[0]])}"
+        listing = f"the specification has {join_names([*spec[0]])}, and the model {join_names([*model[0]])}"
         hint = "--map FILE.py:FUNCTION names a function from a state of the model to the specification's variables"
-        raise UsageError(f"{both}: no two have the same name", hint=hint)
-    pairs = [_Pair(here, [state[there] for state in theirs], ours) for there, here in variables.items()]
-    pairs += [_Pair(here, values, ours) for here, values in processes.items()]
+        raise UsageError(f"{listing}: no two have the same name", hint=hint)
+    pairs = [_MatchedVariable(name, [state[key] for state in spec], model) for key, name in variables.items()]
+    pairs += [_MatchedVariable(name, values, model) for name, values in processes.items()]
     names, unknown = dict[str, str | None](), list[str]()
-    for family in _families([one for pair in pairs for one in pair.position.all()]):
-        found, left = _names(family)
-        names |= found
-        unknown += left
-        for position in family:
-            position.known = found
+    for group in _group_by_shared_names([shape for pair in pairs for shape in pair.shape.walk()]):
+        name_map, leftover = _match_names(group)
+        names |= name_map
+        unknown += leftover
+        for shape in group:
+            shape.name_map = name_map
     columns, constant = [], list[str]()
     for pair in pairs:
-        column, idle = pair.numbered()
+        column, locations = pair.value_ids()
         columns.append(column)
-        constant += idle
-    joint = numbered(np.array(columns, np.uint64).T)
-    counterparts = Counterparts(
-        variables | ({PC: listed([*processes])} if processes else {}),
-        {name: names[name] for name in sorted(names, key=natural)},
-        tuple(name for name in theirs[0] if name not in variables and not (name == PC and processes)),
-        tuple(name for name in free if name not in processes),
+        constant += locations
+    ids = assign_row_ids(np.array(columns, np.uint64).T)
+    correspondence = SpecCorrespondence(
+        variables | ({PC: join_names([*processes])} if processes else {}),
+        {name: names[name] for name in sorted(names, key=natural_sort_key)},
+        tuple(name for name in spec[0] if name not in variables and not (name == PC and processes)),
+        tuple(name for name in unmatched if name not in processes),
         tuple(dict.fromkeys(unknown)),
         tuple(constant),
     )
-    return counterparts, (joint[: len(theirs)], joint[len(theirs) :])
+    return correspondence, (ids[: len(spec)], ids[len(spec) :])
 
 
-class _Pair:
-    """A variable of the model, with the values that the specification has for it, in the order of the states."""
+class _MatchedVariable:
+    """A model variable, with its value in each state of the specification and in each state of the model."""
 
-    def __init__(self, name: str, values: Sequence[Value], ours: Sequence[Mapping[str, Term]]) -> None:
-        self.name, self.values, self.ours = name, values, [state[name] for state in ours]
-        self.position = Position()
-        self.shaped = alike(set(values), set(self.ours))
-        for term in self.shaped.values():
-            self.position.learn(term)
-        self._read()
-        while sum(one.decide() for one in self.position.all()):
-            self._read()
+    def __init__(self, name: str, values: Sequence[TlaValue], states: Sequence[Mapping[str, Term]]) -> None:
+        self.name, self.spec_values, self.model_values = name, values, [state[name] for state in states]
+        self.shape = ValueShape()
+        self.reshaped = match_function_shape(set(values), set(self.model_values))
+        for term in self.reshaped.values():
+            self.shape.learn(term)
+        self._convert_spec_values()
+        while sum(shape.resolve_tags() for shape in self.shape.walk()):
+            self._convert_spec_values()
 
-    def _read(self) -> dict[Value, Term]:
-        return {value: self.position.read(value) for value in set(self.values)}
+    def _convert_spec_values(self) -> dict[TlaValue, Term]:
+        return {value: self.shape.convert(value) for value in set(self.spec_values)}
 
-    def numbered(self) -> tuple[list[int], list[str]]:
-        """The values in the specification's states, and then in the model's, as numbers: the same for what is the same.
-        And the parts that never change, and that the specification does not have."""
-        read, numbers = self._read(), dict[Term, int]()
-        idle = never_changing(read.values(), self.shaped.values())
-        own = {term: without(shape, idle) for term, shape in self.shaped.items()}
-        terms = [*(read[value] for value in self.values), *(own[term] for term in self.ours)]
-        column = [numbers.setdefault(term, len(numbers)) for term in terms]
-        return column, sorted(f"{self.name}[{printed(key)}]" for key in idle)
-
-
-def _variables(theirs: list[str], ours: list[str]) -> dict[str, str]:
-    """The variables of the same names; and where each side has one more, these two."""
-    by_name = {plain(name): name for name in ours}
-    found = {name: by_name[plain(name)] for name in theirs if plain(name) in by_name}
-    left = [name for name in theirs if name not in found]
-    free = [name for name in ours if name not in found.values()]
-    if len(left) == len(free) == 1:
-        found[left[0]] = free[0]
-    return {name: found[name] for name in theirs if name in found}
+    def value_ids(self) -> tuple[list[int], list[str]]:
+        """Return the value ID in each state (the specification's first), and the constant locations dropped."""
+        converted, ids = self._convert_spec_values(), dict[Term, int]()
+        constant = constant_extra_keys(converted.values(), self.reshaped.values())
+        trimmed = {term: drop_keys(shape, constant) for term, shape in self.reshaped.items()}
+        terms = [*(converted[value] for value in self.spec_values), *(trimmed[term] for term in self.model_values)]
+        column = [ids.setdefault(term, len(ids)) for term in terms]
+        return column, sorted(f"{self.name}[{format_key(key)}]" for key in constant)
 
 
-def _families(positions: Iterable[Position]) -> Iterator[list[Position]]:
-    """The positions, those together that have a name of the model in common."""
-    families = list[list[Position]]()
-    for position in positions:
-        related = [one for one in families if any(position.names & other.names for other in one)]
-        families = [one for one in families if one not in related]
-        families.append([position, *(other for one in related for other in one)])
-    yield from families
+def _match_variables(spec_names: list[str], model_names: list[str]) -> dict[str, str]:
+    """Match variables by normalized name. If exactly one remains on each side, match those two as well."""
+    by_name = {fold_name(name): name for name in model_names}
+    matches = {name: by_name[fold_name(name)] for name in spec_names if fold_name(name) in by_name}
+    spec_left = [name for name in spec_names if name not in matches]
+    model_left = [name for name in model_names if name not in matches.values()]
+    if len(spec_left) == len(model_left) == 1:
+        matches[spec_left[0]] = model_left[0]
+    return {name: matches[name] for name in spec_names if name in matches}
 
 
-def _in_order(theirs: Iterable[str], ours: Iterable[str]) -> dict[str, str]:
-    return dict(zip(sorted(theirs, key=natural), sorted(ours, key=natural), strict=True))
+def _group_by_shared_names(shapes: Iterable[ValueShape]) -> Iterator[list[ValueShape]]:
+    """Partition shapes into groups that are connected by a shared symbolic name of the model."""
+    groups = list[list[ValueShape]]()
+    for shape in shapes:
+        related = [group for group in groups if any(shape.model_names & other.model_names for other in group)]
+        groups = [group for group in groups if group not in related]
+        groups.append([shape, *(other for group in related for other in group)])
+    yield from groups
 
 
-def _names(family: Sequence[Position]) -> tuple[dict[str, str | None], list[str]]:
-    """The names of the specification at some positions, with those of the model; and names that have none.
+def _pair_in_order(spec_names: Iterable[str], model_names: Iterable[str]) -> dict[str, str]:
+    return dict(zip(sorted(spec_names, key=natural_sort_key), sorted(model_names, key=natural_sort_key), strict=True))
 
-    The same names go together, and nodes, of which the model has numbers, in their order.
+
+def _match_names(group: Sequence[ValueShape]) -> tuple[dict[str, str | None], list[str]]:
+    """Match the symbolic names in a group of shapes, and return the matches and the specification's unmatched names.
+
+    Equal names match first, then a name for None, and then numbered nodes in natural order.
     """
-    ours = {name for position in family for name in position.names}
-    theirs = {name for position in family for name in position.theirs}
-    by_name = {plain(name): name for name in ours}
-    same = {name: by_name[plain(name)] for name in theirs if plain(name) in by_name}
-    found: dict[str, str | None] = dict(same)
-    left, free = theirs - same.keys(), ours - set(same.values())
-    certain = {name for position in family if type(None) not in position.kinds for name in position.theirs}
-    absent = left - certain
-    named = {name for name in absent if plain(name) in NOTHING}
-    if len(named) == 1 or (len(absent) == 1 and len(left) != len(free)):
-        found[(named or absent).pop()] = None
-        left = left - found.keys()
-    if (len(left) == len(free) and all(re.search(r"\d$", name) for name in free)) or len(left) == len(free) == 1:
-        found |= _in_order(left, free)
+    model_names = {name for shape in group for name in shape.model_names}
+    spec_names = {name for shape in group for name in shape.spec_names}
+    by_name = {fold_name(name): name for name in model_names}
+    exact = {name: by_name[fold_name(name)] for name in spec_names if fold_name(name) in by_name}
+    matches: dict[str, str | None] = dict(exact)
+    left, spare = spec_names - exact.keys(), model_names - set(exact.values())
+    required = {name for shape in group if type(None) not in shape.term_types for name in shape.spec_names}
+    nullable = left - required
+    null_like = {name for name in nullable if fold_name(name) in NULL_NAMES}
+    if len(null_like) == 1 or (len(nullable) == 1 and len(left) != len(spare)):
+        matches[(null_like or nullable).pop()] = None
+        left = left - matches.keys()
+    if (len(left) == len(spare) and all(re.search(r"\d$", name) for name in spare)) or len(left) == len(spare) == 1:
+        matches |= _pair_in_order(left, spare)
         left = set()
-    elif all(re.search(r"\d$", name) for name in free):
-        # the node `n1` may have processes, `l1` and `q1`, with names of their own
-        kinds = dict[str, set[str]]()
+    elif all(re.search(r"\d$", name) for name in spare):
+        # The node `n1` may run several processes with their own names, such as `l1` and `q1`.
+        by_prefix = dict[str, set[str]]()
         for name in left:
-            kinds.setdefault(re.sub(r"\d+$", "", name), set()).add(name)
-        for some in kinds.values():
-            if len(some) == len(free) and all(
-                some >= one.theirs - found.keys() or not some & one.theirs for one in family
+            by_prefix.setdefault(re.sub(r"\d+$", "", name), set()).add(name)
+        for names in by_prefix.values():
+            if len(names) == len(spare) and all(
+                names >= shape.spec_names - matches.keys() or not names & shape.spec_names for shape in group
             ):
-                found |= _in_order(some, free)
-                left = left - some
-    return found, sorted(left, key=natural)
+                matches |= _pair_in_order(names, spare)
+                left = left - names
+    return matches, sorted(left, key=natural_sort_key)

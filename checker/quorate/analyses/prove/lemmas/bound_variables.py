@@ -1,4 +1,4 @@
-"""The bound variables of lemmas, such as `i` and `j` in `m.Server`, and what a text calls the types of a model."""
+"""The quantified variables of lemmas, such as `i` and `j` in `m.Server`, and source names for a model's types."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from typing import Any
 from quorate.analyses.prove.lemmas.integer_sorts import (
     DeclaredInt,
     DeclaredSeq,
-    RememberingResolver,
-    are_alike,
+    SortResolver,
+    is_same_sort,
     with_declared_types,
 )
 from quorate.language.declarations import Int
 from quorate.language.model import Model
 from quorate.language.params import Expression, Param
-from quorate.language.processes.declarations import Places
+from quorate.language.processes.declarations import ProcessLabel
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -35,184 +35,182 @@ from quorate.language.types import (
     Type,
 )
 
-NODES, NUMBERS, PLACES = ("ijkl", "vwx", "abc", "pqr"), ("tue", "dfg"), ("no", "yz")
-"""The names of bound variables, for one type after the other."""
-MOST_MEMBERS, MOST_NUMBERS, MOST_FORMS = 16, 64, 100
-MOST_CHOICES = 20_000
-"""The most choices of values that there may be for all bound variables together."""
+NODE_NAMES, INTEGER_NAMES, INDEX_NAMES = ("ijkl", "vwx", "abc", "pqr"), ("tue", "dfg"), ("no", "yz")
+"""The single-letter names of bound variables. Each string serves one type."""
+MAX_ENUM_MEMBERS, MAX_RANGE_SIZE, MAX_COMBINATIONS = 16, 64, 100
+MAX_ASSIGNMENTS = 20_000
+"""The maximum number of value assignments to all bound variables together."""
 
 
-class BoundNames:
-    """The variables that lemmas about a model bind, with at most so many of a type of nodes.
+class BoundVariables:
+    """The variables that lemmas may quantify over, at most `max_nodes` of them per node type.
 
-    `types` has the type of each, `homes` what a text calls the types, and `scope` the names that a text needs beside
-    `m`. `model` is the model with the types of `ranges`.
+    `types` maps each variable to its type, `domains` maps a type to the source expression that enumerates it, and
+    `scope` holds the globals that lemmas need in addition to `m`. `model` uses the types of `integer_sorts`.
     """
 
-    def __init__(self, model: Model, most: int) -> None:
+    def __init__(self, model: Model, max_nodes: int) -> None:
         self.model, self.resolver = with_declared_types(model)
-        self.homes: dict[Type, str] = {}
+        self.domains: dict[Type, str] = {}
         for name, kind in self.model.types.items():
             if name not in model.variables and isinstance(kind, NodeType | IntType | RecordType):
-                self.homes.setdefault(kind, f"m.{name}")
-        parts = dict.fromkeys(part for one in self.model.variables.values() for part in all_parts(one))
-        places = self._places(parts)
-        # a range without a name can be gone through, too
-        for kind in (*parts, *places):
-            if isinstance(kind, DeclaredInt) and kind.cardinality <= MOST_NUMBERS:
-                self.homes.setdefault(kind, _range(kind.declared))
+                self.domains.setdefault(kind, f"m.{name}")
+        parts = dict.fromkeys(part for kind in self.model.variables.values() for part in walk_type(kind))
+        index_types = self._extra_index_types(parts)
+        # Unnamed integer ranges can be quantified over too.
+        for kind in (*parts, *index_types):
+            if isinstance(kind, DeclaredInt) and kind.cardinality <= MAX_RANGE_SIZE:
+                self.domains.setdefault(kind, _range_source(kind.declared))
         self.types: dict[str, Type] = {}
-        nodes, numbers, for_places = iter(NODES), iter(NUMBERS), iter(PLACES)
-        for kind in self.homes:
+        node_names, int_names, index_names = iter(NODE_NAMES), iter(INTEGER_NAMES), iter(INDEX_NAMES)
+        for kind in self.domains:
             names = ""
             if isinstance(kind, NodeType):
-                names = next(nodes, "")[: min(most, kind.cardinality)]
-            elif isinstance(kind, IntType) and self._is_looked_up(kind):
-                names = next(numbers, "")[: 1 + self.together(kind)]
-            elif kind in places:
-                names = next(for_places, "")
+                names = next(node_names, "")[: min(max_nodes, kind.cardinality)]
+            elif isinstance(kind, IntType) and self._is_key_type(kind):
+                names = next(int_names, "")[: 1 + self.max_per_message(kind)]
+            elif kind in index_types:
+                names = next(index_names, "")
             self.types |= dict.fromkeys(names, kind)
-        while math.prod(kind.cardinality for kind in self.types.values()) > MOST_CHOICES:
-            # of the type with the most names, numbers first, the last one is the least missed
-            groups = self.groups()
-            most_names = max(groups, key=lambda kind: (len(groups[kind]), isinstance(kind, IntType)))
-            del self.types[groups[most_names][-1]]
-        self.enums = enums_of(model)
-        self.scope = scope_of(model)
+        while math.prod(kind.cardinality for kind in self.types.values()) > MAX_ASSIGNMENTS:
+            # Drop the last variable of the type that has the most, preferring integer types.
+            groups = self.by_type()
+            largest = max(groups, key=lambda kind: (len(groups[kind]), isinstance(kind, IntType)))
+            del self.types[groups[largest][-1]]
+        self.enums = enum_names(model)
+        self.scope = enum_globals(model)
 
-    def at(self, model: Model) -> dict[str, Type]:
-        """The types of the variables in the model at other numbers."""
-        resolver = RememberingResolver(model)
+    def types_in(self, model: Model) -> dict[str, Type]:
+        """Return the types of the variables in another instance of the model."""
+        resolver = SortResolver(model)
         return {name: resolver.type(self.resolver.declarations[kind]) for name, kind in self.types.items()}
 
-    def loops(self, names: Sequence[str]) -> list[str]:
-        """What binds some of the variables: `for i in m.Server`."""
-        return [f"for {name} in {self.homes[self.types[name]]}" for name in names]
+    def for_clauses(self, names: Sequence[str]) -> list[str]:
+        """Return the comprehension clause that binds each variable, such as `for i in m.Server`."""
+        return [f"for {name} in {self.domains[self.types[name]]}" for name in names]
 
-    def groups(self) -> dict[Type, list[str]]:
-        """The variables of each type."""
+    def by_type(self) -> dict[Type, list[str]]:
         groups: dict[Type, list[str]] = {}
         for name, kind in self.types.items():
             groups.setdefault(kind, []).append(name)
         return groups
 
-    # -- what can be said with them
+    # -- terms over the variables
 
-    def values(self, kind: Type) -> list[str]:
-        """Texts for a value of a type, made of bound variables alone."""
+    def terms(self, kind: Type) -> list[str]:
+        """Return source expressions of type `kind` that use only bound variables and constants."""
         match kind:
             case NodeType() | IntType():
-                return [name for name, own in self.types.items() if own == kind or are_alike(own, kind)]
+                return [name for name, sort in self.types.items() if sort == kind or is_same_sort(sort, kind)]
             case BoolType():
                 return ["True", "False"]
             case OptionType():
-                return ["None", *self.values(kind.of)]
-            case EnumType() if issubclass(kind.enum, Places):
-                # as models write them
-                return [repr(str(member)) for member in kind.members[:MOST_MEMBERS]]
-            case EnumType() if kind.cardinality <= MOST_MEMBERS:
+                return ["None", *self.terms(kind.of)]
+            case EnumType() if issubclass(kind.enum, ProcessLabel):
+                # Models write program counters as strings.
+                return [repr(str(member)) for member in kind.members[:MAX_ENUM_MEMBERS]]
+            case EnumType() if kind.cardinality <= MAX_ENUM_MEMBERS:
                 return [f"{self.enums[kind.enum]}.{member.name}" for member in kind.members]
-            case RecordType() if kind in self.homes:
-                return self.made(self.homes[kind], [self.values(part) for part in kind.fields.values()], kind)
+            case RecordType() if kind in self.domains:
+                return self.record_terms(self.domains[kind], [self.terms(part) for part in kind.fields.values()], kind)
         return []
 
     @staticmethod
-    def made(name: str, values: Sequence[Sequence[str]], kind: RecordType) -> list[str]:
-        """A record or message with all choices of values for its fields."""
-        forms = itertools.islice(itertools.product(*values), MOST_FORMS)
+    def record_terms(name: str, values: Sequence[Sequence[str]], kind: RecordType) -> list[str]:
+        """Return constructor calls for a record or message, one per choice of field values, up to a limit."""
+        combinations = itertools.islice(itertools.product(*values), MAX_COMBINATIONS)
         return [
-            f"{name}({', '.join(f'{field}={value}' for field, value in zip(kind.fields, form, strict=True))})"
-            for form in forms
+            f"{name}({', '.join(f'{field}={value}' for field, value in zip(kind.fields, arguments, strict=True))})"
+            for arguments in combinations
         ]
 
-    def places(self, row: DeclaredSeq) -> list[str]:
-        """The variables that can be places in a sequence."""
-        return [name for name, own in self.types.items() if _are_places(own, row)]
+    def index_variables(self, sequence: DeclaredSeq) -> list[str]:
+        return [name for name, kind in self.types.items() if _can_index(kind, sequence)]
 
-    def is_only_a_place(self, name: str) -> bool:
-        """True for a variable that is a place in sequences, and no number of the model."""
-        return name in "".join(PLACES)
+    def is_index_only(self, name: str) -> bool:
+        """Return True if a variable only indexes sequences and has none of the model's own integer types."""
+        return name in "".join(INDEX_NAMES)
 
-    # -- which there are
+    # -- choosing the variables
 
-    def _places(self, parts: Collection[Type]) -> list[Type]:
-        """The types of the places in sequences for which the model has no numbers of its own."""
-        own = [kind for kind in parts if isinstance(kind, IntType) and self._is_looked_up(kind)]
-        rows = [kind for kind in parts if isinstance(kind, DeclaredSeq) and kind.max_len > 1]
-        return [row.places for row in rows if not any(_are_places(kind, row) for kind in own)]
+    def _extra_index_types(self, parts: Collection[Type]) -> list[Type]:
+        """Return the index types of the sequences that none of the model's own integer types can index."""
+        keys = [kind for kind in parts if isinstance(kind, IntType) and self._is_key_type(kind)]
+        sequences = [kind for kind in parts if isinstance(kind, DeclaredSeq) and kind.max_len > 1]
+        return [seq.places for seq in sequences if not any(_can_index(kind, seq) for kind in keys)]
 
-    def _is_looked_up(self, kind: IntType) -> bool:
-        """Whether the state has something to look up by such numbers: messages, keys, elements."""
+    def _is_key_type(self, kind: IntType) -> bool:
+        """Return True if `kind` occurs in the state as a map key, a collection element, or a record or message
+        field."""
 
-        def inside(one: Type) -> bool:
-            match one:
+        def contains(outer: Type) -> bool:
+            match outer:
                 case NetworkType():
-                    return any(f == kind or inside(f) for msg in one.messages for f in msg.fields.values())
+                    return any(f == kind or contains(f) for msg in outer.messages for f in msg.fields.values())
                 case MapType():
-                    return one.key_type == kind or inside(one.value_type)
+                    return outer.key_type == kind or contains(outer.value_type)
                 case SetType() | BagType() | SeqType():
-                    return one.element == kind or inside(one.element)
+                    return outer.element == kind or contains(outer.element)
                 case OptionType() | RecordType():
-                    return any(part == kind or inside(part) for part in one.parts)
+                    return any(part == kind or contains(part) for part in outer.parts)
             return False
 
-        return any(inside(one) for one in self.model.variables.values())
+        return any(contains(outer) for outer in self.model.variables.values())
 
-    def together(self, kind: IntType) -> int:
-        """The most numbers of a type that one message tells."""
+    def max_per_message(self, kind: IntType) -> int:
+        """Return the largest number of integers of this sort in any one message, and at least 1."""
 
-        def count(one: Type) -> int:
-            match one:
+        def count(part: Type) -> int:
+            match part:
                 case IntType():
-                    return int(are_alike(one, kind))
+                    return int(is_same_sort(part, kind))
                 case RecordType() | OptionType():
-                    return sum(map(count, one.parts))
+                    return sum(map(count, part.parts))
             return 0
 
-        networks = [one for one in self.model.variables.values() if isinstance(one, NetworkType)]
-        return max([1, *(sum(map(count, msg.parts)) for one in networks for msg in one.messages)])
+        networks = [net for net in self.model.variables.values() if isinstance(net, NetworkType)]
+        return max([1, *(sum(map(count, msg.parts)) for net in networks for msg in net.messages)])
 
 
-def _range(declared: Int) -> str:
-    """What goes through the integers of a declaration: `range(0, m.most)`."""
-    least, most = (re.sub(r"\b[A-Za-z_]\w*", r"m.\g<0>", str(end)) for end in (declared.lo, declared.hi))
+def _range_source(declared: Int) -> str:
+    """Return the source of a `range` over an integer declaration, such as `range(0, m.size)`."""
+    low, high = (re.sub(r"\b[A-Za-z_]\w*", r"m.\g<0>", str(end)) for end in (declared.lo, declared.hi))
     if isinstance(declared.hi, int):
-        return f"range({least}, {declared.hi + 1})"
-    return f"range({least}, {most.removesuffix(' - 1') if most.endswith(' - 1') else f'{most} + 1'})"
+        return f"range({low}, {declared.hi + 1})"
+    return f"range({low}, {high.removesuffix(' - 1') if high.endswith(' - 1') else f'{high} + 1'})"
 
 
-def _are_places(kind: Type, row: DeclaredSeq) -> bool:
-    return isinstance(kind, IntType) and kind.lo == 0 and kind.hi >= row.places.hi and are_alike(kind, row.lengths)
+def _can_index(kind: Type, seq: DeclaredSeq) -> bool:
+    return isinstance(kind, IntType) and kind.lo == 0 and kind.hi >= seq.places.hi and is_same_sort(kind, seq.lengths)
 
 
-def _names(model: Model) -> dict[str, Any]:
+def _class_attributes(model: Model) -> dict[str, Any]:
     names = dict.fromkeys(name for base in type(model).__mro__ for name in vars(base))
     return {name: model.lookup(name) for name in names}
 
 
-def enums_of(model: Model) -> dict[type[enum.Enum], str]:
-    """How a text calls the enums of a model: `m.Role`, or by their names in its module."""
-    own = {value: f"m.{name}" for name, value in _names(model).items() if isinstance(value, type)}
-    kinds = (kind for one in model.types.values() for kind in all_parts(one) if isinstance(kind, EnumType))
-    return {kind.enum: own.get(kind.enum, kind.enum.__name__) for kind in kinds}
+def enum_names(model: Model) -> dict[type[enum.Enum], str]:
+    """Map each enum of a model to its name in source: `m.Role` if nested in the class, otherwise `Role`."""
+    nested = {value: f"m.{name}" for name, value in _class_attributes(model).items() if isinstance(value, type)}
+    kinds = (kind for outer in model.types.values() for kind in walk_type(outer) if isinstance(kind, EnumType))
+    return {kind.enum: nested.get(kind.enum, kind.enum.__name__) for kind in kinds}
 
 
-def all_parts(kind: Type) -> Iterator[Type]:
-    """A type, and the types of all that its values are made of."""
+def walk_type(kind: Type) -> Iterator[Type]:
     yield kind
     for part in kind.parts:
-        yield from all_parts(part)
+        yield from walk_type(part)
 
 
-def numbers_of(model: Model) -> dict[str, Expression]:
-    """The whole numbers that a class computes, such as a majority."""
+def derived_integers(model: Model) -> dict[str, Expression]:
+    """Return the integer constants that a model computes from its parameters, such as a majority."""
     return {
         name: value
-        for name, value in _names(model).items()
+        for name, value in _class_attributes(model).items()
         if isinstance(value, Expression) and not isinstance(value, Param) and isinstance(getattr(model, name), int)
     }
 
 
-def scope_of(model: Model) -> dict[str, Any]:
-    """The enums that a text calls by their names in a module."""
-    return {name: kind for kind, name in enums_of(model).items() if "." not in name}
+def enum_globals(model: Model) -> dict[str, Any]:
+    """Return the module-level enums that lemma source needs as globals, by name."""
+    return {name: kind for kind, name in enum_names(model).items() if "." not in name}

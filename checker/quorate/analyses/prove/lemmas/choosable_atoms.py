@@ -1,8 +1,8 @@
-"""Who counts, or still can: *has voted in this ballot, or may still vote*.
+"""Lemma templates that count the nodes which have voted or can still vote (choosability).
 
-A step that rests on a quorum needs to know that no other quorum can come about later. So for each count of nodes in a
-model's text there is a second one, of those who count or still can. Who does neither never will: z3 shows that of each
-step, at the size of the model.
+A step that relies on a quorum must know that no conflicting quorum can form later. Each node count in the model's
+source therefore gets a variant that also counts the nodes which can still qualify. z3 checks, at the model's size, that
+no step makes an uncounted node counted.
 """
 
 from __future__ import annotations
@@ -11,65 +11,64 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from quorate.analyses.prove.lemmas.bound_variables import BoundNames
-from quorate.analyses.prove.lemmas.consecution import BreakingSteps
-from quorate.analyses.prove.lemmas.truth_table import Instances
-from quorate.analyses.prove.lemmas.type_atoms import Atom, TypedAtoms, negated, renamed
-from quorate.analyses.prove.lemmas.vocabulary import Clause, Phrase, atoms_of, vocabulary_of
-from quorate.analyses.prove.lemmas.work_budget import Effort
-from quorate.compiler.build import Build
+from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
+from quorate.analyses.prove.lemmas.consecution import ConsecutionChecker
+from quorate.analyses.prove.lemmas.truth_table import CompiledVocabulary
+from quorate.analyses.prove.lemmas.type_atoms import Atom, AtomGenerator, negate, rename_variables
+from quorate.analyses.prove.lemmas.vocabulary import AtomTemplate, Clause, build_vocabulary, collect_atoms
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.compiler.build import ModelBuild
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.types import NodeType
 
-COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
+NODE_COUNT = re.compile(r"sum\(1 for one in m\.(\w+) if (.*)\) (>=|>) ([\w.]+)")
 
 
 @dataclass(frozen=True)
-class CountOfNodes:
-    """A phrase that counts nodes: `member` says that one counts, the node last. `text` has a place for what else
-    counts."""
+class NodeCountTemplate:
+    """A count of the nodes that satisfy `member` (node variable last). `...` in `source` marks an extra disjunct."""
 
-    member: Phrase
-    text: str
+    member: AtomTemplate
+    source: str
 
 
-def counts_to_come(
-    build: Build, phrases: Sequence[Phrase], known: dict[Atom, Property], effort: Effort
-) -> Iterator[Phrase]:
-    """For phrases that count nodes, the same with those who still can. `known` as in `Vocabulary`."""
-    bound = BoundNames(build.model, 1)
-    counts = [one for phrase in phrases if (one := _count(bound.model, phrase)) is not None]
+def choosable_templates(
+    build: ModelBuild, templates: Sequence[AtomTemplate], cache: dict[Atom, Property], budget: WorkBudget
+) -> Iterator[AtomTemplate]:
+    """Yield variants of the node-counting templates that also count the nodes which can still qualify."""
+    bound = BoundVariables(build.model, 1)
+    counts = [parsed for template in templates if (parsed := _parse_node_count(bound.model, template)) is not None]
     if not counts:
         return
-    atoms = atoms_of(TypedAtoms(bound, rich=False), [one.member for one in counts])
-    vocabulary = vocabulary_of(build, bound, atoms, known)
-    steps = BreakingSteps(Instances(build, vocabulary), (), effort)
-    numbers = {one.text: number for number, one in enumerate(vocabulary.conditions)}
-    for number in steps.without_formula():
-        del numbers[vocabulary.conditions[number].text]
+    atoms = collect_atoms(AtomGenerator(bound, rich=False), [count.member for count in counts])
+    vocabulary = build_vocabulary(build, bound, atoms, cache)
+    checker = ConsecutionChecker(CompiledVocabulary(build, vocabulary), (), budget)
+    indices = {atom.text: index for index, atom in enumerate(vocabulary.atoms)}
+    for index in checker.unencodable_atoms():
+        del indices[vocabulary.atoms[index].text]
     for count in counts:
-        options = count.member.forms(bound)
-        if not options or (text := count.member.text.format(*options[0])) not in numbers:
+        bindings = count.member.bindings(bound)
+        if not bindings or (member := count.member.text.format(*bindings[0])) not in indices:
             continue
-        *free, node = options[0]
-        places = {name: f"{{{place}}}" for place, name in enumerate(free)} | {node: "one"}
-        for other, number in numbers.items():
-            names = vocabulary.conditions[number].names
-            if node not in names or not {*names} <= {*free, node} or other == text or " for " in other:
+        *free, node = bindings[0]
+        renaming = {name: f"{{{position}}}" for position, name in enumerate(free)} | {node: "one"}
+        for other, index in indices.items():
+            names = vocabulary.atoms[index].names
+            if node not in names or not {*names} <= {*free, node} or other == member or " for " in other:
                 continue
-            for meant in (True, False):
-                clause: Clause = (numbers[text], True), (number, meant)
-                if not steps.can_begin(clause):
-                    also = renamed(other if meant else negated(other), places)
-                    yield Phrase(count.text.replace("...", also), count.member.free[:-1], 4.0)
+            for positive in (True, False):
+                clause: Clause = (indices[member], True), (index, positive)
+                if not checker.can_become_true(clause):
+                    disjunct = rename_variables(other if positive else negate(other), renaming)
+                    yield AtomTemplate(count.source.replace("...", disjunct), count.member.free[:-1], 4.0)
 
 
-def _count(model: Model, phrase: Phrase) -> CountOfNodes | None:
-    found = COUNT.fullmatch(phrase.text)
-    home = model.types.get(found[1]) if found else None
-    if found is None or not isinstance(home, NodeType):
+def _parse_node_count(model: Model, template: AtomTemplate) -> NodeCountTemplate | None:
+    match = NODE_COUNT.fullmatch(template.text)
+    node_type = model.types.get(match[1]) if match else None
+    if match is None or not isinstance(node_type, NodeType):
         return None
-    member = re.sub(r"\bone\b", f"{{{len(phrase.free)}}}", found[2])
-    text = f"sum(1 for one in m.{found[1]} if {found[2]} or ...) {found[3]} {found[4]}"
-    return CountOfNodes(Phrase(member, (*phrase.free, home)), text)
+    member = re.sub(r"\bone\b", f"{{{len(template.free)}}}", match[2])
+    source = f"sum(1 for one in m.{match[1]} if {match[2]} or ...) {match[3]} {match[4]}"
+    return NodeCountTemplate(AtomTemplate(member, (*template.free, node_type)), source)

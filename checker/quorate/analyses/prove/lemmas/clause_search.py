@@ -1,8 +1,7 @@
-"""The search for lemmas: while a step breaks a claim, find clauses that are true of every reachable state, and not of
-the one that this step begins in.
+"""CTI-guided lemma search: block each counterexample to induction with clauses that hold in reachable states.
 
-It is led by what fails, as IC3 is (Bradley, "SAT-based model checking without unrolling", VMCAI 2011), with the
-reachable states at a few sizes in place of frames.
+The loop follows IC3 (Bradley, "SAT-based model checking without unrolling", VMCAI 2011), with sampled reachable states
+at a few instance sizes in place of frames.
 """
 
 from __future__ import annotations
@@ -16,251 +15,252 @@ from typing import Any
 import numpy as np
 
 from quorate.analyses.prove.lemmas.clauses import ClauseFinder
-from quorate.analyses.prove.lemmas.cone_of_influence import words
-from quorate.analyses.prove.lemmas.consecution import BreakingStep, BreakingSteps, Claim
-from quorate.analyses.prove.lemmas.samples import Sample
-from quorate.analyses.prove.lemmas.truth_table import AllTruths, Bits, Forms, Truths
+from quorate.analyses.prove.lemmas.cone_of_influence import read_set
+from quorate.analyses.prove.lemmas.consecution import Claim, ConsecutionChecker, CtiStep
+from quorate.analyses.prove.lemmas.samples import StateSample
+from quorate.analyses.prove.lemmas.truth_table import Assignments, MultiSizeTruthTable, TruthArray, TruthTable
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary
-from quorate.analyses.prove.lemmas.work_budget import Effort
+from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.language.properties.base import Property
 from quorate.language.types import Type
 
-TRIES, AT_ONCE = 40, 8
-"""How many clauses are tried against one odd state, and how many of them are kept."""
-NEARLY_AS_EASY, MOST_RIVALS = 1.5, 6
-"""If a step breaks them all: by how much the one that is kept may be harder to read, and how many are compared."""
-TRADING_SECONDS = 0.5
+MAX_CANDIDATES, MAX_LEMMAS_PER_CTI = 40, 8
+"""The number of clauses that are tested for inductiveness per CTI, and the number that are kept."""
+COST_TOLERANCE, MAX_RIVALS = 1.5, 6
+"""When no candidate is inductive: how far the chosen one may exceed the lowest cost, and how many are compared."""
+SWAP_SECONDS = 0.5
 
 
 @dataclass(frozen=True)
-class Odd:
-    """A step by `action` that breaks a property, from a state that no clause rules out: both states as data."""
+class UnblockedCti:
+    """A counterexample to induction that no clause excludes: the action, and the states before and after it."""
 
     action: str
     states: tuple[Mapping[str, Any], ...]
 
 
 class ClauseSearch:
-    """One search at one size of a model, for some `goals` among properties. The others may help, if no step breaks
-    them."""
+    """A search for lemmas that make the `goals` inductive at one instance size. The other properties serve as
+    hypotheses while they remain inductive."""
 
     def __init__(
         self,
-        samples: Sequence[Sample],
+        samples: Sequence[StateSample],
         vocabulary: Vocabulary,
         properties: Sequence[Property],
         goals: Iterable[int],
-        effort: Effort,
-        told: Callable[[str], None],
+        budget: WorkBudget,
+        on_progress: Callable[[str], None],
         *,
         sliced: bool,
     ) -> None:
-        """It is about the steps at the size of the first of the `samples`. With `sliced`, why a step breaks a claim is
-        first sought in what the two speak of."""
-        self.vocabulary, self.properties, self.told, self.effort = vocabulary, properties, told, effort
+        """Search at the size of the first sample. With `sliced`, try the atoms in a CTI's cone of influence first."""
+        self.vocabulary, self.properties, self.on_progress, self.budget = vocabulary, properties, on_progress, budget
         self.sliced = sliced
         self.goals = list(goals)
-        self.odd: dict[int, Odd] = {}
-        """The goals that are given up, each with why."""
-        tables = [Truths(sample, vocabulary, effort) for sample in samples]
-        self._look_at(tables[0])
-        self.tables = AllTruths(tables, self.steps.without_formula())
-        self.finder = ClauseFinder(self.tables, vocabulary, effort)
-        spoken = [words(one.condition) for one in tables[0].instances.system.properties]
-        self._spoken = [spoken[shape] for shape, _ in vocabulary.uses]
+        self.failures: dict[int, UnblockedCti] = {}
+        """The abandoned goals, each with the CTI that could not be blocked."""
+        tables = [TruthTable(sample, vocabulary, budget) for sample in samples]
+        self._select_instance(tables[0])
+        self.tables = MultiSizeTruthTable(tables, self.checker.unencodable_atoms())
+        self.finder = ClauseFinder(self.tables, vocabulary, budget)
+        reads = [read_set(prop.condition) for prop in tables[0].compiled.system.properties]
+        self._reads = [reads[shape] for shape, _ in vocabulary.shape_uses]
         self.lemmas: list[Clause] = []
-        self.helpers = [number for number in range(len(properties)) if number not in self.goals]
-        self._true = set[Clause]()
-        self._most = 0
+        self.auxiliary = [index for index in range(len(properties)) if index not in self.goals]
+        self._examined = set[Clause]()
+        self._reported = 0
 
-    def _look_at(self, table: Truths) -> None:
-        """Look at the steps of a model at one size."""
-        self.table, self.build = table, table.instances.build
-        self.steps = BreakingSteps(table.instances, self.properties, self.effort)
+    def _select_instance(self, table: TruthTable) -> None:
+        self.table, self.build = table, table.compiled.build
+        self.checker = ConsecutionChecker(table.compiled, self.properties, self.budget)
         self._support: dict[Claim, frozenset[Claim]] = {}
-        self._forms = _telling_forms(table.instances.bound)
+        self._assignments = _distinct_assignments(table.compiled.bound)
 
-    def larger(self) -> Iterable[ClauseSearch]:
-        """The search so far, which goes on with the steps of each of the sizes that come after its own."""
+    def at_larger_sizes(self) -> Iterable[ClauseSearch]:
+        """Yield a copy of this search for each sampled instance size after the current one."""
         for table in self.tables.tables[self.tables.tables.index(self.table) + 1 :]:
-            other = copy.copy(self)
-            other.goals, other.helpers, other.lemmas = list(self.goals), list(self.helpers), list(self.lemmas)
-            other.odd = dict(self.odd)
-            other._look_at(table)
-            yield other
+            search = copy.copy(self)
+            search.goals, search.auxiliary, search.lemmas = list(self.goals), list(self.auxiliary), list(self.lemmas)
+            search.failures = dict(self.failures)
+            search._select_instance(table)
+            yield search
 
-    def adopt(self, other: ClauseSearch) -> None:
-        """Begin with the lemmas of another search, as far as they are true here too."""
-        places = {self.vocabulary.conditions[number].text: number for number in self.tables.usable}
+    def adopt_lemmas(self, other: ClauseSearch) -> None:
+        """Start from those lemmas of another search that exist in this vocabulary and hold in its samples."""
+        indices = {self.vocabulary.atoms[index].text: index for index in self.tables.usable}
         for clause in other.lemmas:
-            new = tuple(sorted((places.get(other.vocabulary.conditions[n].text, -1), meant) for n, meant in clause))
-            if new[0][0] >= 0 and self.finder.is_true(new):
-                self.lemmas.append(self.finder.canonical(new))
+            mapped = tuple(sorted((indices.get(other.vocabulary.atoms[n].text, -1), sign) for n, sign in clause))
+            if mapped[0][0] >= 0 and self.finder.holds(mapped):
+                self.lemmas.append(self.finder.canonicalize(mapped))
         self.lemmas = list(dict.fromkeys(self.lemmas))
 
-    # -- the search
+    # -- blocking CTIs
 
     def run(self) -> None:
-        """Find lemmas with which no step breaks a goal at this size, or give it up. Raises OutOfEffort."""
-        while self.goals and (claim := self._broken(self.claims)) is not None:
-            step = self.steps.step()
-            found = self._excluding(step, claim)
-            if found:
-                self.lemmas += found
-                self._tell(step.action, claim)
+        """Add lemmas until every goal is inductive at this size or abandoned. Raises `BudgetExhausted`."""
+        while self.goals and (claim := self._first_non_inductive(self.claims)) is not None:
+            step = self.checker.last_cti()
+            clauses = self._blocking_clauses(step, claim)
+            if clauses:
+                self.lemmas += clauses
+                self._report_progress(step.action, claim)
             else:
-                self._give_up(step, claim)
+                self._abandon(step, claim)
 
-    def _give_up(self, step: BreakingStep, claim: Claim) -> None:
-        """Do without a claim. Nothing tells the state before the step from one that is reached, so the one after it
-        counts as reached, too: else the same claim would come back in other words."""
+    def _abandon(self, step: CtiStep, claim: Claim) -> None:
+        """Drop a claim whose CTI is indistinguishable from a reachable state. For a lemma, treat the CTI's successor as
+        reachable too; otherwise an equivalent clause would be found again."""
         if isinstance(claim, int):
             if claim in self.goals:
-                self.odd[claim] = Odd(self.steps.names[step.action], (step.before.to_data(), step.after.to_data()))
-            (self.goals if claim in self.goals else self.helpers).remove(claim)
+                self.failures[claim] = UnblockedCti(
+                    self.checker.action_names[step.action], (step.before.to_data(), step.after.to_data())
+                )
+            (self.goals if claim in self.goals else self.auxiliary).remove(claim)
         else:
             self.lemmas.remove(claim)
-            self.finder.learn(self.table.rows_of(self.table.codec.encode(step.after), self.table.all_forms))
-            self.lemmas = list(filter(self.finder.is_true, self.lemmas))
+            self.finder.add_rows(self.table.state_rows(self.table.codec.encode(step.after), self.table.assignments))
+            self.lemmas = list(filter(self.finder.holds, self.lemmas))
 
     @property
     def claims(self) -> list[Claim]:
-        """All that is supposed to hold: the last lemmas first, for they are the least sure."""
-        return [*reversed(self.lemmas), *self.goals, *self.helpers]
+        """All current hypotheses. The newest lemmas come first because they are the most likely to fail."""
+        return [*reversed(self.lemmas), *self.goals, *self.auxiliary]
 
-    def _tell(self, action: int, claim: Claim) -> None:
-        if len(self.lemmas) <= self._most:
+    def _report_progress(self, action: int, claim: Claim) -> None:
+        if len(self.lemmas) <= self._reported:
             return
-        self._most = len(self.lemmas)
+        self._reported = len(self.lemmas)
         name = self.properties[claim].name if isinstance(claim, int) else "one of them"
-        found = f"{len(self.lemmas)} found, {self.steps.names[action]} still breaks {name}"
-        self.told(f"looking for what else is always true: {found}")
+        status = f"{len(self.lemmas)} found, {self.checker.action_names[action]} still breaks {name}"
+        self.on_progress(f"looking for what else is always true: {status}")
 
-    def _broken(self, claims: Sequence[Claim]) -> Claim | None:
-        """The first of some claims that a step breaks where all hold."""
-        holding = set(claims)
+    def _first_non_inductive(self, claims: Sequence[Claim]) -> Claim | None:
+        """Return the first claim that is not inductive relative to all of `claims`, or None."""
+        assumed = set(claims)
         for claim in claims:
-            if claim not in self._support or not self._support[claim] <= holding:
-                if self.steps.breaks(claim, claims):
+            if claim not in self._support or not self._support[claim] <= assumed:
+                if self.checker.has_cti(claim, claims):
                     return claim
-                self._support[claim] = self.steps.core
+                self._support[claim] = self.checker.unsat_core
         return None
 
-    def _excluding(self, step: BreakingStep, claim: Claim) -> list[Clause]:
-        """Clauses that rule out the state before a step: the easiest to read among those that no step breaks, or else
-        one that will need help."""
-        seen, usable = self._seen(step), frozenset(self.tables.usable)
-        near = self._slice(step.action, claim) & usable if self.sliced else usable
-        for told in dict.fromkeys((near, usable)):
-            found = self._found(seen, told, 150, 20_000)
-            if sure := self._sure(found):
-                self.effort.tally.inductive += len(sure)
-                return sure
-            if likely := self._likely(found | self._found(seen, told, 1000, 100_000), step.action, claim):
-                return likely
+    def _blocking_clauses(self, step: CtiStep, claim: Claim) -> list[Clause]:
+        """Return clauses that exclude a CTI: the cheapest inductive ones, or else one that needs further lemmas."""
+        rows, usable = self._record_cti(step), frozenset(self.tables.usable)
+        cone = self._atoms_in_cone(step.action, claim) & usable if self.sliced else usable
+        for atoms in dict.fromkeys((cone, usable)):
+            costs = self._candidates(rows, atoms, 150, 20_000)
+            if inductive := self._inductive_clauses(costs):
+                self.budget.stats.inductive += len(inductive)
+                return inductive
+            if best := self._best_candidate(costs | self._candidates(rows, atoms, 1000, 100_000), step.action, claim):
+                return best
         return []
 
-    def _seen(self, step: BreakingStep) -> Bits:
-        """The rows of the state before a step, which is one more odd state."""
-        self.effort.tally.odd += 1
-        seen = self.table.rows_of(self.table.codec.encode(step.before), self._forms)
-        self.finder.remember(seen)
-        return seen
+    def _record_cti(self, step: CtiStep) -> TruthArray:
+        """Record the pre-state of a CTI and return its truth table rows."""
+        self.budget.stats.ctis += 1
+        rows = self.table.state_rows(self.table.codec.encode(step.before), self._assignments)
+        self.finder.add_cti(rows)
+        return rows
 
-    def _slice(self, action: int, claim: Claim) -> frozenset[int]:
-        """The conditions that speak of nothing but what a step looks at and a claim is about."""
-        system = self.steps.encoding.system
-        about = [words(system.properties[claim])] if isinstance(claim, int) else [self._spoken[n] for n, _ in claim]
-        told = words(system.actions[action]).union(*about)
-        return frozenset(number for number, spoken in enumerate(self._spoken) if spoken <= told)
+    def _atoms_in_cone(self, action: int, claim: Claim) -> frozenset[int]:
+        """Return the atoms that read only variables which the action or the claim also reads."""
+        system = self.checker.encoding.system
+        reads = [read_set(system.properties[claim])] if isinstance(claim, int) else [self._reads[n] for n, _ in claim]
+        cone = read_set(system.actions[action]).union(*reads)
+        return frozenset(index for index, used in enumerate(self._reads) if used <= cone)
 
-    def _likely(self, found: Mapping[Clause, float], action: int, claim: Claim) -> list[Clause]:
-        """The clause that has most to do with why an action breaks a claim. z3 shows other states in which it does, and
-        of those that are easy to read, the one is taken that rules out most of them, and of all that was ever odd."""
-        true = (clause for clause in sorted(found, key=found.__getitem__) if self.finder.is_true(clause))
-        least = found.get(next(true, ()), 0.0)
-        likely = [clause for clause, cost in found.items() if cost <= least + NEARLY_AS_EASY]
+    def _best_candidate(self, costs: Mapping[Clause, float], action: int, claim: Claim) -> list[Clause]:
+        """Return at most one clause that best explains why `action` violates `claim`: the cheap candidate that excludes
+        the most further CTIs of this pair, with ties broken by all CTIs so far."""
+        holding = (clause for clause in sorted(costs, key=costs.__getitem__) if self.finder.holds(clause))
+        min_cost = costs.get(next(holding, ()), 0.0)
+        cheap = [clause for clause, cost in costs.items() if cost <= min_cost + COST_TOLERANCE]
         tried: list[Clause] = []
         while True:
-            likely.sort(
-                key=lambda clause: (*(-one for one in self.finder.rules_out(clause, len(tried))), found[clause])
-            )
-            best = next(filter(self.finder.is_true, likely), None)
+            cheap.sort(key=lambda clause: (*(-n for n in self.finder.count_blocked(clause, len(tried))), costs[clause]))
+            best = next(filter(self.finder.holds, cheap), None)
             if best is None:
                 return []
-            if best in tried or len(tried) == MOST_RIVALS:
+            if best in tried or len(tried) == MAX_RIVALS:
                 return [best]
             tried.append(best)
-            if not self.steps.breaks(claim, [*self.claims, best], action):
+            if not self.checker.has_cti(claim, [*self.claims, best], action):
                 return [best]
-            self._seen(self.steps.step())
+            self._record_cti(self.checker.last_cti())
 
-    def _sure(self, found: Mapping[Clause, float]) -> list[Clause]:
-        """Some clauses that no step breaks, the easiest to read first."""
-        sure: list[Clause] = []
-        for clause in itertools.islice(filter(self.finder.is_true, sorted(found, key=found.__getitem__)), TRIES):
-            self._true.add(clause)
-            if self.steps.stands(clause, [*self.claims, *sure]):
-                sure.append(clause)
-                if len(sure) == AT_ONCE:
+    def _inductive_clauses(self, costs: Mapping[Clause, float]) -> list[Clause]:
+        """Return up to `MAX_LEMMAS_PER_CTI` candidates that are inductive relative to the claims, cheapest first."""
+        inductive: list[Clause] = []
+        for clause in itertools.islice(filter(self.finder.holds, sorted(costs, key=costs.__getitem__)), MAX_CANDIDATES):
+            self._examined.add(clause)
+            if self.checker.is_inductive(clause, [*self.claims, *inductive]):
+                inductive.append(clause)
+                if len(inductive) == MAX_LEMMAS_PER_CTI:
                     break
-        return sure
+        return inductive
 
-    def _found(self, seen: Bits, words: frozenset[int], most: int, steps: int) -> dict[Clause, float]:
-        """Clauses that exclude a state, each with what it costs to read."""
-        made, taken = self.finder.clauses(seen, words, most, steps), set(self.lemmas)
-        return {clause: self.finder.cost(clause) for clause in made if clause not in taken}
+    def _candidates(self, rows: TruthArray, atoms: frozenset[int], limit: int, max_steps: int) -> dict[Clause, float]:
+        """Return new clauses that exclude the state given by `rows`, each with its readability cost."""
+        clauses, existing = self.finder.blocking_clauses(rows, atoms, limit, max_steps), set(self.lemmas)
+        return {clause: self.finder.cost(clause) for clause in clauses if clause not in existing}
 
-    # -- which lemmas are needed
+    # -- minimizing the lemmas
 
-    def fewest(self) -> list[Clause]:
-        """As few lemmas as support each other and the goals, and as easy to read as may be.
+    def minimize(self) -> list[Clause]:
+        """Return a small, readable set of lemmas that is inductive together with the goals.
 
-        The last go first: they were found for others. Then, for a while, each other true clause is let in to see
-        whether it can take the place of two, or of one that is harder to read.
+        The newest lemmas are dropped first, because they were found to support older ones. Then, for `SWAP_SECONDS` of
+        the budget, each unused candidate is tried as a replacement for two lemmas or for a costlier one.
         """
 
-        def worth(kept: list[Clause]) -> tuple[int, float]:
-            return len(kept), sum(map(self.finder.cost, kept))
+        def score(lemmas: list[Clause]) -> tuple[int, float]:
+            return len(lemmas), sum(map(self.finder.cost, lemmas))
 
-        best = self._without(self.lemmas, reversed(self.lemmas))
-        until = self.effort.left - TRADING_SECONDS
-        for clause in sorted({*self.lemmas, *self._true}, key=lambda one: (self.finder.cost(one), one)):
-            if self.effort.left < until or not best:
+        best = self._prune(self.lemmas, reversed(self.lemmas))
+        until = self.budget.remaining - SWAP_SECONDS
+        for clause in sorted({*self.lemmas, *self._examined}, key=lambda clause: (self.finder.cost(clause), clause)):
+            if self.budget.remaining < until or not best:
                 break
-            if clause not in best and self.finder.is_true(clause) and self.steps.stands(clause, self._with(best)):
-                best = min(best, self._without([*best, clause], sorted(best, key=self.finder.cost)[::-1]), key=worth)
+            if (
+                clause not in best
+                and self.finder.holds(clause)
+                and self.checker.is_inductive(clause, self._claims_with(best))
+            ):
+                best = min(best, self._prune([*best, clause], sorted(best, key=self.finder.cost)[::-1]), key=score)
         self.lemmas += [clause for clause in best if clause not in self.lemmas]
         return best
 
-    def _with(self, lemmas: Iterable[Clause]) -> list[Claim]:
-        return [*self.goals, *self.helpers, *lemmas]
+    def _claims_with(self, lemmas: Iterable[Clause]) -> list[Claim]:
+        return [*self.goals, *self.auxiliary, *lemmas]
 
-    def _without(self, lemmas: list[Clause], order: Iterable[Clause]) -> list[Clause]:
-        """Some lemmas without those that can be spared, in an order."""
+    def _prune(self, lemmas: list[Clause], order: Iterable[Clause]) -> list[Clause]:
+        """Remove each lemma that the goals do not need, trying them in the given order."""
         for lemma in order:
             if lemma in lemmas:
-                rest = self.standing([one for one in lemmas if one != lemma])
+                rest = self.inductive_subset([other for other in lemmas if other != lemma])
                 lemmas = lemmas if rest is None else rest
         return lemmas
 
-    def standing(self, lemmas: list[Clause]) -> list[Clause] | None:
-        """What is left of some lemmas when those that a step breaks are dropped; None if the goals do not stand."""
-        claims = self._with(lemmas)
-        while (lost := self._broken(claims)) is not None:
-            if lost in self.goals:
+    def inductive_subset(self, lemmas: list[Clause]) -> list[Clause] | None:
+        """Drop non-inductive lemmas until a fixed point (Houdini). Return the rest, or None if a goal fails."""
+        claims = self._claims_with(lemmas)
+        while (failed := self._first_non_inductive(claims)) is not None:
+            if failed in self.goals:
                 return None
-            claims.remove(lost)
-        return [one for one in lemmas if one in claims]
+            claims.remove(failed)
+        return [lemma for lemma in lemmas if lemma in claims]
 
 
-def _telling_forms(bound: Mapping[str, Type]) -> Forms:
-    """Values for the bound variables that tell all about a state: different ones for each of a type. Where there are
-    too few, the last ones share one."""
+def _distinct_assignments(bound: Mapping[str, Type]) -> Assignments:
+    """Return assignments that give variables of the same type distinct values, which suffice to describe a state. If a
+    type has too few values, its last variables share one."""
     options = []
     for kind, names in itertools.groupby(bound, key=bound.__getitem__):
         count = len(list(names))
         chosen = itertools.combinations(range(kind.cardinality), min(count, kind.cardinality))
-        options.append([one + one[-1:] * (count - len(one)) for one in chosen])
-    forms = [list(itertools.chain(*form)) for form in itertools.product(*options)]
-    return np.array(forms, dtype=np.int64).reshape(len(forms), len(bound))
+        options.append([ranks + ranks[-1:] * (count - len(ranks)) for ranks in chosen])
+    rows = [list(itertools.chain(*choice)) for choice in itertools.product(*options)]
+    return np.array(rows, dtype=np.int64).reshape(len(rows), len(bound))

@@ -1,56 +1,56 @@
-"""A clause as a lemma: in Python, and as a sentence."""
+"""Render a clause as the Python source of an `@invariant`, with an English docstring."""
 
 from __future__ import annotations
 
 import re
 from textwrap import wrap
 
-from quorate.analyses.prove.lemmas.clause_to_english import sentence
-from quorate.analyses.prove.lemmas.type_atoms import negated
+from quorate.analyses.prove.lemmas.clause_to_english import describe_implication
+from quorate.analyses.prove.lemmas.type_atoms import negate
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary
 from quorate.data.results import FoundLemma
 
-LESS = re.compile(r"[\w.\[\]()]+ < [\w.\[\]()]+")
+LESS_THAN = re.compile(r"[\w.\[\]()]+ < [\w.\[\]()]+")
 
 
-def found_lemma(clause: Clause, vocabulary: Vocabulary, name: str) -> FoundLemma:
-    """A clause as an invariant: what is always so, for all for whom some conditions hold."""
-    names = [n for n in vocabulary.bound if any(n in vocabulary.conditions[number].names for number, _ in clause)]
-    given, then = _sides(clause, vocabulary)
-    told = sentence(given, then, vocabulary)
-    loops = dict(zip(names, vocabulary.names.loops(names), strict=True))
-    for place in filter(vocabulary.names.is_only_a_place, names):
-        # of a sequence of any length, no other range has all places
-        there = re.compile(rf"{place} < (len\([^()]+\))(?: and |$)")
-        if found := next(filter(None, map(there.match, given)), None):
-            del loops[place]
-            loops[place] = f"for {place} in range({found[1]})"
-            given, then = (_without(found[0].removesuffix(" and "), side) for side in (given, then))
-    return _written(name, " and ".join(map(_bracketed, given)), _either(then), list(loops.values()), told)
+def clause_to_lemma(clause: Clause, vocabulary: Vocabulary, name: str) -> FoundLemma:
+    """Convert a clause to a universally quantified implication, written as an invariant called `name`."""
+    names = [n for n in vocabulary.bound if any(n in vocabulary.atoms[atom].names for atom, _ in clause)]
+    given, then = _split_implication(clause, vocabulary)
+    doc = describe_implication(given, then, vocabulary)
+    loops = dict(zip(names, vocabulary.variables.for_clauses(names), strict=True))
+    for index in filter(vocabulary.variables.is_index_only, names):
+        # Loop over `range(len(...))`: no fixed range covers a sequence of arbitrary length.
+        in_bounds = re.compile(rf"{index} < (len\([^()]+\))(?: and |$)")
+        if match := next(filter(None, map(in_bounds.match, given)), None):
+            del loops[index]
+            loops[index] = f"for {index} in range({match[1]})"
+            given, then = (_drop_conjunct(match[0].removesuffix(" and "), side) for side in (given, then))
+    return _format_lemma(name, " and ".join(map(_as_conjunct, given)), _join_with_or(then), list(loops.values()), doc)
 
 
-def _sides(clause: Clause, vocabulary: Vocabulary) -> tuple[list[str], list[str]]:
-    """The conditions under which a clause says something, and those of which one is true then. Where a side would be
-    empty, a comparison goes there: `a <= b if c` is easier to read than `not (c and b < a)`."""
-    given, then = ([vocabulary.conditions[n].text for n, meant in clause if meant == side] for side in (False, True))
+def _split_implication(clause: Clause, vocabulary: Vocabulary) -> tuple[list[str], list[str]]:
+    """Split a clause into premises (negative literals) and conclusions (positive literals). If a side would be empty,
+    move a negated comparison there: `a <= b if c` is easier to read than `not (c and b < a)`."""
+    given, then = ([vocabulary.atoms[n].text for n, sign in clause if sign == side] for side in (False, True))
     if not then or (not given and len(then) > 1):
         full, empty = (then, given) if then else (given, then)
-        if compared := sorted(filter(LESS.fullmatch, full), key=lambda text: "m." in text):
-            full.remove(compared[-1])
-            empty.append(negated(compared[-1]))
+        if comparisons := sorted(filter(LESS_THAN.fullmatch, full), key=lambda text: "m." in text):
+            full.remove(comparisons[-1])
+            empty.append(negate(comparisons[-1]))
     return given, then
 
 
-def _without(known: str, texts: list[str]) -> list[str]:
-    """Some conditions without what is known anyway."""
-    return [text.removeprefix(f"{known} and ") for text in texts if text != known]
+def _drop_conjunct(conjunct: str, conditions: list[str]) -> list[str]:
+    """Remove `conjunct` wherever it is a whole condition or the first conjunct of one."""
+    return [text.removeprefix(f"{conjunct} and ") for text in conditions if text != conjunct]
 
 
-def _written(name: str, given: str, then: str, loops: list[str], told: str) -> FoundLemma:
-    inside = re.fullmatch(r"(\w+|m\.\w+\([^()]*\)) in ([\w.\[\]]+)", given)
-    never = f"{inside[1]} not in {inside[2]}" if inside else f"not ({given})" if " " in given else f"not {given}"
+def _format_lemma(name: str, given: str, then: str, loops: list[str], sentence: str) -> FoundLemma:
+    member = re.fullmatch(r"(\w+|m\.\w+\([^()]*\)) in ([\w.\[\]]+)", given)
+    negation = f"{member[1]} not in {member[2]}" if member else f"not ({given})" if " " in given else f"not {given}"
     if not loops:
-        body = f"{never} or {then}" if given and then else then or never
+        body = f"{negation} or {then}" if given and then else then or negation
     else:
         lines = (
             ["all(", then, *loops, *([f"if {given}"] if given else [])]
@@ -58,26 +58,25 @@ def _written(name: str, given: str, then: str, loops: list[str], told: str) -> F
             else ["not any(", given or "True", *loops]
         )
         body = "\n        ".join(lines) + "\n    )"
-    doc = "\n    ".join(wrap(f'"""{told}"""', 100))
+    doc = "\n    ".join(wrap(f'"""{sentence}"""', 100))
     return FoundLemma(
         name,
         f"@invariant\ndef {name}(m):\n    {doc}\n    return {body}\n",
-        f"{then} if {given}" if given and then else then or never,
-        told,
+        f"{then} if {given}" if given and then else then or negation,
+        sentence,
     )
 
 
-def _either(texts: list[str]) -> str:
-    return texts[0] if len(texts) == 1 else " or ".join(f"({one})" if _has(one, "and") else one for one in texts)
+def _join_with_or(terms: list[str]) -> str:
+    return terms[0] if len(terms) == 1 else " or ".join(f"({t})" if _has_top_level(t, "and") else t for t in terms)
 
 
-def _bracketed(text: str) -> str:
-    """A condition that can stand beside `and`."""
-    return f"({text})" if _has(text, "or") else text
+def _as_conjunct(text: str) -> str:
+    """Parenthesize a condition if it has a top-level `or`."""
+    return f"({text})" if _has_top_level(text, "or") else text
 
 
-def _has(text: str, word: str) -> bool:
-    """True if `and` or `or` stands in a text, outside of all parentheses."""
+def _has_top_level(text: str, operator: str) -> bool:
     while (outer := re.sub(r"\([^()]*\)", "", text)) != text:
         text = outer
-    return f" {word} " in text
+    return f" {operator} " in text

@@ -1,4 +1,4 @@
-"""What a step looks at, and what a claim speaks of. Why a step breaks a claim is said in these words, if it can be.
+"""The state variables that an action or claim reads. Lemma search tries atoms over these variables first.
 
 After Schultz et al., "Scalable, interpretable distributed protocol verification by inductive proof slicing" (2024).
 """
@@ -8,36 +8,36 @@ from __future__ import annotations
 from typing import Any, TypeAlias
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import parts
+from quorate.compiler.ir_walk import child_nodes
 from quorate.language.types import MapType, UnionType
 
-Word: TypeAlias = tuple[int, str]
-"""A variable of the state; of a network also the kind of the messages."""
+VariableRead: TypeAlias = tuple[int, str]
+"""The index of a state variable, with a message type name for a network and "" otherwise."""
 
 
-def words(part: Any) -> frozenset[Word]:
-    """The variables whose values a part of the IR asks for."""
-    found, todo = set[Word](), [part]
+def read_set(root: Any) -> frozenset[VariableRead]:
+    """Return the state variables that an IR node reads, distinguishing the message types of a network."""
+    reads, todo = set[VariableRead](), [root]
     while todo:
-        one = todo.pop()
-        match one:
+        node = todo.pop()
+        match node:
             case ir.Variable(type=kind, index=index):
-                # all messages
-                found |= {(index, option.name) for option in _options(kind)} or {(index, "")}
+                # Reading a whole network reads every message type.
+                reads |= {(index, option.name) for option in _message_types(kind)} or {(index, "")}
             case ir.Elements(container=ir.Variable(type=kind, index=index), option=int(option)):
-                found.add((index, _options(kind)[option].name))
+                reads.add((index, _message_types(kind)[option].name))
             case ir.Operate(
                 operator="contains" | "count",
                 arguments=(ir.Variable(index=index), ir.Convert(type=UnionType(), value=message)),
             ):
-                found.add((index, str(message.type.name)))
+                reads.add((index, str(message.type.name)))
                 todo.append(message)
             case _:
-                todo += parts(one)
-    return frozenset(found)
+                todo += child_nodes(node)
+    return frozenset(reads)
 
 
-def _options(kind: Any) -> tuple[Any, ...]:
-    """The kinds of messages in a network, which may be queues for its links; none in anything else."""
+def _message_types(kind: Any) -> tuple[Any, ...]:
+    """Return the message types of a network, which may be a map of per-link queues, or () for any other type."""
     element = getattr(kind.value_type if isinstance(kind, MapType) else kind, "element", None)
     return element.options if isinstance(element, UnionType) else ()

@@ -1,4 +1,4 @@
-"""Is there a step that breaks a claim from a state in which all claims hold? Asked of z3 over bits, at a fixed size."""
+"""Consecution (relative inductiveness) queries to z3, over a bit-level encoding of one finite model instance."""
 
 from __future__ import annotations
 
@@ -8,207 +8,209 @@ from typing import Any, TypeAlias
 
 import z3
 
-from quorate.analyses.prove.lemmas.truth_table import Instances
+from quorate.analyses.prove.lemmas.truth_table import CompiledVocabulary
 from quorate.analyses.prove.lemmas.vocabulary import Clause
-from quorate.analyses.prove.lemmas.work_budget import ENCODED, SOLVER_STEPS, Effort, OutOfEffort
+from quorate.analyses.prove.lemmas.work_budget import ENCODE_RATE, FINITE_RATE, BudgetExhausted, WorkBudget
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.language.types import NodeType, Type
-from quorate.smt.encoding import Encoding
-from quorate.smt.solving import answer_of
-from quorate.smt.statements import condition
-from quorate.smt.terms import Truth, and_, implies, not_, truth
+from quorate.smt.encoding import ModelEncoding
+from quorate.smt.solving import check_sat
+from quorate.smt.statements import evaluate_property
+from quorate.smt.terms import BoolTerm, and_, implies, not_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
 Claim: TypeAlias = int | Clause
-"""A property of the model, by its number, or a clause."""
-Form: TypeAlias = Mapping[str, int]
-"""A value for each bound variable, by its rank."""
+"""A model property, given by its index, or a clause."""
+Assignment: TypeAlias = Mapping[str, int]
+"""The rank of each bound variable's value within its type."""
 BEFORE, AFTER = 0, 1
 
 
-class BreakingSteps:
-    """The steps of a model as one formula. Each condition at some values is a variable of its own, so that a claim is
-    a few short clauses, and a question takes no time to be put.
+class ConsecutionChecker:
+    """An incremental solver that checks whether a step can violate a claim when given claims hold before it.
 
-    All of it happens in a context of its own, so that the answers do not depend on what z3 was asked before.
+    Each ground atom gets its own boolean variable, so a claim is a few short clauses and queries are cheap to build.
+    The solver has a private z3 context, which keeps its answers independent of unrelated earlier queries.
     """
 
-    def __init__(self, instances: Instances, properties: Sequence[Property], effort: Effort) -> None:
-        self.instances, self.vocabulary, self.effort = instances, instances.vocabulary, effort
-        self.own = z3.Context()
-        self.encoding = Encoding(instances.build, properties)
-        self.names = [action.name for action in self.encoding.system.actions]
-        self.states = before, after = self.encoding.first, self.encoding.state("next")
-        self._solver = z3.SolverFor("QF_FD", ctx=self.own)
-        taken = [z3.Bool(f"action {number}") for number in range(len(self.names))]
+    def __init__(self, compiled: CompiledVocabulary, properties: Sequence[Property], budget: WorkBudget) -> None:
+        self.compiled, self.vocabulary, self.budget = compiled, compiled.vocabulary, budget
+        self.context = z3.Context()
+        self.encoding = ModelEncoding(compiled.build, properties)
+        self.action_names = [action.name for action in self.encoding.system.actions]
+        self.states = before, after = self.encoding.pre_state, self.encoding.fresh_state("next")
+        self._solver = z3.SolverFor("QF_FD", ctx=self.context)
+        taken = [z3.Bool(f"action {index}") for index in range(len(self.action_names))]
         steps = [
             implies(is_taken, and_(step.enabled, self.encoding.equal(after.values, step.after)))
-            for is_taken, step in zip(taken, self.encoding.first_steps, strict=True)
+            for is_taken, step in zip(taken, self.encoding.action_steps, strict=True)
         ]
-        self._solver.add(*map(self._own, (before.typed, self.encoding.kept(before.values), z3.Or(taken), *steps)))
-        self._taken = list(map(self._own, taken))
+        self._solver.add(
+            *map(
+                self._import, (before.well_typed, self.encoding.encode_constraints(before.values), z3.Or(taken), *steps)
+            )
+        )
+        self._taken = list(map(self._import, taken))
         self._variables: dict[tuple[int, int, tuple[int, ...]], tuple[Any, Any]] = {}
         self._labels: dict[tuple[int, Claim], Any] = {}
-        self._labelled: dict[int, Claim] = {}
+        self._claim_by_label: dict[int, Claim] = {}
         self._translated: dict[int, tuple[Any, Any]] = {}
-        self.core: frozenset[Claim] = frozenset()
-        """The claims because of which the last answer was that no step breaks one."""
+        self.unsat_core: frozenset[Claim] = frozenset()
+        """The assumed claims that the last unsatisfiable `has_cti` query depended on."""
         self._spent = 0
 
-    def _own(self, formula: Truth) -> Any:
-        return truth(formula).translate(self.own)
+    def _import(self, formula: BoolTerm) -> Any:
+        return to_z3_bool(formula).translate(self.context)
 
-    # -- claims as formulas
+    # -- encoding claims
 
-    def without_formula(self) -> list[int]:
-        """The numbers of the conditions that cannot be told in bits."""
-        lost = set()
-        for shape, one in enumerate(self.vocabulary.shapes):
+    def unencodable_atoms(self) -> list[int]:
+        failed = set()
+        for shape, atom in enumerate(self.vocabulary.shapes):
             try:
-                self._formula(BEFORE, shape, (0,) * len(one.names))
+                self._encode_atom(BEFORE, shape, (0,) * len(atom.names))
             except CannotEncode:
-                lost.add(shape)
-        return [number for number, (shape, _) in enumerate(self.vocabulary.uses) if shape in lost]
+                failed.add(shape)
+        return [index for index, (shape, _) in enumerate(self.vocabulary.shape_uses) if shape in failed]
 
-    def _formula(self, when: int, shape: int, ranks: tuple[int, ...]) -> Truth:
-        self.effort.spend(self.vocabulary.shapes[shape].weight, ENCODED)
+    def _encode_atom(self, when: int, shape: int, ranks: tuple[int, ...]) -> BoolTerm:
+        self.budget.spend(self.vocabulary.shapes[shape].weight, ENCODE_RATE)
         state = self.states[when].values
-        value, faults = condition(self.instances.system, self.instances.at(shape, ranks), [state, state])
+        value, faults = evaluate_property(self.compiled.system, self.compiled.ground(shape, ranks), [state, state])
         return and_(value, *(not_(fails) for _, fails in faults))
 
-    def _literal(self, when: int, number: int, meant: bool, form: Form) -> Any:
-        """A condition at some values, or its negation, before a step or after it."""
-        shape, names = self.vocabulary.uses[number]
-        key = when, shape, tuple([form[name] for name in names])
+    def _literal(self, when: int, atom: int, positive: bool, assignment: Assignment) -> Any:
+        """Return the z3 literal for a ground atom or its negation, in the state `BEFORE` or `AFTER` the step."""
+        shape, names = self.vocabulary.shape_uses[atom]
+        key = when, shape, tuple([assignment[name] for name in names])
         if key not in self._variables:
-            variable = z3.Bool(f"condition {len(self._variables)}", self.own)
-            self._solver.add(variable == self._own(self._formula(*key)))
+            variable = z3.Bool(f"condition {len(self._variables)}", self.context)
+            self._solver.add(variable == self._import(self._encode_atom(*key)))
             self._variables[key] = z3.Not(variable), variable
-        return self._variables[key][meant]
+        return self._variables[key][positive]
 
-    def _instances(self, when: int, clause: Clause) -> Iterator[list[Any]]:
-        """The literals of a clause at all values. After a step they are negated, and one choice of nodes that are all
-        alike is as good as another."""
-        used = {name for number, _ in clause for name in self.vocabulary.conditions[number].names}
-        bound = {name: kind for name, kind in self.instances.bound.items() if name in used}
-        for form in forms(bound, everything=when == BEFORE):
-            yield [self._literal(when, number, meant == (when == BEFORE), form) for number, meant in clause]
+    def _ground_instances(self, when: int, clause: Clause) -> Iterator[list[Any]]:
+        """Yield the literals of each ground instance of a clause. For `AFTER`, the literals are negated and one
+        assignment per orbit of symmetric nodes suffices."""
+        used = {name for atom, _ in clause for name in self.vocabulary.atoms[atom].names}
+        bound = {name: kind for name, kind in self.compiled.bound.items() if name in used}
+        for ranks in enumerate_assignments(bound, exhaustive=when == BEFORE):
+            yield [self._literal(when, atom, sign == (when == BEFORE), ranks) for atom, sign in clause]
 
     def _label(self, when: int, claim: Claim) -> Any:
-        """A variable that says that a claim holds before the step, or that it does not after it."""
+        """Return an assumption literal that implies the claim before the step, or its negation after the step."""
         if (when, claim) not in self._labels:
-            label = self._labels[when, claim] = z3.Bool(f"claim {len(self._labels)}", self.own)
-            self._solver.add(z3.Implies(label, self._said(when, claim)))
+            label = self._labels[when, claim] = z3.Bool(f"claim {len(self._labels)}", self.context)
+            self._solver.add(z3.Implies(label, self._encode_claim(when, claim)))
             if when == BEFORE:
-                self._labelled[label.get_id()] = claim
+                self._claim_by_label[label.get_id()] = claim
         return self._labels[when, claim]
 
-    def _said(self, when: int, claim: Claim) -> Any:
+    def _encode_claim(self, when: int, claim: Claim) -> Any:
         if isinstance(claim, int):
-            # a step invariant speaks of the states after and before
-            states = reversed(self.states) if self._is_of_steps(claim) else (self.states[when],)
-            holds = self.encoding.holds(claim, *(state.values for state in states))
-            return self._own(holds if when == BEFORE else not_(holds))
+            # A step invariant takes the state after the step, then the state before it.
+            states = reversed(self.states) if self._is_step_invariant(claim) else (self.states[when],)
+            holds = self.encoding.encode_property(claim, *(state.values for state in states))
+            return self._import(holds if when == BEFORE else not_(holds))
         inner, outer = (z3.Z3_mk_or, z3.Z3_mk_and) if when == BEFORE else (z3.Z3_mk_and, z3.Z3_mk_or)
-        parts = [self._joined(inner, one) for one in self._instances(when, claim)]
-        self.effort.spend(len(parts) / 20, ENCODED)
-        return self._joined(outer, parts)
+        parts = [self._fast_join(inner, literals) for literals in self._ground_instances(when, claim)]
+        self.budget.spend(len(parts) / 20, ENCODE_RATE)
+        return self._fast_join(outer, parts)
 
-    def _joined(self, join: Any, parts: Sequence[Any]) -> Any:
-        """`z3.And` or `z3.Or`, without their checks of each part, which take twenty times as long."""
-        return z3.BoolRef(join(self.own.ref(), len(parts), _array(parts)), self.own)
+    def _fast_join(self, join: Any, parts: Sequence[Any]) -> Any:
+        """Build a z3 `And` or `Or` through the C API. The Python wrappers' argument checks take 20 times as long."""
+        return z3.BoolRef(join(self.context.ref(), len(parts), _ast_array(parts)), self.context)
 
-    def _is_of_steps(self, claim: Claim) -> bool:
+    def _is_step_invariant(self, claim: Claim) -> bool:
         return isinstance(claim, int) and self.encoding.properties[claim].kind == "step_invariant"
 
-    # -- questions
+    # -- queries
 
-    def breaks(self, claim: Claim, assumed: Iterable[Claim], action: int | None = None) -> bool:
-        """True if a step breaks a claim where others hold. Then `step` says which, and else `core` why none does."""
-        labels = [self._label(BEFORE, one) for one in assumed if not self._is_of_steps(one)]
+    def has_cti(self, claim: Claim, assumed: Iterable[Claim], action: int | None = None) -> bool:
+        """Return True if a step violates `claim` under `assumed`. See `last_cti` if so, and `unsat_core` if not."""
+        labels = [self._label(BEFORE, other) for other in assumed if not self._is_step_invariant(other)]
         taken = [] if action is None else [self._taken[action]]
-        if self._is_possible([self._label(AFTER, claim), *taken, *labels]):
+        if self._is_satisfiable([self._label(AFTER, claim), *taken, *labels]):
             return True
-        found = (self._labelled.get(label.get_id()) for label in self._solver.unsat_core())
-        self.core = frozenset(one for one in found if one is not None)
+        core = (self._claim_by_label.get(label.get_id()) for label in self._solver.unsat_core())
+        self.unsat_core = frozenset(other for other in core if other is not None)
         return False
 
-    def stands(self, clause: Clause, assumed: Iterable[Claim]) -> bool:
-        """True if no step breaks a clause where it holds with some claims. It is forgotten then: most are not kept."""
-        labels = [self._label(BEFORE, one) for one in assumed if not self._is_of_steps(one)]
-        return not self._is_possible(labels, self._said(BEFORE, clause), self._said(AFTER, clause))
+    def is_inductive(self, clause: Clause, assumed: Iterable[Claim]) -> bool:
+        """Return True if a clause is inductive relative to `assumed`. Its encoding is not kept, as most are
+        rejected."""
+        labels = [self._label(BEFORE, claim) for claim in assumed if not self._is_step_invariant(claim)]
+        return not self._is_satisfiable(labels, self._encode_claim(BEFORE, clause), self._encode_claim(AFTER, clause))
 
-    def can_begin(self, clause: Clause) -> bool:
-        """True if a step can make a clause true of values that it was false of."""
-        used = {name for number, _ in clause for name in self.vocabulary.conditions[number].names}
-        begun = []
-        for form in forms({name: kind for name, kind in self.instances.bound.items() if name in used}):
-            before, after = ([self._literal(when, *literal, form) for literal in clause] for when in (BEFORE, AFTER))
-            begun.append(z3.And(z3.Not(z3.Or(before)), z3.Or(after)))
-        return self._is_possible([], z3.Or(begun))
+    def can_become_true(self, clause: Clause) -> bool:
+        """Return True if a step can change some ground instance of a clause from false to true."""
+        used = {name for atom, _ in clause for name in self.vocabulary.atoms[atom].names}
+        flips = []
+        for ranks in enumerate_assignments({name: kind for name, kind in self.compiled.bound.items() if name in used}):
+            before, after = ([self._literal(when, *literal, ranks) for literal in clause] for when in (BEFORE, AFTER))
+            flips.append(z3.And(z3.Not(z3.Or(before)), z3.Or(after)))
+        return self._is_satisfiable([], z3.Or(flips))
 
-    def _is_possible(self, labels: Sequence[Any], *for_now: Any) -> bool:
-        if for_now:
+    def _is_satisfiable(self, labels: Sequence[Any], *temporary: Any) -> bool:
+        if temporary:
             self._solver.push()
-            self._solver.add(*for_now)
-        found = answer_of(self._solver, self.effort.patience, *labels)
-        if for_now:
+            self._solver.add(*temporary)
+        result = check_sat(self._solver, self.budget.deadline, *labels)
+        if temporary:
             self._solver.pop()
-        # all solvers of a context share the number
+        # The count is cumulative across all solvers of a context.
         spent = self._solver.statistics().get_key_value("rlimit count")
         self._spent, steps = spent, spent - self._spent
-        self.effort.spend(steps, SOLVER_STEPS)
-        if found == z3.unknown:
-            raise OutOfEffort
-        return bool(found == z3.sat)
+        self.budget.spend(steps, FINITE_RATE)
+        if result == z3.unknown:
+            raise BudgetExhausted
+        return bool(result == z3.sat)
 
-    def step(self) -> BreakingStep:
-        """The step that the last question has found."""
-        return BreakingStep(self, self._solver.model())
+    def last_cti(self) -> CtiStep:
+        return CtiStep(self, self._solver.model())
 
 
-class BreakingStep:
-    """A step by an `action` from the state `before`."""
+class CtiStep:
+    """A counterexample to induction decoded from a z3 model: an `action` taken from the state `before`."""
 
-    def __init__(self, steps: BreakingSteps, solution: Any) -> None:
-        self._steps, self._solution = steps, solution
-        self.action = next(number for number, taken in enumerate(steps._taken) if z3.is_true(solution.eval(taken)))
-        self.before = steps.encoding.native(steps.states[BEFORE].values, self)
+    def __init__(self, checker: ConsecutionChecker, solution: Any) -> None:
+        self._checker, self._solution = checker, solution
+        self.action = next(i for i, taken in enumerate(checker._taken) if z3.is_true(solution.eval(taken)))
+        self.before = checker.encoding.decode_state(checker.states[BEFORE].values, self)
 
     @property
     def after(self) -> State:
-        """The state that it leads to."""
-        return self._steps.encoding.native(self._steps.encoding.first_steps[self.action].after, self)
+        return self._checker.encoding.decode_state(self._checker.encoding.action_steps[self.action].after, self)
 
     def eval(self, formula: Any, model_completion: bool = False) -> Any:
-        """The value of a formula of z3's main context."""
-        translated = self._steps._translated
-        if (number := formula.get_id()) not in translated:
-            # the formula is kept, so that no other gets its number
-            translated[number] = formula, formula.translate(self._steps.own)
-        return self._solution.eval(translated[number][1], model_completion=model_completion)
+        """Evaluate a formula from z3's main context in this solution."""
+        translated = self._checker._translated
+        if (ast_id := formula.get_id()) not in translated:
+            # Keep the formula alive so that z3 does not reuse its id.
+            translated[ast_id] = formula, formula.translate(self._checker.context)
+        return self._solution.eval(translated[ast_id][1], model_completion=model_completion)
 
 
-def forms(bound: Mapping[str, Type], *, everything: bool = False) -> list[Form]:
-    """The choices of values for bound variables: up to renaming for nodes that are all alike, unless all are wanted."""
+def enumerate_assignments(bound: Mapping[str, Type], *, exhaustive: bool = False) -> list[Assignment]:
+    """Return the assignments to bound variables, up to permutation of symmetric nodes unless `exhaustive`."""
     groups: dict[Type, list[str]] = {}
     for name, kind in bound.items():
         groups.setdefault(kind, []).append(name)
     options = []
     for kind, names in groups.items():
         choices: Iterable[tuple[int, ...]] = itertools.product(range(kind.cardinality), repeat=len(names))
-        if isinstance(kind, NodeType) and kind.symmetric and not everything:
-            choices = filter(_is_first_renaming, choices)
+        if isinstance(kind, NodeType) and kind.symmetric and not exhaustive:
+            choices = filter(_is_orbit_representative, choices)
         options.append(list(choices))
     names = list(itertools.chain(*groups.values()))
-    return [dict(zip(names, itertools.chain(*form), strict=True)) for form in itertools.product(*options)]
+    return [dict(zip(names, itertools.chain(*ranks), strict=True)) for ranks in itertools.product(*options)]
 
 
-def _is_first_renaming(choice: Sequence[int]) -> bool:
-    """True if each new value is the next that was not there before."""
-    return all(rank <= max((-1, *choice[:place])) + 1 for place, rank in enumerate(choice))
+def _is_orbit_representative(choice: Sequence[int]) -> bool:
+    """Return True if the ranks first appear in the order 0, 1, 2, ... (a restricted growth string)."""
+    return all(rank <= max((-1, *choice[:i])) + 1 for i, rank in enumerate(choice))
 
 
-def _array(formulas: Sequence[Any]) -> Any:
-    return (z3.Ast * len(formulas))(*[one.ast for one in formulas])
+def _ast_array(formulas: Sequence[Any]) -> Any:
+    return (z3.Ast * len(formulas))(*[formula.ast for formula in formulas])

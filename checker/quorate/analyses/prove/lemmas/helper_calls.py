@@ -8,20 +8,20 @@ import itertools
 import textwrap
 from collections.abc import Iterator
 
-from quorate.language.model import Model, own_classes
+from quorate.language.model import Model, user_classes
 from quorate.language.types import MapType, Type
 
-MAX_APPLICATIONS = 16
+MAX_CALLS = 16
 """The maximum number of argument combinations for one helper."""
 
 
 def helper_applications(model: Model) -> Iterator[tuple[ast.Call, dict[str, Type]]]:
     """Yield calls such as `m.majority(m.votes[key0])`, each with the types of its free variables."""
-    for name, kinds in dict.fromkeys(_signatures(model)):
-        for cells in itertools.islice(itertools.product(*(_cells(model, kind) for kind in kinds)), MAX_APPLICATIONS):
+    for name, kinds in dict.fromkeys(_call_signatures(model)):
+        for args in itertools.islice(itertools.product(*(_find_variables(model, kind) for kind in kinds)), MAX_CALLS):
             free: dict[str, Type] = {}
             arguments = []
-            for variable, key_types in cells:
+            for variable, key_types in args:
                 keys = {f"key{number}": kind for number, kind in enumerate(key_types, len(free))}
                 arguments.append(f"m.{variable}" + "".join(f"[{key}]" for key in keys))
                 free |= keys
@@ -30,49 +30,49 @@ def helper_applications(model: Model) -> Iterator[tuple[ast.Call, dict[str, Type
             yield call, free
 
 
-def is_condition(node: ast.expr) -> bool:
+def is_boolean_expression(node: ast.expr) -> bool:
     """Return True if the syntax of an expression shows that it is boolean."""
     match node:
         case ast.Compare() | ast.UnaryOp(op=ast.Not()) | ast.Call(func=ast.Name(id="any" | "all")):
             return True
         case ast.BoolOp(values=values):
-            return all(map(is_condition, values))
+            return all(map(is_boolean_expression, values))
         case _:
             return False
 
 
-def _signatures(model: Model) -> Iterator[tuple[str, tuple[Type, ...]]]:
+def _call_signatures(model: Model) -> Iterator[tuple[str, tuple[Type, ...]]]:
     """Yield the name and the argument types of each method call whose arguments are all parts of the state."""
-    for owner in own_classes(type(model)):
+    for owner in user_classes(type(model)):
         try:
             tree = ast.parse(textwrap.dedent(inspect.getsource(owner)))
         except (OSError, TypeError, SyntaxError):
-            # a generated class has no source; its calls only suggest candidates
+            # A generated class has no source. Skipping it only loses candidate atoms.
             continue
         for node in ast.walk(tree):
             match node:
                 case ast.Call(func=ast.Attribute(value=ast.Name(), attr=name), args=[_, *_] as arguments, keywords=[]):
-                    kinds = [kind for argument in arguments if (kind := _type_of(model, argument)) is not None]
+                    kinds = [kind for argument in arguments if (kind := _state_type_of(model, argument)) is not None]
                     if len(kinds) == len(arguments):
                         yield name, tuple(kinds)
 
 
-def _type_of(model: Model, node: ast.expr) -> Type | None:
+def _state_type_of(model: Model, node: ast.expr) -> Type | None:
     """Return the type of `self.acks`, `self.votes[i]` or `self.acks | {i}`; None for any other expression."""
     match node:
         case ast.Attribute(value=ast.Name(), attr=name):
             return model.variables.get(name)
         case ast.Subscript(value=container):
-            kind = _type_of(model, container)
+            kind = _state_type_of(model, container)
             return kind.value_type if isinstance(kind, MapType) else None
         case ast.BinOp(left=left, op=ast.BitOr() | ast.BitAnd()):
-            return _type_of(model, left)
+            return _state_type_of(model, left)
         case _:
             return None
 
 
-def _cells(model: Model, wanted: Type) -> Iterator[tuple[str, tuple[Type, ...]]]:
-    """Yield the variables that have a type, or map to it, each with the types of its keys."""
+def _find_variables(model: Model, wanted: Type) -> Iterator[tuple[str, tuple[Type, ...]]]:
+    """Yield each state variable that has type `wanted` or is a nested map of it, with the map's key types."""
     for name, declared in model.variables.items():
         kind, keys = declared, list[Type]()
         while kind != wanted and isinstance(kind, MapType):

@@ -1,149 +1,149 @@
-"""Looks for lemmas with which a model is proved for any number of nodes: at its own size, then at a larger one, then
-with more words."""
+"""The driver of lemma inference for parameterized proofs: search at the model's size, then at larger sizes, then with a
+richer vocabulary."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 
-from quorate.analyses.prove.cti import replayed
+from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
-from quorate.analyses.prove.lemmas.clause_to_python import found_lemma
-from quorate.analyses.prove.lemmas.parameterized_support import AnyNumber
-from quorate.analyses.prove.lemmas.samples import MOST_STATES
-from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, read_lemmas
-from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabularies
-from quorate.analyses.prove.lemmas.work_budget import Effort, OutOfEffort
-from quorate.analyses.prove.reachability import Spaces
-from quorate.compiler.build import Build
+from quorate.analyses.prove.lemmas.clause_to_python import clause_to_lemma
+from quorate.analyses.prove.lemmas.parameterized_support import ParameterizedSupport
+from quorate.analyses.prove.lemmas.samples import MAX_STATES
+from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, load_lemmas
+from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabulary_schedule
+from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, WorkBudget
+from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.reasons.parameterized import LemmasTimedOut, NothingRulesOut, OnlyForValues, WhyNoLemmas
+from quorate.data.reasons.parameterized import InferenceFailure, LemmasTimedOut, NoLemmaBlocksCti, NotGeneralized
 from quorate.data.results import FoundLemma
-from quorate.host.deadline import OutOfPatience
+from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
 
 
-class Looking:
-    """One search for lemmas with which `goals` are proved for every value of the `free` parameters. `helpers` are
-    invariants that may help.
+class LemmaInference:
+    """A search for lemmas that prove `goals` for every value of the `free` parameters.
 
-    `lemmas` and `texts` are the best that was found so far, and `why` says what stands in the way of the rest.
+    The `auxiliary` invariants may serve as hypotheses. `lemmas` and `rendered` hold the best result so far, as
+    properties and as source. `failure` explains why a goal remains unproved.
     """
 
     def __init__(
         self,
-        build: Build,
+        build: ModelBuild,
         goals: Sequence[Property],
-        helpers: Sequence[Property],
+        auxiliary: Sequence[Property],
         free: Sequence[str],
-        spaces: Spaces,
-        effort: Effort,
-        told: Callable[[str], None],
+        spaces: StateSpaceCache,
+        budget: WorkBudget,
+        on_progress: Callable[[str], None],
     ) -> None:
         self.build, self.goals = build, goals
-        self.spaces, self.effort, self.told = spaces, effort, told
+        self.spaces, self.budget, self.on_progress = spaces, budget, on_progress
         self.fixed: tuple[str, ...] = ()
         self.free = free
-        self.properties = [*goals, *helpers]
+        self.properties = [*goals, *auxiliary]
         self.lemmas: list[Property] = []
-        self.texts: tuple[FoundLemma, ...] = ()
-        self.why: WhyNoLemmas | None = LemmasTimedOut()
-        self._proved = 0
+        self.rendered: tuple[FoundLemma, ...] = ()
+        self.failure: InferenceFailure | None = LemmasTimedOut()
+        self._goals_proved = 0
 
     def run(self) -> None:
-        """Look until all goals are proved, or nothing more is known to do."""
+        """Search until all goals are proved, the vocabularies are exhausted, or the budget runs out."""
         try:
-            self.fixed = tuple(self._meant())
+            self.fixed = tuple(self._essential_node_counts())
             self.free = [name for name in self.free if name not in self.fixed]
-            self._turns()
-        except (OutOfEffort, OutOfPatience, KeyboardInterrupt):
-            self.why = LemmasTimedOut()
+            self._try_vocabularies()
+        except (BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
+            self.failure = LemmasTimedOut()
         except LoadError:
-            # z3 proves some of what cannot be searched: a state that cannot be packed
-            self.why = None
+            # Some models that z3 can prove cannot be sampled, because their states cannot be packed.
+            self.failure = None
 
-    def _meant(self) -> Iterator[str]:
-        """The plain numbers of nodes that are no example: with one more a goal is false, or the model is none."""
+    def _essential_node_counts(self) -> Iterator[str]:
+        """Yield the literal node counts that must stay fixed: one more node violates a goal or fails to load."""
         for name, count in self.build.model._node_counts().items():
             try:
-                larger = self.build.at({name: count.resolve(self.build.model.parameters_in_use) + 1})
-                found = self.spaces.of(larger, self.effort.patience.left, MOST_STATES)
-                if found.first_violated([goal.name for goal in self.goals]) is not None:
+                larger = self.build.with_parameters({name: count.resolve(self.build.model.parameters_in_use) + 1})
+                reachable = self.spaces.reachable(larger, self.budget.deadline.remaining, MAX_STATES)
+                if reachable.first_violated([goal.name for goal in self.goals]) is not None:
                     yield name
             except (LoadError, ParameterError):
                 yield name
 
-    def _turns(self) -> None:
-        self.told("looking for what else is always true")
-        before: ClauseSearch | None = None
-        for samples, vocabulary, is_voted in vocabularies(self.build, self.fixed, self.spaces, self.effort):
+    def _try_vocabularies(self) -> None:
+        self.on_progress("looking for what else is always true")
+        previous: ClauseSearch | None = None
+        for samples, vocab, sliced in vocabulary_schedule(self.build, self.fixed, self.spaces, self.budget):
             goals = range(len(self.goals))
-            search = ClauseSearch(samples, vocabulary, self.properties, goals, self.effort, self.told, sliced=is_voted)
-            if before is not None:
-                search.adopt(before)
+            search = ClauseSearch(samples, vocab, self.properties, goals, self.budget, self.on_progress, sliced=sliced)
+            if previous is not None:
+                search.adopt_lemmas(previous)
             search.run()
-            before = self._proving(search)
-            if self.why is None:
+            previous = self._prove_or_enlarge(search)
+            if self.failure is None:
                 return
 
-    def _proving(self, search: ClauseSearch) -> ClauseSearch:
-        """Prove what a search has found. What is not proved for any number may fail at a larger one: then the search
-        goes on there, as long as that brings anything."""
-        self._prove(search)
-        if self.why is None or search.odd:
+    def _prove_or_enlarge(self, search: ClauseSearch) -> ClauseSearch:
+        """Attempt the parameterized proof, moving to larger sizes while they yield new CTIs. Return the last search."""
+        self._prove_parameterized(search)
+        if self.failure is None or search.failures:
             return search
         with suppress(LoadError):
-            for further in search.larger():
-                further.run()
-                if further.lemmas != search.lemmas or further.odd:
-                    return self._proving(further)
+            for larger in search.at_larger_sizes():
+                larger.run()
+                if larger.lemmas != search.lemmas or larger.failures:
+                    return self._prove_or_enlarge(larger)
         return search
 
-    def _prove(self, search: ClauseSearch) -> None:
-        """Choose the lemmas with which most is proved for any number."""
-        fewest = [search.lemmas.index(clause) for clause in search.fewest()]
+    def _prove_parameterized(self, search: ClauseSearch) -> None:
+        """Keep the lemmas of `search` that the parameterized proof needs, if they prove more goals than before."""
+        minimal = [search.lemmas.index(clause) for clause in search.minimize()]
         if not self.lemmas:
-            # what is not proved for any number is for some
-            self._keep(search, fewest)
-        others = len(self.properties)
-        lemmas = read_lemmas(self.build.model, self._named(search.lemmas, search.vocabulary))
+            # Even without a parameterized proof, these lemmas are valid at the sizes that were searched.
+            self._store_lemmas(search, minimal)
+        offset = len(self.properties)
+        lemmas = load_lemmas(self.build.model, self._render_lemmas(search.lemmas, search.vocabulary))
 
-        def cost(number: int) -> float:
-            """What a lemma costs to read; the model's own cost nothing."""
-            return search.finder.cost(search.lemmas[number - others]) if number >= others else 0.0
+        def cost(index: int) -> float:
+            return search.finder.cost(search.lemmas[index - offset]) if index >= offset else 0.0
 
         try:
-            anywhere = AnyNumber(self.build, [*self.properties, *lemmas], search.goals, self.free, self.effort)
+            prover = ParameterizedSupport(self.build, [*self.properties, *lemmas], search.goals, self.free, self.budget)
         except LoadError:
-            self.why = self._why(search, {})
+            self.failure = self._explain_failure(search, {})
             return
 
-        def may_do(numbers: Iterable[int]) -> bool:
-            return search.standing([search.lemmas[n - others] for n in numbers if n >= others]) is not None
+        def suffices(indices: Iterable[int]) -> bool:
+            return search.inductive_subset([search.lemmas[n - offset] for n in indices if n >= offset]) is not None
 
-        needed = anywhere.needed([*search.helpers, *(others + number for number in fewest)], cost, may_do)
-        self.why = self._why(search, anywhere.lost)
-        chosen = {number - others for number in needed if number >= others} | {*(fewest if anywhere.lost else ())}
-        if len(anywhere.goals) > self._proved:
-            self._proved = len(anywhere.goals)
-            self._keep(search, sorted(chosen))
+        needed = prover.minimize([*search.auxiliary, *(offset + index for index in minimal)], cost, suffices)
+        self.failure = self._explain_failure(search, prover.unproved)
+        chosen = {index - offset for index in needed if index >= offset} | {*(minimal if prover.unproved else ())}
+        if len(prover.goals) > self._goals_proved:
+            self._goals_proved = len(prover.goals)
+            self._store_lemmas(search, sorted(chosen))
 
-    def _keep(self, search: ClauseSearch, chosen: Iterable[int]) -> None:
-        self.texts = self._named([search.lemmas[number] for number in chosen], search.vocabulary)
-        self.lemmas = read_lemmas(self.build.model, self.texts)
+    def _store_lemmas(self, search: ClauseSearch, chosen: Iterable[int]) -> None:
+        self.rendered = self._render_lemmas([search.lemmas[index] for index in chosen], search.vocabulary)
+        self.lemmas = load_lemmas(self.build.model, self.rendered)
 
-    def _why(self, search: ClauseSearch, lost: Mapping[int, str]) -> WhyNoLemmas | None:
-        """What stands in the way of the first goal that is not proved; some are `lost` after an action."""
-        for number, odd in search.odd.items():
-            prop = self.properties[number]
-            return NothingRulesOut(prop.name, odd.action, replayed(search.build.model, prop, odd.action, odd.states))
-        for number, action in lost.items():
-            return OnlyForValues(self.properties[number].name, str(search.build.model), action)
+    def _explain_failure(self, search: ClauseSearch, unproved: Mapping[int, str]) -> InferenceFailure | None:
+        """Return why the first unproved goal failed, or None. `unproved` maps a goal to the action without a proof."""
+        for index, cti in search.failures.items():
+            prop = self.properties[index]
+            return NoLemmaBlocksCti(
+                prop.name, cti.action, replay_trace(search.build.model, prop, cti.action, cti.states)
+            )
+        for index, action in unproved.items():
+            return NotGeneralized(self.properties[index].name, str(search.build.model), action)
         return None
 
-    def _named(self, clauses: Sequence[Clause], vocabulary: Vocabulary) -> tuple[FoundLemma, ...]:
-        """Lemmas in Python, under names that the model does not have yet."""
+    def _render_lemmas(self, clauses: Sequence[Clause], vocabulary: Vocabulary) -> tuple[FoundLemma, ...]:
+        """Render clauses as lemmas called `lemma_N`, skipping names that the model already uses."""
         model = self.build.model
         taken = {prop.name for prop in (*self.properties, *model.model_properties(), *model.model_lemmas())}
         names = (name for number in range(1, 10**6) if (name := f"lemma_{number}") not in taken)
-        return tuple(found_lemma(clause, vocabulary, name) for clause, name in zip(clauses, names, strict=False))
+        return tuple(clause_to_lemma(clause, vocabulary, name) for clause, name in zip(clauses, names, strict=False))

@@ -1,4 +1,4 @@
-"""Guards and properties with what their helpers say in place of the calls."""
+"""Inline calls to a model's helper methods in the ASTs of guards and properties."""
 
 from __future__ import annotations
 
@@ -10,82 +10,81 @@ from typing import Any, TypeVar
 
 from quorate.compiler.source import SourceFunction
 from quorate.language.model import Model
-from quorate.language.transform.text_templates import with_parts
+from quorate.language.transform.text_templates import replace_variables
 
 Part = TypeVar("Part", bound=ast.AST)
-DEEPEST = 4
-"""Helpers that call each other any deeper are left as calls."""
+MAX_INLINE_DEPTH = 4
+"""Helper calls that nest more deeply are left as calls."""
 
 
-class Helpers:
-    """The plain methods of a model that say one thing: `return any(...)`, or one `require` after the other."""
+class HelperInliner:
+    """An inliner for model methods that consist of a single `return` or of `require` statements."""
 
-    def __init__(self, model: Model, read: Callable[[Any], SourceFunction | None]) -> None:
-        self.model, self.read = model, read
+    def __init__(self, model: Model, parse: Callable[[Any], SourceFunction | None]) -> None:
+        self.model, self.parse = model, parse
 
-    def said(self, node: Part, me: str, depth: int = 0) -> Part:
-        """A piece of Python in which helpers are called no more, where that can be."""
-        found: Part = _Inliner(self, me, depth).visit(copy.deepcopy(node))
-        return found
+    def inline(self, node: Part, self_name: str, depth: int = 0) -> Part:
+        """Return a copy of `node` with helper calls inlined where possible. `self_name` is the model's variable."""
+        inlined: Part = _InlineCallTransformer(self, self_name, depth).visit(copy.deepcopy(node))
+        return inlined
 
-    def required(self, function: SourceFunction, me: str, depth: int = 0) -> Iterator[ast.expr]:
-        """The conditions under which a function goes on, as its body begins with them."""
-        for one in function.tree.body:
-            match one:
+    def guards(self, function: SourceFunction, self_name: str, depth: int = 0) -> Iterator[ast.expr]:
+        """Yield the top-level `require` conditions of a function and of the helpers that it calls as statements."""
+        for statement in function.tree.body:
+            match statement:
                 case ast.Expr(value=ast.Call(func=ast.Name(id="require"), args=[condition, *_])):
-                    yield self.said(condition, me, depth)
-                case ast.Expr(value=ast.Call() as call) if depth < DEEPEST:
-                    helper = self.called(call, me)
+                    yield self.inline(condition, self_name, depth)
+                case ast.Expr(value=ast.Call() as call) if depth < MAX_INLINE_DEPTH:
+                    helper = self.resolve_call(call, self_name)
                     if helper is not None:
-                        function, given = helper
-                        for condition in self.required(function, function.parameters[0], depth + 1):
-                            yield with_parts(condition, given)
+                        function, arguments = helper
+                        for condition in self.guards(function, function.parameters[0], depth + 1):
+                            yield replace_variables(condition, arguments)
 
-    def called(self, call: ast.Call, me: str) -> tuple[SourceFunction, Mapping[str, ast.expr]] | None:
-        """The helper that is called on the model, and what its parameters are given; None if there is none."""
+    def resolve_call(self, call: ast.Call, self_name: str) -> tuple[SourceFunction, Mapping[str, ast.expr]] | None:
+        """Return the helper method that `call` invokes and the argument for each parameter, or None."""
         match call.func:
-            case ast.Attribute(value=ast.Name(id=whose), attr=name) if whose == me:
+            case ast.Attribute(value=ast.Name(id=receiver), attr=name) if receiver == self_name:
                 helper = getattr(type(self.model), name, None)
             case _:
                 return None
-        function = self.read(helper) if isinstance(helper, types.FunctionType) else None
+        function = self.parse(helper) if isinstance(helper, types.FunctionType) else None
         if function is None:
             return None
-        own, *others = function.parameters
-        given = dict(zip(others, call.args, strict=False)) | {str(one.arg): one.value for one in call.keywords}
-        if given.keys() != {*others}:
+        first, *others = function.parameters
+        bindings = dict(zip(others, call.args, strict=False)) | {str(kw.arg): kw.value for kw in call.keywords}
+        if bindings.keys() != {*others}:
             return None
-        return function, {own: ast.Name(me), **given}
+        return function, {first: ast.Name(self_name), **bindings}
 
 
-class _Inliner(ast.NodeTransformer):
-    """Puts what a helper returns in the place of its call."""
+class _InlineCallTransformer(ast.NodeTransformer):
+    """An AST transformer that replaces a helper call with the expression that the helper returns."""
 
-    def __init__(self, helpers: Helpers, me: str, depth: int) -> None:
-        self.helpers, self.me, self.depth = helpers, me, depth
+    def __init__(self, inliner: HelperInliner, self_name: str, depth: int) -> None:
+        self.inliner, self.self_name, self.depth = inliner, self_name, depth
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         self.generic_visit(node)
-        helper = self.helpers.called(node, self.me) if self.depth < DEEPEST else None
+        helper = self.inliner.resolve_call(node, self.self_name) if self.depth < MAX_INLINE_DEPTH else None
         match helper:
-            case function, given:
-                body = [one for one in function.tree.body if not _is_text(one)]
+            case function, bindings:
+                body = [stmt for stmt in function.tree.body if not _is_docstring(stmt)]
                 if len(body) == 1 and isinstance(body[0], ast.Return) and body[0].value is not None:
-                    whole = self.helpers.said(body[0].value, function.parameters[0], self.depth + 1)
-                    if not _bound(whole) & {name for one in given.values() for name in _names(one)}:
-                        return with_parts(whole, given)
+                    inlined = self.inliner.inline(body[0].value, function.parameters[0], self.depth + 1)
+                    if not _loop_variables(inlined) & {name for arg in bindings.values() for name in _all_names(arg)}:
+                        return replace_variables(inlined, bindings)
         return node
 
 
-def _is_text(node: ast.stmt) -> bool:
+def _is_docstring(node: ast.stmt) -> bool:
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
-def _names(node: ast.AST) -> set[str]:
-    return {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}
+def _all_names(node: ast.AST) -> set[str]:
+    return {child.id for child in ast.walk(node) if isinstance(child, ast.Name)}
 
 
-def _bound(node: ast.AST) -> set[str]:
-    """The names that an expression binds itself."""
-    loops = [one for one in ast.walk(node) if isinstance(one, ast.comprehension)]
-    return set().union(*(_names(loop.target) for loop in loops))
+def _loop_variables(node: ast.AST) -> set[str]:
+    loops = [child for child in ast.walk(node) if isinstance(child, ast.comprehension)]
+    return set().union(*(_all_names(loop.target) for loop in loops))

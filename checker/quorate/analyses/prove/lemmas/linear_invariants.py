@@ -1,8 +1,7 @@
-"""Numbers that always add up: *what is on the shelf, in the baskets and sold is what there was*.
+"""Linear equality (conservation) invariants, such as `shelf + baskets + sold == stock`.
 
-Such equations are too many to be tried. They are computed from reachable states, as Daikon's successors do it (Nguyen
-et al., "Using dynamic analysis to discover polynomial and array invariants", ICSE 2012): a number is a sum of others if
-its column in the table of all states is.
+There are too many such equations to enumerate, so they are computed as linear dependencies among the columns of a table
+of reachable states (Nguyen et al., "Using dynamic analysis to discover polynomial and array invariants", ICSE 2012).
 """
 
 from __future__ import annotations
@@ -15,99 +14,101 @@ from fractions import Fraction
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.analyses.prove.lemmas.samples import Sample
-from quorate.analyses.prove.lemmas.type_atoms import VARIABLE, Atom, TypedAtoms, negated, renamed
-from quorate.analyses.prove.lemmas.work_budget import EVALUATED, Effort
+from quorate.analyses.prove.lemmas.samples import StateSample
+from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, negate, rename_variables
+from quorate.analyses.prove.lemmas.work_budget import PYTHON_EVAL_RATE, WorkBudget
 from quorate.language.types import BagType, IntType, NetworkType, NodeType, SetType
 
-STATES = 60
-"""How many states of each size are looked at. An equation that is true of these alone is found out later."""
-MOST_NUMBERS, MOST_TERMS, MOST_CONDITIONS = 60, 5, 12
-Table = NDArray[np.int64]
+STATES_PER_SAMPLE = 60
+"""The number of states evaluated per instance size. An equation that holds only in these is rejected later."""
+MAX_COLUMNS, MAX_TERMS, MAX_FLAGS = 60, 5, 12
+IntMatrix = NDArray[np.int64]
 
 
-def balances(typed: TypedAtoms, somebody: Sequence[Atom], samples: Sequence[Sample], effort: Effort) -> Iterator[Atom]:
-    """Equations that are true of all states, or of those in which a flag is set or something is true of `somebody`."""
-    model = typed.model
-    counters = [text for text, _ in typed.numbers if not VARIABLE.search(text)]
-    sizes = [f"m.{name}" for name, one in model.parameters().items() if not one.choices and not one.is_bound]
-    flags = [one.text for one in (*typed.about_cells, *somebody) if not one.names and not re.search("<|len", one.text)]
+def linear_equalities(
+    atoms: AtomGenerator, existential: Sequence[Atom], samples: Sequence[StateSample], budget: WorkBudget
+) -> Iterator[Atom]:
+    """Return equations that hold in all sampled states, or in all that agree on a flag or an `existential` atom."""
+    model = atoms.model
+    counters = [text for text, _ in atoms.integers if not BOUND_VARIABLE.search(text)]
+    sizes = [f"m.{name}" for name, param in model.parameters().items() if not param.choices and not param.is_bound]
+    flags = [a.text for a in (*atoms.cell_atoms, *existential) if not a.names and not re.search("<|len", a.text)]
     shared = ["1", *sizes, *counters]
-    # what is about one node is asked of each
-    asked: list[tuple[list[str], str]] = [([*shared, *_totals(typed)], "")]
-    for kind, (first, *_) in typed.bound.groups().items():
-        own = [text for text, _ in typed.numbers if VARIABLE.findall(text) == [first]]
-        if isinstance(kind, NodeType) and own:
-            asked.append(([*shared, *own], f"for {first} in {typed.bound.homes[kind]}"))
-    found = dict[str, None]()
-    for numbers, loop in asked:
-        numbers, conditions = numbers[:MOST_NUMBERS], flags[:MOST_CONDITIONS]
-        table = _evaluated([*numbers, *conditions], loop, typed, samples, effort)
-        values, truths = table[:, : len(numbers)], table[:, len(numbers) :].T
-        for rows in (values, *(values[truth == meant] for truth in truths for meant in (1, 0))):
+    # Per-node quantities yield one table row for each node.
+    groups: list[tuple[list[str], str]] = [([*shared, *_aggregate_terms(atoms)], "")]
+    for kind, (first, *_) in atoms.bound.by_type().items():
+        per_node = [text for text, _ in atoms.integers if BOUND_VARIABLE.findall(text) == [first]]
+        if isinstance(kind, NodeType) and per_node:
+            groups.append(([*shared, *per_node], f"for {first} in {atoms.bound.domains[kind]}"))
+    equations = dict[str, None]()
+    for terms, loop in groups:
+        terms, conditions = terms[:MAX_COLUMNS], flags[:MAX_FLAGS]
+        table = _evaluate([*terms, *conditions], loop, atoms, samples, budget)
+        values, truths = table[:, : len(terms)], table[:, len(terms) :].T
+        for rows in (values, *(values[truth == value] for truth in truths for value in (1, 0))):
             if len(np.unique(rows, axis=0)) > 2:
-                found |= dict.fromkeys(_equations(numbers, rows, len(sizes) + 1))
-    return (typed.atom(text, 1.0 + len(re.findall(r" \+ | == ", text))) for text in found)
+                equations |= dict.fromkeys(_linear_dependencies(terms, rows, len(sizes) + 1))
+    return (atoms.to_atom(text, 1.0 + len(re.findall(r" \+ | == ", text))) for text in equations)
 
 
-def _totals(typed: TypedAtoms) -> Iterator[str]:
-    """How many nodes and messages there are of a sort, and what they have together."""
-    for text, kind in typed.cells:
-        if isinstance(kind, SetType | BagType) and not VARIABLE.search(text):
+def _aggregate_terms(atoms: AtomGenerator) -> Iterator[str]:
+    """Yield source for aggregates: collection sizes, and counts and sums over nodes and in-flight messages."""
+    for text, kind in atoms.cells:
+        if isinstance(kind, SetType | BagType) and not BOUND_VARIABLE.search(text):
             yield f"len({text})"
-    for kind, (first, *_) in typed.bound.groups().items():
+    for kind, (first, *_) in atoms.bound.by_type().items():
         if isinstance(kind, NodeType):
-            each = f"for one in {typed.bound.homes[kind]}"
-            for text, _ in typed.numbers:
-                if VARIABLE.findall(text) == [first]:
-                    yield f"sum({renamed(text, {first: 'one'})} {each})"
-            for said in typed.about_one(first):
-                if "[one]" in said and not re.search(" < | and ", said):
-                    yield f"sum(1 {each} if {negated(said) if said.endswith(' is None') else said})"
-    for name, kind in typed.model.variables.items():
+            loop = f"for one in {atoms.bound.domains[kind]}"
+            for text, _ in atoms.integers:
+                if BOUND_VARIABLE.findall(text) == [first]:
+                    yield f"sum({rename_variables(text, {first: 'one'})} {loop})"
+            for test in atoms.node_conditions(first):
+                if "[one]" in test and not re.search(" < | and ", test):
+                    yield f"sum(1 {loop} if {negate(test) if test.endswith(' is None') else test})"
+    for name, kind in atoms.model.variables.items():
         if isinstance(kind, NetworkType) and kind.form != "set":
             for message in kind.messages:
-                each = f"for one in m.{name}.of(m.{message.name})"
-                yield f"sum(1 {each})"
+                loop = f"for one in m.{name}.of(m.{message.name})"
+                yield f"sum(1 {loop})"
                 yield from (
-                    f"sum(one.{field} {each})" for field, its in message.fields.items() if isinstance(its, IntType)
+                    f"sum(one.{field} {loop})" for field, sort in message.fields.items() if isinstance(sort, IntType)
                 )
 
 
-def _evaluated(texts: Sequence[str], loop: str, typed: TypedAtoms, samples: Sequence[Sample], effort: Effort) -> Table:
-    """The values of some expressions in states of each size, by Python."""
-    rows_of = eval(f"lambda m: [({', '.join(texts)},) {loop}]", dict(typed.bound.scope))
-    rows = [row for sample in samples for view in sample.views(STATES) for row in rows_of(view)]
-    effort.spend(len(rows) * len(texts), EVALUATED)
-    return np.array(rows, dtype=np.int64).reshape(-1, len(texts))
+def _evaluate(
+    terms: Sequence[str], loop: str, atoms: AtomGenerator, samples: Sequence[StateSample], budget: WorkBudget
+) -> IntMatrix:
+    """Evaluate source expressions with Python in states of each sample. Return one column per expression."""
+    evaluate = eval(f"lambda m: [({', '.join(terms)},) {loop}]", dict(atoms.bound.scope))
+    rows = [row for sample in samples for view in sample.views(STATES_PER_SAMPLE) for row in evaluate(view)]
+    budget.spend(len(rows) * len(terms), PYTHON_EVAL_RATE)
+    return np.array(rows, dtype=np.int64).reshape(-1, len(terms))
 
 
-def _equations(numbers: Sequence[str], rows: Table, constants: int) -> Iterator[str]:
-    """For each number that is a short sum of those before it, the equation. The first ones are `constants`."""
-    # Gauss and Jordan, on the products of the columns: they depend on each other as the columns do
-    matrix = [[Fraction(one) for one in row] for row in (rows.astype(object).T @ rows.astype(object)).tolist()]
+def _linear_dependencies(terms: Sequence[str], rows: IntMatrix, constants: int) -> Iterator[str]:
+    """Yield an equation for each column after the `constants` that is a short sum or difference of earlier columns."""
+    # Gauss-Jordan elimination on the Gram matrix, which has the same column dependencies as `rows`.
+    matrix = [[Fraction(x) for x in row] for row in (rows.astype(object).T @ rows.astype(object)).tolist()]
     pivots: list[int] = []
-    for column in range(len(numbers)):
-        done = len(pivots)
-        row = next((row for row in range(done, len(matrix)) if matrix[row][column]), None)
+    for column in range(len(terms)):
+        rank = len(pivots)
+        row = next((row for row in range(rank, len(matrix)) if matrix[row][column]), None)
         if row is None:
-            factors = {pivot: -matrix[place][column] for place, pivot in enumerate(pivots) if matrix[place][column]}
-            is_plain = all(
-                abs(factor) == 1 or (pivot == 0 and factor.denominator == 1) for pivot, factor in factors.items()
-            )
-            if column >= constants and 1 <= len(factors) < MOST_TERMS and is_plain and {*factors} != {0}:
-                yield _equation({numbers[n]: int(factor) for n, factor in {column: Fraction(1), **factors}.items()})
+            factors = {pivot: -matrix[i][column] for i, pivot in enumerate(pivots) if matrix[i][column]}
+            is_short = all(abs(c) == 1 or (pivot == 0 and c.denominator == 1) for pivot, c in factors.items())
+            if column >= constants and 1 <= len(factors) < MAX_TERMS and is_short and {*factors} != {0}:
+                yield _format_equation({terms[n]: int(c) for n, c in {column: Fraction(1), **factors}.items()})
             continue
-        matrix[done], matrix[row] = matrix[row], matrix[done]
-        matrix[done] = [one / matrix[done][column] for one in matrix[done]]
+        matrix[rank], matrix[row] = matrix[row], matrix[rank]
+        matrix[rank] = [x / matrix[rank][column] for x in matrix[rank]]
         for other, line in enumerate(matrix):
-            if other != done and (factor := line[column]):
-                matrix[other] = [mine - factor * theirs for mine, theirs in zip(line, matrix[done], strict=True)]
+            if other != rank and (c := line[column]):
+                matrix[other] = [a - c * b for a, b in zip(line, matrix[rank], strict=True)]
         pivots.append(column)
 
 
-def _equation(factors: dict[str, int]) -> str:
-    """The text of an equation that says that a sum is 0, without a minus; the shorter side comes first."""
+def _format_equation(factors: dict[str, int]) -> str:
+    """Format `sum(factor * term) == 0` as an equation without minus signs, with the shorter side first."""
     sides = []
     for sign in (1, -1):
         terms = [text for text, factor in factors.items() if factor * sign > 0 and text != "1"]

@@ -1,4 +1,4 @@
-"""On which lemmas a proof for any number of nodes rests."""
+"""Select the lemmas that a parameterized proof depends on, using z3's unsat cores."""
 
 from __future__ import annotations
 
@@ -7,98 +7,107 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Literal
 
-from quorate.analyses.prove.lemmas.work_budget import ANY_STEPS, HYPOTHESES, SOLVER_STEPS, Effort, OutOfEffort
-from quorate.analyses.prove.parameterized.query_solver import AnyAsker
+from quorate.analyses.prove.lemmas.work_budget import (
+    FINITE_RATE,
+    HYPOTHESIS_RATE,
+    QUANTIFIED_RATE,
+    BudgetExhausted,
+    WorkBudget,
+)
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.queries import Query
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.language.properties.base import Property
 
-SECONDS = 6.0
-"""What one question may take at most. What z3 shows for any number, it shows soon."""
-SLACK = 20
-"""By how much it may take longer where others keep the machine busy. What is found must not depend on them."""
-START = -1
-QUICK = (True,)
-"""How z3 is asked where it finds a proof at once, or not at all: by matching patterns alone."""
+QUERY_SECONDS = 6.0
+"""The work limit for one query. Parameterized queries that succeed at all tend to succeed quickly."""
+LOAD_FACTOR = 20
+"""The factor by which the wall-clock timeout exceeds that limit, so that machine load does not affect results."""
+INITIAL_STATE = -1
+MATCHING_ONLY = (True,)
+"""The solver mode that uses only E-matching, which either finds a proof at once or gives up."""
 
 
-class AnyNumber:
-    """Asks of properties, some of which are goals, whether each step keeps them if the others hold.
-
-    Raises LoadError for declarations that have no formula without values for the `free` parameters.
-    """
+class ParameterizedSupport:
+    """A search for the properties that make the `goals` inductive for all values of the `free` parameters. Raises
+    LoadError if a declaration cannot be encoded without concrete values for them."""
 
     def __init__(
-        self, build: Build, properties: Sequence[Property], goals: Iterable[int], free: Sequence[str], effort: Effort
+        self,
+        build: ModelBuild,
+        properties: Sequence[Property],
+        goals: Iterable[int],
+        free: Sequence[str],
+        budget: WorkBudget,
     ) -> None:
-        self.asker = AnyAsker(build, properties, free)
-        self.asker.most_seconds = SECONDS
-        self.goals, self.effort = list(goals), effort
-        self.names = [action.name for action in self.asker.system.actions]
-        self.lost: dict[int, str] = {}
-        """The goals without a proof, each with the step after which there is none; empty for the initial state."""
-        self._fit = [number for number in range(len(properties)) if self.asker.refused(number) is None]
-        self._known: dict[tuple[int, int], list[frozenset[int]]] = {}
+        self.solver = ParameterizedSolver(build, properties, free)
+        self.solver.max_seconds = QUERY_SECONDS
+        self.goals, self.budget = list(goals), budget
+        self.action_names = [action.name for action in self.solver.system.actions]
+        self.unproved: dict[int, str] = {}
+        """The unproved goals, each with the name of the failing action, or "" if the initial state fails."""
+        self._encodable = [index for index in range(len(properties)) if self.solver.property_error(index) is None]
+        self._cores: dict[tuple[int, int], list[frozenset[int]]] = {}
 
-    def needed(
-        self, chosen: Iterable[int], cost: Callable[[int], float], may_do: Callable[[list[int]], bool]
+    def minimize(
+        self, chosen: Iterable[int], cost: Callable[[int], float], suffices: Callable[[list[int]], bool]
     ) -> list[int]:
-        """The properties that the goals rest on: of those `chosen` if they do, else of all; without those that can be
-        spared, first what costs most. `may_do` says whether some are enough at one size."""
-        every = list(self._fit)
-        found, self.lost = self._resting([number for number in every if number in {*self.goals, *chosen}], every)
-        self.goals = [goal for goal in self.goals if goal not in self.lost]
-        # a proof with a lemma too many is a proof
-        with suppress(OutOfEffort):
-            for number in sorted(found, key=cost, reverse=True):
-                rest = [*self.goals, *sorted(found - {number})]
-                if number in found and (self.lost or may_do(rest)):
-                    fewer, lost = self._resting(rest, rest, QUICK)
-                    found = found if lost else fewer
-        return sorted(found)
+        """Return the properties that the goals need, preferring those `chosen` and dropping costly redundant ones
+        first. `suffices` tests a subset at a fixed size, as a cheap filter."""
+        allowed = list(self._encodable)
+        support, self.unproved = self._find_support([n for n in allowed if n in {*self.goals, *chosen}], allowed)
+        self.goals = [goal for goal in self.goals if goal not in self.unproved]
+        # Minimization is optional: the proof stays valid if the budget runs out.
+        with suppress(BudgetExhausted):
+            for n in sorted(support, key=cost, reverse=True):
+                rest = [*self.goals, *sorted(support - {n})]
+                if n in support and (self.unproved or suffices(rest)):
+                    fewer, unproved = self._find_support(rest, rest, MATCHING_ONLY)
+                    support = support if unproved else fewer
+        return sorted(support)
 
-    def _resting(
-        self, first: Sequence[int], every: Sequence[int], ways: Sequence[bool] = (*QUICK, False)
+    def _find_support(
+        self, first: Sequence[int], allowed: Sequence[int], modes: Sequence[bool] = (*MATCHING_ONLY, False)
     ) -> tuple[set[int], dict[int, str]]:
-        """What the goals rest on, and the goals that do not stand. z3 is asked in some `ways`, as in a query."""
-        goals, lost = list(self.goals), dict[int, str]()
+        """Return the lemmas that the goals depend on, and the unproved goals. Hypotheses in `first` are preferred."""
+        goals, unproved = list(self.goals), dict[int, str]()
         needed, todo = set(goals), list(goals)
         while todo:
             claim = todo.pop(0)
-            for action in (START, *range(len(self.names))):
-                core = self._core(claim, action, first, every, ways)
+            for action in (INITIAL_STATE, *range(len(self.action_names))):
+                core = self._unsat_core(claim, action, first, allowed, modes)
                 if core is None:
                     if claim in goals:
                         goals.remove(claim)
-                        lost[claim] = "" if action == START else self.names[action]
-                    # do without it
-                    every, first = ([n for n in some if n != claim] for some in (every, first))
+                        unproved[claim] = "" if action == INITIAL_STATE else self.action_names[action]
+                    # Drop the claim and start over.
+                    allowed, first = ([n for n in group if n != claim] for group in (allowed, first))
                     needed, todo = set(goals), list(goals)
                     break
                 todo += sorted(core - needed)
                 needed |= core
-        return needed - set(goals), lost
+        return needed - set(goals), unproved
 
-    def _core(
-        self, claim: int, action: int, first: Sequence[int], every: Sequence[int], ways: Sequence[bool]
+    def _unsat_core(
+        self, claim: int, action: int, first: Sequence[int], allowed: Sequence[int], modes: Sequence[bool]
     ) -> frozenset[int] | None:
-        """What a proof rests on that a claim holds after an action; None if there is none."""
-        known = self._known.setdefault((claim, action), [])
-        first, every = ([n for n in some if self.asker.properties[n].kind == "invariant"] for some in (first, every))
-        options = (first, every) if len(first) < len(every) else (every,)
-        for core in known:
-            if core <= set(every):
+        """Return the hypotheses needed to prove that `claim` holds after `action`, or None if there is no proof."""
+        cached = self._cores.setdefault((claim, action), [])
+        first, allowed = ([n for n in ids if self.solver.properties[n].kind == "invariant"] for ids in (first, allowed))
+        options = (first, allowed) if len(first) < len(allowed) else (allowed,)
+        for core in cached:
+            if core <= set(allowed):
                 return core
-        kind: Literal["first", "step"] = "first" if action == START else "step"
-        for way, hypotheses in itertools.product(ways, options[:1] if action == START else options):
-            self.effort.spend(20 + len(hypotheses), HYPOTHESES)
-            spent, over_bits = self.asker.spent, self.asker.few.spent
-            answer = self.asker.answer(
-                Query(kind, claim, action, tuple(hypotheses), seconds=SLACK * SECONDS, ways=(way,))
+        kind: Literal["first", "step"] = "first" if action == INITIAL_STATE else "step"
+        for mode, hypotheses in itertools.product(modes, options[:1] if action == INITIAL_STATE else options):
+            self.budget.spend(20 + len(hypotheses), HYPOTHESIS_RATE)
+            spent, finite_spent = self.solver.rlimit_used, self.solver.selector.rlimit_used
+            answer = self.solver.answer(
+                Query(kind, claim, action, tuple(hypotheses), seconds=LOAD_FACTOR * QUERY_SECONDS, strategies=(mode,))
             )
-            self.effort.spend(self.asker.spent - spent, ANY_STEPS)
-            self.effort.spend(self.asker.few.spent - over_bits, SOLVER_STEPS)
+            self.budget.spend(self.solver.rlimit_used - spent, QUANTIFIED_RATE)
+            self.budget.spend(self.solver.selector.rlimit_used - finite_spent, FINITE_RATE)
             if answer.status == "yes":
-                known.append(frozenset(answer.core))
-                return known[-1]
+                cached.append(frozenset(answer.core))
+                return cached[-1]
         return None

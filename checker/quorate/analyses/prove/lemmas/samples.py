@@ -1,7 +1,5 @@
-"""Reachable states of a model, at its own size and at larger ones: all of them, or some from every depth.
-
-What is true at one size only says nothing of others: of two requests, one was always made by one of these two clients.
-"""
+"""Sample the reachable states of a model at its own size and at larger sizes. Small instances alone have accidental
+invariants: with two clients, every request comes from one of any two distinct clients."""
 
 from __future__ import annotations
 
@@ -13,148 +11,150 @@ from typing import Any, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from quorate.analyses.prove.lemmas.bound_variables import BoundNames
-from quorate.analyses.prove.lemmas.work_budget import STATES, Effort
-from quorate.analyses.prove.reachability import Spaces
+from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
+from quorate.analyses.prove.lemmas.work_budget import STATE_RATE, WorkBudget
+from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import Finding
-from quorate.compiler.build import Build
+from quorate.codegen.kernel_abi import ExpansionStop
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.language.types import IntType, NodeType
-from quorate.search.bfs import Search
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.expander import Expander
-from quorate.search.visited_set import VisitedStates, build_search
+from quorate.search.visited_set import VisitedSet, compile_visited_set
 
-States: TypeAlias = NDArray[np.uint64]
-MOST_STATES, MOST_STATES_LARGER = 300_000, 30_000
-MOST_SIZES = 5
-DIVES, WIDTH, DEEPEST = 6, 48, 150
-"""Beyond what a search reaches: so often, so many states of each level are followed, to this depth at most."""
+PackedStates: TypeAlias = NDArray[np.uint64]
+MAX_STATES, MAX_STATES_LARGER = 300_000, 30_000
+MAX_SIZES = 5
+BEAM_RUNS, BEAM_SIZE, BEAM_DEPTH = 6, 48, 150
+"""The number, width and maximum depth of the random beam searches that sample beyond an incomplete BFS."""
 
 
-class Sample:
-    """Reachable `states` of a build in random order, a row of words each."""
+class StateSample:
+    """Reachable `states` of one model instance in random order, each packed as a row of 64-bit words."""
 
-    def __init__(self, build: Build, spaces: Spaces, most: int, effort: Effort) -> None:
-        """A search goes to `most` states. Raises LoadError if they cannot be packed."""
-        reachable = spaces.of(build, effort.patience.left, most)
-        search, random = reachable.search, np.random.default_rng(3)
+    def __init__(self, build: ModelBuild, spaces: StateSpaceCache, max_states: int, budget: WorkBudget) -> None:
+        """Run BFS up to `max_states`, adding deeper states if it is incomplete. Raises LoadError if packing fails."""
+        reachable = spaces.reachable(build, budget.deadline.remaining, max_states)
+        search, rng = reachable.search, np.random.default_rng(3)
         self.build, self.kernel = build, search.kernel
-        found = random.permutation(_stored(search.store))
-        effort.spend(len(found), STATES)
-        if not reachable.complete:
-            deep = np.unique(np.concatenate([_dive(search, random) for _ in range(DIVES)]), axis=0)
-            effort.spend(10 * len(deep), STATES)
-            found = random.permutation(np.concatenate([deep, found[: max(len(deep), most // 10)]]))
-        self.states: States = found
+        states = rng.permutation(_copy_states(search.store))
+        budget.spend(len(states), STATE_RATE)
+        if not reachable.is_complete:
+            deep = np.unique(np.concatenate([_random_beam_search(search, rng) for _ in range(BEAM_RUNS)]), axis=0)
+            budget.spend(10 * len(deep), STATE_RATE)
+            states = rng.permutation(np.concatenate([deep, states[: max(len(deep), max_states // 10)]]))
+        self.states: PackedStates = states
 
-    def views(self, most: int) -> Iterator[Any]:
-        """Some of the states, as properties see them."""
+    def views(self, limit: int) -> Iterator[Any]:
+        """Return the first `limit` states as the model views that properties receive."""
         model = self.build.model
-        return (model.at(self.kernel.codec.decode(words, model.variables)) for words in self.states[:most].tolist())
+        return (model.at(self.kernel.codec.decode(words, model.variables)) for words in self.states[:limit].tolist())
 
 
-def _stored(store: VisitedStates) -> States:
+def _copy_states(store: VisitedSet) -> PackedStates:
     words = (ctypes.c_uint64 * (store.count * store.words)).from_address(store.states_address)
     return np.array(words, dtype=np.uint64).reshape(store.count, store.words)
 
 
-def _dive(search: Search, random: np.random.Generator) -> States:
-    """States down to the end of runs. Of each level a few go on, as many by each action: else the steps that are
-    always possible, such as time-outs, would use up the bounds."""
+def _random_beam_search(search: BreadthFirstSearch, rng: np.random.Generator) -> PackedStates:
+    """Sample deep states by expanding a few random states per level, balanced across actions. Without the balance,
+    always-enabled actions such as timeouts would exhaust the model's bounds."""
     kernel: Kernel = search.kernel
     words = kernel.layout.words
-    with VisitedStates(build_search(words, kernel.cache_dir), words, capacity=WIDTH * (DEEPEST + 1)) as store:
-        expander = Expander(kernel, store, [], 1)
-        found, actions, begin = np.array(search.initial, dtype=np.uint64), np.zeros(len(search.initial), np.int64), 0
-        for _ in range(DEEPEST):
-            _keep(store, expander, found[_evenly(actions, random)])
-            if store.count == begin:
+    with VisitedSet(compile_visited_set(words, kernel.cache_dir), words, capacity=BEAM_SIZE * (BEAM_DEPTH + 1)) as beam:
+        expander = Expander(kernel, beam, [], 1)
+        frontier, actions, begin = np.array(search.initial, dtype=np.uint64), np.zeros(len(search.initial), np.int64), 0
+        for _ in range(BEAM_DEPTH):
+            _insert_beam(beam, expander, frontier[_round_robin_order(actions, rng)])
+            if beam.count == begin:
                 break
             parts = []
-            for batch in expander.batches(begin, store.count):
-                if batch.finding == Finding.NONE:
-                    successors = np.array(batch.buffer[: batch.pending * words], dtype=np.uint64).reshape(-1, words)
-                    parts.append((successors, np.array(batch.origins[: batch.pending], dtype=np.int64) >> 32))
+            for batch in expander.expand_level(begin, beam.count):
+                if batch.finding == ExpansionStop.NONE:
+                    successors = np.array(batch.buffer[: batch.count * words], dtype=np.uint64).reshape(-1, words)
+                    parts.append((successors, np.array(batch.origins[: batch.count], dtype=np.int64) >> 32))
             if not parts:
                 break
-            found, actions = (np.concatenate(part) for part in zip(*parts, strict=True))
-            begin = store.count
-        return _stored(store)
+            frontier, actions = (np.concatenate(part) for part in zip(*parts, strict=True))
+            begin = beam.count
+        return _copy_states(beam)
 
 
-def _evenly(actions: NDArray[np.int64], random: np.random.Generator) -> NDArray[np.int64]:
-    """A random order of some steps in which the actions take turns."""
-    order = random.permutation(len(actions))
-    turn = np.empty(len(actions), dtype=np.int64)
+def _round_robin_order(actions: NDArray[np.int64], rng: np.random.Generator) -> NDArray[np.int64]:
+    """Return a random permutation of step indices in which the actions alternate."""
+    order = rng.permutation(len(actions))
+    rounds = np.empty(len(actions), dtype=np.int64)
     for action in np.unique(actions):
-        own = np.flatnonzero(actions[order] == action)
-        turn[own] = np.arange(len(own))
-    return order[np.argsort(turn, kind="stable")]
+        steps = np.flatnonzero(actions[order] == action)
+        rounds[steps] = np.arange(len(steps))
+    return order[np.argsort(rounds, kind="stable")]
 
 
-def _keep(store: VisitedStates, expander: Expander, states: States) -> None:
-    """Put the first `WIDTH` new ones of some states into a store."""
-    batch, end = expander.batch, store.count + WIDTH
-    for begin in range(0, len(states), WIDTH // 4):
-        if store.count + WIDTH // 4 > end:
+def _insert_beam(store: VisitedSet, expander: Expander, states: PackedStates) -> None:
+    """Insert up to `BEAM_SIZE` unvisited states from the front of `states` into `store`."""
+    batch, end = expander.scratch_batch, store.count + BEAM_SIZE
+    for begin in range(0, len(states), BEAM_SIZE // 4):
+        if store.count + BEAM_SIZE // 4 > end:
             return
-        some = np.ascontiguousarray(states[begin : begin + WIDTH // 4])
-        ctypes.memmove(batch.buffer, some.ctypes.data, some.nbytes)
-        expander.here.forget()
-        batch.sift(store, len(some))
-        store.absorb(*batch.addresses, batch.pending)
+        chunk = np.ascontiguousarray(states[begin : begin + BEAM_SIZE // 4])
+        ctypes.memmove(batch.buffer, chunk.ctypes.data, chunk.nbytes)
+        expander.main.clear_recent()
+        batch.filter_duplicates(store, len(chunk))
+        store.insert(*batch.addresses, batch.count)
 
 
-def samples_of(build: Build, larger: Sequence[Build], spaces: Spaces, effort: Effort) -> list[Sample]:
-    """The states of a model, and of those larger ones whose states can be packed."""
-    found = [Sample(build, spaces, MOST_STATES, effort)]
-    for one in larger:
+def collect_samples(
+    build: ModelBuild, larger: Sequence[ModelBuild], spaces: StateSpaceCache, budget: WorkBudget
+) -> list[StateSample]:
+    """Sample `build` and each of the `larger` instances whose states can be packed."""
+    samples = [StateSample(build, spaces, MAX_STATES, budget)]
+    for instance in larger:
         with suppress(LoadError):
-            found.append(Sample(one, spaces, MOST_STATES_LARGER, effort))
-    return found
+            samples.append(StateSample(instance, spaces, MAX_STATES_LARGER, budget))
+    return samples
 
 
-def larger_sizes(build: Build, fixed: Collection[str], voting: Collection[str] = ()) -> Iterator[Build]:
-    """The model with one more of each of its numbers, and of all of them, but for those that are `fixed`.
+def larger_instances(build: ModelBuild, fixed: Collection[str], voting: Collection[str] = ()) -> Iterator[ModelBuild]:
+    """Yield instances with one numeric parameter incremented, and one with all incremented, except the `fixed` ones.
 
-    Of the numbers of nodes that are `voting` there are five, too: of three and of four, a majority is all but one.
+    The node counts in `voting` are also set to 5, because with 3 or 4 nodes a majority is all nodes but one.
     """
-    values = _numbers(build)
-    numbers = {name: value + 1 for name, value in values.items() if name not in fixed}
-    changes: list[Mapping[str, int]] = [{name: value} for name, value in numbers.items()]
+    values = _size_parameters(build)
+    grown = {name: value + 1 for name, value in values.items() if name not in fixed}
+    changes: list[Mapping[str, int]] = [{name: value} for name, value in grown.items()]
     if len(changes) > 1:
-        changes = [*changes[: MOST_SIZES - 1], numbers]
-    changes += [{name: 5} for name in voting if name in numbers and numbers[name] < 5]
-    yield from filter(None, (at_numbers(build, change) for change in changes))
+        changes = [*changes[: MAX_SIZES - 1], grown]
+    changes += [{name: 5} for name in voting if name in grown and grown[name] < 5]
+    yield from filter(None, (try_resize(build, change) for change in changes))
 
 
-def _numbers(build: Build) -> dict[str, Any]:
+def _size_parameters(build: ModelBuild) -> dict[str, Any]:
     model = build.model
-    values = {name: model.parameters_in_use[name] for name, one in model.parameters().items() if not one.choices}
+    values = {name: model.parameters_in_use[name] for name, param in model.parameters().items() if not param.choices}
     return values | {name: count.resolve(model.parameters_in_use) for name, count in model._node_counts().items()}
 
 
-def at_numbers(build: Build, numbers: Mapping[str, int]) -> Build | None:
-    """The model at other numbers, if there is one."""
+def try_resize(build: ModelBuild, sizes: Mapping[str, int]) -> ModelBuild | None:
+    """Return the build with other size parameters, or None if it fails to load or has no initial state."""
     try:
-        made = build.at(numbers)
-        made.system(())
-        next(iter(made.model.initial_states()))
+        instance = build.with_parameters(sizes)
+        instance.system(())
+        next(iter(instance.model.initial_states()))
     except (LoadError, ParameterError, StopIteration):
         return None
-    return made
+    return instance
 
 
-def with_room(build: Build, most: int, fixed: Collection[str], kinds: type[IntType | NodeType]) -> Build:
-    """The model at numbers at which no two bound variables of some kinds need be the same: with three ballots where
-    lemmas speak of three. Those that are `fixed` stay."""
+def grow_to_fit(build: ModelBuild, limit: int, fixed: Collection[str], sort: type[IntType | NodeType]) -> ModelBuild:
+    """Grow an instance, except for the `fixed` parameters, until the bound variables of each type in `sort` can take
+    distinct values. For example, lemmas over three ballots need three ballots."""
 
-    def room(one: Build) -> int:
-        groups = BoundNames(one.model, most).groups()
-        return sum(min(len(names), kind.cardinality) for kind, names in groups.items() if isinstance(kind, kinds))
+    def fit(instance: ModelBuild) -> int:
+        groups = BoundVariables(instance.model, limit).by_type()
+        return sum(min(len(names), kind.cardinality) for kind, names in groups.items() if isinstance(kind, sort))
 
-    for name in (one for one in _numbers(build) if one not in fixed):
-        while (larger := at_numbers(build, {name: _numbers(build)[name] + 1})) and room(larger) > room(build):
+    for name in (name for name in _size_parameters(build) if name not in fixed):
+        while (larger := try_resize(build, {name: _size_parameters(build)[name] + 1})) and fit(larger) > fit(build):
             build = larger
     return build

@@ -1,47 +1,46 @@
-"""Conditions on sequences: on what is at a place in one, on its first element, and on two of them side by side."""
+"""Atoms over sequences: the element at an index, the first element, sortedness, and the prefix relation."""
 
 from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Sequence
 
-from quorate.analyses.prove.lemmas.bound_variables import BoundNames
+from quorate.analyses.prove.lemmas.bound_variables import BoundVariables
 from quorate.analyses.prove.lemmas.integer_sorts import DeclaredSeq
 from quorate.language.types import IntType, RecordType, Type
 
 
-def about_sequences(
-    bound: BoundNames, rows: Sequence[tuple[str, DeclaredSeq]], *, rich: bool
+def sequence_atoms(
+    bound: BoundVariables, sequences: Sequence[tuple[str, DeclaredSeq]], *, rich: bool
 ) -> Iterator[tuple[str, float]]:
-    """Conditions on the sequences in some cells, each with its weight. They also speak of the element before a place
-    if they are `rich`, or if the model hands places around."""
-    for text, kind in rows:
-        yield from ((one, 1.0) for one in _about_whole(bound, text, kind))
-        for place in bound.places(kind):
-            yield f"{place} < len({text})", 1.0
-            yield from ((one, 1.0) for one in _about_place(bound, f"{place} < len({text})", f"{text}[{place}]", kind))
-            if rich or not bound.is_only_a_place(place):
-                before = _about_place(bound, f"0 < {place} <= len({text})", f"{text}[{place} - 1]", kind)
-                yield from ((one, 1.5) for one in before)
-    for (a, row), (b, longer) in itertools.permutations(rows, 2):
-        if row.element == longer.element:
+    """Yield the source and weight of each atom over `sequences`. Atoms over the element before an index are included if
+    `rich` is set or the index has one of the model's own integer types."""
+    for text, kind in sequences:
+        yield from ((src, 1.0) for src in _whole_sequence_atoms(bound, text, kind))
+        for index in bound.index_variables(kind):
+            yield f"{index} < len({text})", 1.0
+            yield from ((src, 1.0) for src in _element_atoms(bound, f"{index} < len({text})", f"{text}[{index}]", kind))
+            if rich or not bound.is_index_only(index):
+                previous = _element_atoms(bound, f"0 < {index} <= len({text})", f"{text}[{index} - 1]", kind)
+                yield from ((src, 1.5) for src in previous)
+    for (a, prefix), (b, longer) in itertools.permutations(sequences, 2):
+        if prefix.element == longer.element:
             yield f"{a} == {b}[:len({a})]", 1.5
 
 
-def _about_whole(bound: BoundNames, text: str, kind: DeclaredSeq) -> Iterator[str]:
-    yield from (f"len({text}) > 0 and {text}[0] == {value}" for value in bound.values(kind.element))
+def _whole_sequence_atoms(bound: BoundVariables, text: str, kind: DeclaredSeq) -> Iterator[str]:
+    yield from (f"len({text}) > 0 and {text}[0] == {value}" for value in bound.terms(kind.element))
     if isinstance(kind.element, IntType):
         yield f"all({text}[other] < {text}[one] for one in range(len({text})) for other in range(one))"
         yield f"all({text}[one] == {text}[0] + one for one in range(len({text})))"
 
 
-def _about_place(bound: BoundNames, is_there: str, element: str, kind: DeclaredSeq) -> Iterator[str]:
-    for cell, part in _parts(element, kind.element):
-        yield from (f"{is_there} and {cell} == {value}" for value in bound.values(part) if f"[{value}" not in cell)
+def _element_atoms(bound: BoundVariables, in_bounds: str, element: str, kind: DeclaredSeq) -> Iterator[str]:
+    for cell, part in _value_and_fields(element, kind.element):
+        yield from (f"{in_bounds} and {cell} == {value}" for value in bound.terms(part) if f"[{value}" not in cell)
 
 
-def _parts(text: str, kind: Type) -> Iterator[tuple[str, Type]]:
-    """A value, and the fields of a record."""
+def _value_and_fields(text: str, kind: Type) -> Iterator[tuple[str, Type]]:
     yield text, kind
     if isinstance(kind, RecordType):
         yield from ((f"{text}.{name}", part) for name, part in kind.fields.items())

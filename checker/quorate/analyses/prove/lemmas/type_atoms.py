@@ -1,4 +1,4 @@
-"""What the types of a model let one say of its state: conditions such as `m.role[i] == m.Role.LEADER`."""
+"""Generate atoms from the types of a model's state variables, such as `m.role[i] == m.Role.LEADER`."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from quorate.analyses.prove.lemmas.bound_variables import MOST_FORMS, BoundNames, numbers_of
-from quorate.analyses.prove.lemmas.integer_sorts import DeclaredSeq, are_alike
-from quorate.analyses.prove.lemmas.sequence_atoms import about_sequences
+from quorate.analyses.prove.lemmas.bound_variables import MAX_COMBINATIONS, BoundVariables, derived_integers
+from quorate.analyses.prove.lemmas.integer_sorts import DeclaredSeq, is_same_sort
+from quorate.analyses.prove.lemmas.sequence_atoms import sequence_atoms
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -28,182 +28,182 @@ from quorate.language.types import (
     Type,
 )
 
-VARIABLE = re.compile(r"(?<![\w.'])[a-ln-z](?!\w)(?!=[^=])")
-"""A bound variable in a text: neither `m`, nor an attribute, nor the name of an argument or of a place."""
+BOUND_VARIABLE = re.compile(r"(?<![\w.'])[a-ln-z](?!\w)(?!=[^=])")
+"""A bound variable in source: a single letter that is not `m`, an attribute, a keyword argument or a quoted label."""
 
 
 @dataclass(frozen=True)
 class Atom:
-    """A condition in Python over `m`. `names` are the bound variables in it, `weight` says how hard it is to read."""
+    """An atomic predicate, as Python source over `m`. `names` are its bound variables; `weight` is its readability
+    cost."""
 
     text: str
     names: tuple[str, ...]
     weight: float = 1.0
 
 
-class TypedAtoms:
-    """The conditions that types bring. Those that are `rich` also say that a number is one more than another, and that
-    some message with a value is on its way."""
+class AtomGenerator:
+    """A generator of atoms over *cells*: state variables, map entries and record fields. With `rich`, it adds atoms
+    such as `a == b + 1` and the existence of a message with given field values."""
 
-    def __init__(self, bound: BoundNames, *, rich: bool) -> None:
+    def __init__(self, bound: BoundVariables, *, rich: bool) -> None:
         self.bound, self.model, self.rich = bound, bound.model, rich
-        self.cells = list(self._cells())
-        self.numbers = list(self._numbers())
-        self.about_cells = list(dict.fromkeys(self._about_cells()))
+        self.cells = list(self._enumerate_cells())
+        self.integers = list(self._integer_terms())
+        self.cell_atoms = list(dict.fromkeys(self._generate_cell_atoms()))
 
-    def all(self) -> Iterator[Atom]:
-        """All of them; some may be there twice."""
-        yield from self.about_cells
-        yield from self._about_network()
+    def all_atoms(self) -> Iterator[Atom]:
+        """Yield every atom, possibly with duplicates."""
+        yield from self.cell_atoms
+        yield from self._network_atoms()
         if self.rich:
-            yield from self._about_neighbours()
+            yield from self._rich_equalities()
 
-    def about_one(self, name: str) -> list[str]:
-        """The conditions on the cells of one node, with `one` in the place of its variable."""
-        own = (one.text for one in self.about_cells if one.names == (name,) and " for " not in one.text)
-        return [renamed(text, {name: "one"}) for text in own]
+    def node_conditions(self, name: str) -> list[str]:
+        """Return the source of the atoms whose only variable is `name`, with that variable renamed to `one`."""
+        sources = (atom.text for atom in self.cell_atoms if atom.names == (name,) and " for " not in atom.text)
+        return [rename_variables(text, {name: "one"}) for text in sources]
 
-    def atom(self, text: str, weight: float = 1.0) -> Atom:
-        """A condition, with the variables that are in it."""
-        names = set(VARIABLE.findall(text))
-        # a cell inside a message is harder to read than a name
+    def to_atom(self, text: str, weight: float = 1.0) -> Atom:
+        """Build an atom from source, collecting the bound variables that occur in it."""
+        names = set(BOUND_VARIABLE.findall(text))
+        # A state access inside a message constructor is harder to read than a variable.
         weight += 0.5 * len(re.findall(r"=m\.", text))
         return Atom(text, tuple(name for name in self.bound.types if name in names), weight)
 
-    def _cells(self) -> Iterator[tuple[str, Type]]:
-        """The variables, and the values of maps and the fields of records at bound variables."""
+    def _enumerate_cells(self) -> Iterator[tuple[str, Type]]:
+        """Yield the non-network state variables, expanding maps by bound variables and records by field."""
 
-        def reach(text: str, kind: Type) -> Iterator[tuple[str, Type]]:
+        def expand(text: str, kind: Type) -> Iterator[tuple[str, Type]]:
             match kind:
                 case MapType():
-                    for key in self.bound.values(kind.key_type):
-                        yield from reach(f"{text}[{key}]", kind.value_type)
+                    for key in self.bound.terms(kind.key_type):
+                        yield from expand(f"{text}[{key}]", kind.value_type)
                 case RecordType():
                     for name, part in kind.fields.items():
-                        yield from reach(f"{text}.{name}", part)
+                        yield from expand(f"{text}.{name}", part)
                 case _:
                     yield text, kind
 
         for name, kind in self.model.variables.items():
             if not isinstance(kind, NetworkType):
-                yield from reach(f"m.{name}", kind)
+                yield from expand(f"m.{name}", kind)
 
-    def _numbers(self) -> Iterator[tuple[str, IntType]]:
-        """The numbers in a state: cells, and the lengths of sequences."""
+    def _integer_terms(self) -> Iterator[tuple[str, IntType]]:
+        """Yield the integer cells and the lengths of sequences."""
         for text, kind in self.cells:
             if isinstance(kind, IntType):
                 yield text, kind
             elif isinstance(kind, DeclaredSeq):
                 yield f"len({text})", kind.lengths
 
-    def _about_cells(self) -> Iterator[Atom]:
+    def _generate_cell_atoms(self) -> Iterator[Atom]:
         for text, kind in self.cells:
-            yield from map(self.atom, self._about(text, kind))
-        rows = [(text, kind) for text, kind in self.cells if isinstance(kind, DeclaredSeq)]
-        yield from itertools.starmap(self.atom, about_sequences(self.bound, rows, rich=self.rich))
-        for (a, one), (b, other) in itertools.combinations(self.numbers, 2):
-            if are_alike(one, other):
-                yield from map(self.atom, _compared(a, b))
+            yield from map(self.to_atom, self._cell_conditions(text, kind))
+        sequences = [(text, kind) for text, kind in self.cells if isinstance(kind, DeclaredSeq)]
+        yield from itertools.starmap(self.to_atom, sequence_atoms(self.bound, sequences, rich=self.rich))
+        for (a, sort_a), (b, sort_b) in itertools.combinations(self.integers, 2):
+            if is_same_sort(sort_a, sort_b):
+                yield from map(self.to_atom, _comparisons(a, b))
         for a, b in itertools.combinations(self.bound.types, 2):
             kind = self.bound.types[a]
             if kind == self.bound.types[b]:
-                yield from map(self.atom, _compared(a, b) if isinstance(kind, IntType) else [f"{a} == {b}"])
-        yield from map(self.atom, self._about_order())
+                yield from map(self.to_atom, _comparisons(a, b) if isinstance(kind, IntType) else [f"{a} == {b}"])
+        yield from map(self.to_atom, self._node_order_conditions())
 
-    def _about(self, text: str, kind: Type) -> Iterator[str]:
-        """The conditions on one cell."""
+    def _cell_conditions(self, text: str, kind: Type) -> Iterator[str]:
         match kind:
             case BoolType():
                 yield text
             case EnumType() | NodeType():
-                yield from (f"{text} == {name}" for name in self.bound.values(kind))
+                yield from (f"{text} == {name}" for name in self.bound.terms(kind))
             case OptionType():
                 yield f"{text} is None"
-                yield from (f"{text} == {value}" for value in self.bound.values(kind) if value != "None")
+                yield from (f"{text} == {value}" for value in self.bound.terms(kind) if value != "None")
             case SetType() | BagType() | SeqType():
-                yield from (f"{value} in {text}" for value in self.bound.values(kind.element))
+                yield from (f"{value} in {text}" for value in self.bound.terms(kind.element))
                 if not isinstance(kind, SeqType) and isinstance(kind.element, NodeType):
-                    yield from (f"len({text}) >= m.{number}" for number in numbers_of(self.model))
+                    yield from (f"len({text}) >= m.{number}" for number in derived_integers(self.model))
             case IntType():
-                names = self.bound.values(kind)
-                yield from itertools.chain(*(_compared(text, name) for name in names))
+                names = self.bound.terms(kind)
+                yield from itertools.chain(*(_comparisons(text, name) for name in names))
                 if self.rich or not names:
-                    # what counts, and is no name of anything, matters when it begins
+                    # For a counter, as opposed to an identifier, the initial value is significant.
                     yield f"{text} == {kind.lo}"
 
-    def _about_order(self) -> Iterator[str]:
-        """The places of nodes that stand in an order: beside each other, and beside numbers that point at one."""
-        for kind, names in self.bound.groups().items():
+    def _node_order_conditions(self) -> Iterator[str]:
+        """Yield comparisons of the indices of ordered nodes, with each other and with integers of the same sort."""
+        for kind, names in self.bound.by_type().items():
             if isinstance(kind, NodeType) and not kind.symmetric:
                 yield from (f"{a}.index < {b}.index" for a, b in itertools.combinations(names, 2))
-                places = self.bound.resolver.up_to(self.bound.resolver.count(kind) - 1)
-                for name, (text, own) in itertools.product(names, self.numbers):
-                    if are_alike(own, places) and not VARIABLE.search(text):
-                        yield from _compared(f"{name}.index", text)
+                index_sort = self.bound.resolver.up_to(self.bound.resolver.node_count(kind) - 1)
+                for name, (text, sort) in itertools.product(names, self.integers):
+                    if is_same_sort(sort, index_sort) and not BOUND_VARIABLE.search(text):
+                        yield from _comparisons(f"{name}.index", text)
 
-    def _about_neighbours(self) -> Iterator[Atom]:
-        """That a number is one more than another, and that two flags are the same."""
-        for (a, one), (b, other) in itertools.permutations(self.numbers, 2):
-            if are_alike(one, other) and len({*VARIABLE.findall(f"{a} {b}")}) <= 1:
-                yield self.atom(f"{a} == {b} + 1", 1.5)
-        flags = [text for text, kind in self.cells if isinstance(kind, BoolType) and not VARIABLE.search(text)]
-        yield from (self.atom(f"{a} == {b}", 1.5) for a, b in itertools.combinations(flags, 2))
+    def _rich_equalities(self) -> Iterator[Atom]:
+        """Yield atoms of the form `a == b + 1` for integers and `a == b` for boolean flags."""
+        for (a, sort_a), (b, sort_b) in itertools.permutations(self.integers, 2):
+            if is_same_sort(sort_a, sort_b) and len({*BOUND_VARIABLE.findall(f"{a} {b}")}) <= 1:
+                yield self.to_atom(f"{a} == {b} + 1", 1.5)
+        flags = [text for text, kind in self.cells if isinstance(kind, BoolType) and not BOUND_VARIABLE.search(text)]
+        yield from (self.to_atom(f"{a} == {b}", 1.5) for a, b in itertools.combinations(flags, 2))
 
-    def _about_network(self) -> Iterator[Atom]:
+    def _network_atoms(self) -> Iterator[Atom]:
         for name, kind in self.model.variables.items():
             if not isinstance(kind, NetworkType):
                 continue
             for message in kind.messages:
-                yield from self._about_message(name, kind.form, message)
+                yield from self._message_atoms(name, kind.form, message)
 
-    def _about_message(self, network: str, form: str, message: MessageType) -> Iterator[Atom]:
-        """That a message is on its way: each field is as said, or only some are, if others cannot be said."""
-        fields = {name: self._field(part) for name, part in message.fields.items()}
-        is_whole = 0 < math.prod(map(len, fields.values())) <= MOST_FORMS
-        if is_whole:
-            made = self.bound.made(f"m.{message.name}", list(fields.values()), message)
-            yield from (self.atom(f"{one} in m.{network}") for one in made)
+    def _message_atoms(self, network: str, form: str, message: MessageType) -> Iterator[Atom]:
+        """Yield atoms stating that a message is in the network. They fix all fields if possible, otherwise one or
+        two."""
+        fields = {name: self._field_terms(part) for name, part in message.fields.items()}
+        is_complete = 0 < math.prod(map(len, fields.values())) <= MAX_COMBINATIONS
+        if is_complete:
+            calls = self.bound.record_terms(f"m.{message.name}", list(fields.values()), message)
+            yield from (self.to_atom(f"{call} in m.{network}") for call in calls)
             if form != "set":
-                yield from (self.atom(f"m.{network}.count({one}) <= 1") for one in made)
-        if not is_whole or self.rich:
-            parts = dict(self._parts(message))
-            for count in range(1, min(2, len(parts) - is_whole) + 1):
-                for some in itertools.combinations(parts, count):
-                    for values in itertools.islice(itertools.product(*(parts[name] for name in some)), MOST_FORMS):
-                        said = " and ".join(f"one.{name} == {value}" for name, value in zip(some, values, strict=True))
-                        yield self.atom(f"any({said} for one in m.{network}.of(m.{message.name}))", 1.5 + 0.5 * count)
+                yield from (self.to_atom(f"m.{network}.count({call}) <= 1") for call in calls)
+        if not is_complete or self.rich:
+            parts = dict(self._field_paths(message))
+            for n in range(1, min(2, len(parts) - is_complete) + 1):
+                for keys in itertools.combinations(parts, n):
+                    for terms in itertools.islice(itertools.product(*(parts[name] for name in keys)), MAX_COMBINATIONS):
+                        test = " and ".join(f"one.{name} == {value}" for name, value in zip(keys, terms, strict=True))
+                        yield self.to_atom(f"any({test} for one in m.{network}.of(m.{message.name}))", 1.5 + 0.5 * n)
 
-    def _parts(self, record: RecordType) -> Iterator[tuple[str, list[str]]]:
-        """The fields of which something can be said, also those inside of others, each with what it may be."""
+    def _field_paths(self, record: RecordType) -> Iterator[tuple[str, list[str]]]:
+        """Yield the dotted path and candidate terms of each field that has any, descending into nested records."""
         for name, kind in record.fields.items():
             if isinstance(kind, RecordType):
-                yield from ((f"{name}.{inner}", values) for inner, values in self._parts(kind))
-            elif values := self._field(kind):
+                yield from ((f"{name}.{inner}", values) for inner, values in self._field_paths(kind))
+            elif values := self._field_terms(kind):
                 yield name, values
 
-    def _field(self, kind: Type) -> list[str]:
-        """What the field of a message may be: a bound variable, or a number that a node has, such as its term."""
-        found = self.bound.values(kind)
-        if isinstance(kind, IntType) and self.bound.together(kind) == 1:
-            found += [text for text, own in self.cells if are_alike(own, kind)]
-        return found
+    def _field_terms(self, kind: Type) -> list[str]:
+        """Return candidate values of a message field: bound variables, constants, or cells such as a node's term."""
+        terms = self.bound.terms(kind)
+        if isinstance(kind, IntType) and self.bound.max_per_message(kind) == 1:
+            terms += [text for text, sort in self.cells if is_same_sort(sort, kind)]
+        return terms
 
 
-def renamed(text: str, names: Mapping[str, str]) -> str:
-    """A text with other names for its bound variables."""
-    return VARIABLE.sub(lambda found: names.get(found[0], found[0]), text)
+def rename_variables(text: str, names: Mapping[str, str]) -> str:
+    return BOUND_VARIABLE.sub(lambda match: names.get(match[0], match[0]), text)
 
 
-def negated(text: str) -> str:
-    """The opposite of a condition, as one writes it."""
+def negate(text: str) -> str:
+    """Return idiomatic source for the negation of a condition, such as `a != b` for `a == b`."""
     match ast.parse(text, mode="eval").body:
         case ast.Compare(left=left, ops=[ast.Lt()], comparators=[right]):
             return f"{ast.unparse(right)} <= {ast.unparse(left)}"
         case ast.Compare(left=left, ops=[ast.Eq() | ast.In() | ast.Is() as op], comparators=[right]):
-            word = {ast.Eq: "!=", ast.In: "not in", ast.Is: "is not"}[type(op)]
-            return f"{ast.unparse(left)} {word} {ast.unparse(right)}"
+            operator = {ast.Eq: "!=", ast.In: "not in", ast.Is: "is not"}[type(op)]
+            return f"{ast.unparse(left)} {operator} {ast.unparse(right)}"
     return f"not ({text})"
 
 
-def _compared(a: str, b: str) -> tuple[str, ...]:
+def _comparisons(a: str, b: str) -> tuple[str, ...]:
     return f"{a} == {b}", f"{a} < {b}", f"{b} < {a}"

@@ -1,6 +1,6 @@
-"""What can be said of a model: conditions over its state and some bound variables.
+"""The predicate language of lemma search: atoms over a model's state and bound variables, and clauses of them.
 
-They come from the types of the state (`atoms`), and from the model's own text (`phrases`).
+Atoms come from the types of the state (`type_atoms`) and from the model's source (`source_atoms`).
 """
 
 from __future__ import annotations
@@ -13,135 +13,133 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-from quorate.analyses.prove.lemmas.bound_variables import BoundNames, scope_of
-from quorate.analyses.prove.lemmas.type_atoms import VARIABLE, Atom, TypedAtoms, renamed
-from quorate.compiler.build import Build
+from quorate.analyses.prove.lemmas.bound_variables import BoundVariables, enum_globals
+from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, rename_variables
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.results import FoundLemma
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.source.parse_cache import run_text
+from quorate.language.source.parse_cache import exec_source
 from quorate.language.types import Type
 
-MOST_CONDITIONS = 400
-"""How many conditions from types there may be. Of more, the easiest to read are taken."""
+MAX_TYPE_ATOMS = 400
+"""The maximum number of type-derived atoms. If there are more, the most readable are kept."""
 Literal: TypeAlias = tuple[int, bool]
-"""The number of a condition, and whether it is meant as it stands, or negated."""
+"""The index of an atom and its polarity (False means negated)."""
 Clause: TypeAlias = tuple[Literal, ...]
-"""A disjunction, true for all values of its variables."""
-HEADER = "from quorate import invariant\n\n\n"
+"""A disjunction of literals, universally quantified over its bound variables."""
+LEMMA_IMPORTS = "from quorate import invariant\n\n\n"
 
 
 @dataclass(frozen=True)
-class Phrase:
-    """A condition out of the model's text, with a place `{0}` for each free variable, which have these types. One
-    that is `rich` is said with the richer words only."""
+class AtomTemplate:
+    """An atom extracted from a model's source, with placeholders `{0}`, `{1}`, ... for variables of the `free` types. A
+    `rich` template is used only in rich vocabularies."""
 
     text: str
     free: tuple[Type, ...]
     weight: float = 1.0
     rich: bool = False
 
-    def forms(self, names: BoundNames) -> list[tuple[str, ...]]:
-        """All choices of different variables for the free ones."""
-        options = [[name for name, own in names.types.items() if own == kind] for kind in self.free]
-        return [form for form in itertools.product(*options) if len(set(form)) == len(form)]
+    def bindings(self, variables: BoundVariables) -> list[tuple[str, ...]]:
+        """Return every way to fill the placeholders with distinct bound variables."""
+        options = [[name for name, sort in variables.types.items() if sort == kind] for kind in self.free]
+        return [names for names in itertools.product(*options) if len(set(names)) == len(names)]
 
 
 class Vocabulary:
-    """Some `conditions` about a model.
+    """The `atoms` from which lemmas are built.
 
-    Those that differ in the names of their variables only have one of the `shapes`. `uses` says for each which, and the
-    variables that it has in the place of those of the shape. For each shape, `properties` has whether it is ever true,
-    as a property that can be compiled.
+    Atoms that are equal up to variable renaming share one representative in `shapes`. `shape_uses` gives each atom's
+    shape index and the variables that replace the shape's own. `properties` holds each shape as a compilable,
+    existentially quantified property.
     """
 
-    def __init__(self, names: BoundNames, atoms: Iterable[Atom], known: dict[Atom, Property]) -> None:
-        """`known` has what earlier vocabularies said of the model, and gets what is new."""
-        self.model, self.names = names.model, names
-        found: dict[str, Atom] = {}
-        for one in atoms:
-            found.setdefault(one.text, one)
-        self.conditions = tuple(found.values())
+    def __init__(self, variables: BoundVariables, atoms: Iterable[Atom], cache: dict[Atom, Property]) -> None:
+        """`cache` holds the properties that earlier vocabularies built for this model, and receives the new ones."""
+        self.model, self.variables = variables.model, variables
+        unique: dict[str, Atom] = {}
+        for atom in atoms:
+            unique.setdefault(atom.text, atom)
+        self.atoms = tuple(unique.values())
         self.shapes: list[Atom] = []
-        self.uses = list(self._uses())
-        self.properties = self._properties(known)
+        self.shape_uses = list(self._assign_shapes())
+        self.properties = self._shape_properties(cache)
 
     @property
     def bound(self) -> Mapping[str, Type]:
-        """The types of the bound variables."""
-        return self.names.types
+        return self.variables.types
 
-    def _uses(self) -> Iterator[tuple[int, tuple[str, ...]]]:
+    def _assign_shapes(self) -> Iterator[tuple[int, tuple[str, ...]]]:
         shapes: dict[str, tuple[int, list[str]]] = {}
-        for one in self.conditions:
-            order = list(dict.fromkeys(name for name in VARIABLE.findall(one.text) if name in one.names))
-            places = {name: f"<{place} {self.names.homes[self.bound[name]]}>" for place, name in enumerate(order)}
-            shape, names = shapes.setdefault(renamed(one.text, places), (len(self.shapes), order))
+        for atom in self.atoms:
+            order = list(dict.fromkeys(name for name in BOUND_VARIABLE.findall(atom.text) if name in atom.names))
+            slots = {name: f"<{i} {self.variables.domains[self.bound[name]]}>" for i, name in enumerate(order)}
+            shape, names = shapes.setdefault(rename_variables(atom.text, slots), (len(self.shapes), order))
             if shape == len(self.shapes):
-                self.shapes.append(one)
+                self.shapes.append(atom)
             yield shape, tuple(order[names.index(name)] for name in self.shapes[shape].names)
 
-    def renamings(self) -> list[list[int | None]]:
-        """For each way to rename bound variables of a type among each other: which condition becomes which."""
-        numbers = {_ordered(one.text): number for number, one in enumerate(self.conditions)}
-        groups, made = list(self.names.groups().values()), []
-        for form in itertools.product(*map(itertools.permutations, groups)):
-            new = dict(zip(itertools.chain(*groups), itertools.chain(*form), strict=True))
-            made.append([numbers.get(_ordered(renamed(one.text, new))) for one in self.conditions])
-        return made
+    def atom_permutations(self) -> list[list[int | None]]:
+        """For each type-preserving permutation of the variables, return the image of each atom (None if absent)."""
+        indices = {_normalize_equality(atom.text): index for index, atom in enumerate(self.atoms)}
+        groups, images = list(self.variables.by_type().values()), []
+        for permuted in itertools.product(*map(itertools.permutations, groups)):
+            perm = dict(zip(itertools.chain(*groups), itertools.chain(*permuted), strict=True))
+            images.append([indices.get(_normalize_equality(rename_variables(atom.text, perm))) for atom in self.atoms])
+        return images
 
-    def _properties(self, known: dict[Atom, Property]) -> list[Property]:
-        new, lines = [one for one in self.shapes if one not in known], ["from quorate import invariant"]
-        for number, one in enumerate(new, len(known)):
-            loops = " ".join(self.names.loops(one.names)) or "for nobody in range(1)"
-            lines += ["@invariant", f"def condition_{number}(m):", f"    return any({one.text} {loops})"]
-        made = properties_from("\n".join(lines) + "\n", f"conditions of {self.model}", self.names.scope)
-        known |= zip(new, made, strict=True)
-        return [known[one] for one in self.shapes]
+    def _shape_properties(self, cache: dict[Atom, Property]) -> list[Property]:
+        new, lines = [shape for shape in self.shapes if shape not in cache], ["from quorate import invariant"]
+        for number, shape in enumerate(new, len(cache)):
+            loops = " ".join(self.variables.for_clauses(shape.names)) or "for nobody in range(1)"
+            lines += ["@invariant", f"def condition_{number}(m):", f"    return any({shape.text} {loops})"]
+        properties = load_properties("\n".join(lines) + "\n", f"conditions of {self.model}", self.variables.scope)
+        cache |= zip(new, properties, strict=True)
+        return [cache[shape] for shape in self.shapes]
 
 
-def vocabulary_of(build: Build, names: BoundNames, atoms: Iterable[Atom], known: dict[Atom, Property]) -> Vocabulary:
-    """The vocabulary of some conditions, without those that the compiler refuses out of their place."""
+def build_vocabulary(
+    build: ModelBuild, bound: BoundVariables, atoms: Iterable[Atom], cache: dict[Atom, Property]
+) -> Vocabulary:
+    """Build a vocabulary, dropping the atoms that do not compile outside their original context."""
 
     def compiles(*properties: Property) -> bool:
         with suppress(LoadError):
             return bool(build.system(properties))
         return False
 
-    made = Vocabulary(names, atoms, known)
-    if compiles(*made.properties):
-        return made
-    fit = list(map(compiles, made.properties))
-    return Vocabulary(
-        names, (one for one, (shape, _) in zip(made.conditions, made.uses, strict=True) if fit[shape]), known
-    )
+    full = Vocabulary(bound, atoms, cache)
+    if compiles(*full.properties):
+        return full
+    ok = list(map(compiles, full.properties))
+    return Vocabulary(bound, (a for a, (shape, _) in zip(full.atoms, full.shape_uses, strict=True) if ok[shape]), cache)
 
 
-def atoms_of(typed: TypedAtoms, phrases: Iterable[Phrase]) -> list[Atom]:
-    """The conditions that types bring, and some phrases with all choices of variables."""
-    plain = dict.fromkeys(typed.all())
-    easiest = {*sorted(plain, key=lambda one: one.weight)[:MOST_CONDITIONS]}
-    told = [one for one in phrases if typed.rich or not one.rich]
-    said = (typed.atom(one.text.format(*form), one.weight) for one in told for form in one.forms(typed.bound))
-    return [*(one for one in plain if one in easiest), *said]
+def collect_atoms(factory: AtomGenerator, templates: Iterable[AtomTemplate]) -> list[Atom]:
+    """Return the most readable type-derived atoms, followed by every instantiation of `templates`."""
+    from_types = dict.fromkeys(factory.all_atoms())
+    easiest = {*sorted(from_types, key=lambda atom: atom.weight)[:MAX_TYPE_ATOMS]}
+    enabled = [template for template in templates if factory.rich or not template.rich]
+    extracted = (factory.to_atom(t.text.format(*args), t.weight) for t in enabled for args in t.bindings(factory.bound))
+    return [*(atom for atom in from_types if atom in easiest), *extracted]
 
 
-def properties_from(text: str, what: str, scope: Mapping[str, Any]) -> list[Property]:
-    """The properties that a piece of Python declares with `@invariant`. `what` it is, error messages say."""
-    # the compiler reads the text of a place once
-    place = f"<{what} {hashlib.sha256(text.encode()).hexdigest()[:8]}>"
-    found = run_text(text, place, {**scope, "__name__": place}).values()
-    return [value for value in found if isinstance(value, Property)]
+def load_properties(source: str, description: str, scope: Mapping[str, Any]) -> list[Property]:
+    """Execute Python source and return the properties it declares. `description` names it in error messages."""
+    # The compiler caches source by file name, so the name must depend on the content.
+    filename = f"<{description} {hashlib.sha256(source.encode()).hexdigest()[:8]}>"
+    values = exec_source(source, filename, {**scope, "__name__": filename}).values()
+    return [value for value in values if isinstance(value, Property)]
 
 
-def read_lemmas(model: Model, texts: Iterable[FoundLemma]) -> list[Property]:
-    """Lemmas that were found for a model, as properties."""
-    whole = HEADER + "\n\n".join(one.source for one in texts)
-    return properties_from(whole, f"lemmas found for {type(model).__name__}", scope_of(model))
+def load_lemmas(model: Model, lemmas: Iterable[FoundLemma]) -> list[Property]:
+    source = LEMMA_IMPORTS + "\n\n".join(lemma.source for lemma in lemmas)
+    return load_properties(source, f"lemmas found for {type(model).__name__}", enum_globals(model))
 
 
-def _ordered(text: str) -> str:
-    """The sides of an equation of two of a kind in one order."""
+def _normalize_equality(text: str) -> str:
+    """Sort the operands of a simple equality, so that `a == b` and `b == a` have the same source."""
     left, equals, right = text.partition(" == ")
     return f"{min(left, right)} == {max(left, right)}" if equals and not re.search(r" (and|or|for|in) ", text) else text

@@ -1,4 +1,4 @@
-"""What is true of every real state, for any number of nodes, beside what a formula says."""
+"""Background axioms of a parameterized proof: formulas that hold in every well-typed state, at every size."""
 
 from __future__ import annotations
 
@@ -9,92 +9,88 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.symbolic_parameters import Sizes
-from quorate.analyses.prove.parameterized.values import Mentioned, for_all, numbered, open_variables
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
+from quorate.analyses.prove.parameterized.values import FormulaSymbols, canonical_vars, for_all, free_variables
 from quorate.language.types import NodeType, Type
-from quorate.smt.terms import Truth, truth
+from quorate.smt.terms import BoolTerm, to_z3_bool
 
 
-class Facts:
-    """What is known of the sorts and functions that a model's formulas speak of.
+class AxiomStore:
+    """The axioms about the sorts and uninterpreted functions in a model's formulas.
 
-    No name and no order of facts depends on what was asked before: z3 may take a thousand times as long for the same
-    question under other names.
+    Symbol names and axiom order do not depend on earlier queries, because renaming symbols can make z3 a thousand times
+    slower on the same query.
     """
 
-    def __init__(self, sizes: Sizes) -> None:
-        self.sizes = sizes
-        self._facts: list[tuple[frozenset[str], Any]] = []
-        self.nodes: dict[str, NodeType] = {}
-        """The node types that variables range over, by the names of the variables."""
-        self.seldom: dict[str, Any] = {}
-        """Facts that take z3 long, and are needed seldom, by the names of the sorts that they are about."""
-        self._described: dict[int, tuple[Any, Any]] = {}
-        self.wholes: dict[str, Type] = {}
-        """The types of maps, sets and long sequences that are parts of something, by the names of their sorts."""
-        self._mentioned: dict[int, Mentioned] = {}
-        self._seen: set[str] = set()
+    def __init__(self, params: SymbolicParameters) -> None:
+        self.params = params
+        self._axioms: list[tuple[frozenset[str], Any]] = []
+        self.node_types: dict[str, NodeType] = {}
+        """The node type that each quantified variable ranges over, by variable name."""
+        self.costly_axioms: dict[str, Any] = {}
+        """Axioms that slow z3 down and are rarely needed, by the name of the sort that they constrain."""
+        self._skolem_functions: dict[int, tuple[Any, Any]] = {}
+        self.opaque_types: dict[str, Type] = {}
+        """The nested map, set and long sequence types that are encoded as uninterpreted sorts, by sort name."""
+        self._symbol_cache: dict[int, FormulaSymbols] = {}
+        self._declared_names: set[str] = set()
 
-    def mentioned(self, formula: Truth) -> Mentioned:
-        """What a formula mentions. Each is looked through once, for it is part of many questions."""
-        term = truth(formula)
-        number: int = term.get_id()
-        if number not in self._mentioned:
-            self._mentioned[number] = Mentioned(term)
-        return self._mentioned[number]
+    def symbols_of(self, formula: BoolTerm) -> FormulaSymbols:
+        """Return the symbols of a formula. The result is cached, because a formula occurs in many queries."""
+        term = to_z3_bool(formula)
+        ast_id: int = term.get_id()
+        if ast_id not in self._symbol_cache:
+            self._symbol_cache[ast_id] = FormulaSymbols(term)
+        return self._symbol_cache[ast_id]
 
-    def names(self, formulas: Iterable[Truth]) -> set[str]:
-        """The names of the unknown functions and constants in some formulas."""
-        return set().union(*(self.mentioned(formula).names for formula in formulas))
+    def symbol_names(self, formulas: Iterable[BoolTerm]) -> set[str]:
+        return set().union(*(self.symbols_of(formula).names for formula in formulas))
 
-    # -- facts, which are true of every real state, for any number of nodes
+    # -- axioms
 
-    def note(self, fact: Truth, *about: Any) -> None:
-        """Keep a fact about some functions."""
-        if fact is not True:
-            self._facts.append((frozenset(function.name() for function in about), truth(fact)))
+    def add_axiom(self, axiom: BoolTerm, *functions: Any) -> None:
+        """Record an axiom, to be included in every query that mentions all of `functions`."""
+        if axiom is not True:
+            self._axioms.append((frozenset(function.name() for function in functions), to_z3_bool(axiom)))
 
-    def facts(self, formulas: Sequence[Truth], *, counted: bool = False) -> list[Any]:
-        """The facts about the functions that formulas speak of, and about those that these facts bring in.
+    def relevant_axioms(self, formulas: Sequence[BoolTerm], *, include_costly: bool = False) -> list[Any]:
+        """Return the axioms about the symbols in `formulas`, transitively. `include_costly` adds the slow, rarely
+        needed ones: domain closure for node types of fixed size, and that all nodes form a quorum."""
+        names, used, rest = self.symbol_names(formulas), [to_z3_bool(a) for a in self.params.assumptions], self._axioms
+        while ready := [(sorted(needs), fact) for needs, fact in rest if needs <= names]:
+            rest = [(needs, fact) for needs, fact in rest if not needs <= names]
+            batch = [fact for _, fact in sorted(ready, key=itemgetter(0))]
+            names |= self.symbol_names(batch)
+            used += batch
+        if include_costly:
+            sorts: set[str] = set().union(*(self.symbols_of(formula).sorts for formula in (*formulas, *used)))
+            used += [self.costly_axioms[name] for name in sorted(sorts & self.costly_axioms.keys())]
+        return used
 
-        With `counted` also that there are two nodes and no others, where a model says so, and that all nodes together
-        are a quorum: that is seldom needed, and takes z3 long.
-        """
-        known, found, left = self.names(formulas), [truth(one) for one in self.sizes.assumptions], self._facts
-        while due := [(sorted(about), fact) for about, fact in left if about <= known]:
-            left = [(about, fact) for about, fact in left if not about <= known]
-            facts = [fact for _, fact in sorted(due, key=itemgetter(0))]
-            known |= self.names(facts)
-            found += facts
-        if counted:
-            sorts: set[str] = set().union(*(self.mentioned(one).sorts for one in (*formulas, *found)))
-            found += [self.seldom[name] for name in sorted(sorts & self.seldom.keys())]
-        return found
+    def skolem_term(self, value: Any, claim: BoolTerm) -> Any:
+        """Return a Skolem term for the variable `value` that satisfies `claim`. Equal claims share one function. The
+        term depends on the claim's other free variables, and a solution must exist for all their values."""
+        free = [var for var in free_variables(claim) if not var.eq(value)]
+        canonical = z3.substitute(to_z3_bool(claim), *zip([value, *free], canonical_vars([value, *free]), strict=True))
+        if canonical.get_id() not in self._skolem_functions:
+            name = f"number {hashlib.sha256(canonical.sexpr().encode()).hexdigest()}"
+            function = z3.Function(name, *(var.sort() for var in free), value.sort())
+            # Keep the formula alive, so that z3 does not reuse its id.
+            self._skolem_functions[canonical.get_id()] = canonical, function
+            self.add_axiom(for_all(free, z3.substitute(to_z3_bool(claim), (value, function(*free)))), function)
+        return self._skolem_functions[canonical.get_id()][1](*free)
 
-    def described(self, value: Any, claim: Truth) -> Any:
-        """A new number, for a variable of which something is known. There must be one whatever the other variables are
-        that are not bound yet: it depends on all of them. The same description gives the same number."""
-        around = [one for one in open_variables(claim) if not one.eq(value)]
-        same = z3.substitute(truth(claim), *zip([value, *around], numbered([value, *around]), strict=True))
-        if same.get_id() not in self._described:
-            name = f"number {hashlib.sha256(same.sexpr().encode()).hexdigest()}"
-            function = z3.Function(name, *(one.sort() for one in around), value.sort())
-            # the formula is kept, so that no other gets its number
-            self._described[same.get_id()] = same, function
-            self.note(for_all(around, z3.substitute(truth(claim), (value, function(*around)))), function)
-        return self._described[same.get_id()][1](*around)
+    def skolem_definitions(self) -> list[tuple[Any, Any]]:
+        """Return the defining claim and the function of each Skolem term. In a claim, variable 0 is the value."""
+        return list(self._skolem_functions.values())
 
-    def descriptions(self) -> list[tuple[Any, Any]]:
-        """Return the claim and the function of each described value. In a claim, variable 0 is the value."""
-        return list(self._described.values())
+    def all_axioms(self) -> list[tuple[frozenset[str], BoolTerm]]:
+        """Return every axiom that a query may assume, each with the names of the functions that it constrains."""
+        general = (*self.params.assumptions, *self.costly_axioms.values())
+        return [*((frozenset(), fact) for fact in general), *self._axioms]
 
-    def axioms(self) -> list[tuple[frozenset[str], Truth]]:
-        """Return all facts that a query may assume, each with the names of the functions that it constrains."""
-        general = (*self.sizes.assumptions, *self.seldom.values())
-        return [*((frozenset(), fact) for fact in general), *self._facts]
-
-    def is_new(self, name: str) -> bool:
-        """True if a function was not asked about before."""
-        is_new = name not in self._seen
-        self._seen.add(name)
+    def register(self, name: str) -> bool:
+        """Record a function name, and return True if it was not recorded before."""
+        is_new = name not in self._declared_names
+        self._declared_names.add(name)
         return is_new

@@ -1,4 +1,4 @@
-"""How many things there are, compared with a number: the only arithmetic over counts that has a formula."""
+"""Cardinality constraints: symbolic counts, and their comparison with thresholds such as quorum sizes."""
 
 from __future__ import annotations
 
@@ -6,173 +6,171 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.analyses.prove.parameterized.signature import World
-from quorate.analyses.prove.parameterized.unordered_comprehensions import UNORDERED, Unordered
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.unordered_comprehensions import UNORDERED_LIST_ERROR, UnorderedList
 from quorate.analyses.prove.parameterized.values import (
     equal_terms,
     exists,
+    find_symbols,
     for_all,
-    merged,
-    open_variables,
-    renamed,
-    replaced,
-    symbols,
-    under,
+    free_variables,
+    fresh_copies,
+    implies,
+    ite,
+    substitute,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import Number, Truth, and_, less, not_, or_
+from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, or_
 from quorate.smt.values import CannotEncode
 
-Group = tuple[list[Any], Truth, Number]
-"""Things that are counted: a variable for each part of one, what must be true of it, and how often it counts."""
+CountGroup = tuple[list[Any], BoolTerm, IntTerm]
+"""A counted set: its bound variables, its membership condition, and the weight of each member."""
 
 
 @dataclass(frozen=True)
-class Count:
-    """The number of things in some groups, so many times, and a constant more."""
+class CountExpr:
+    """A linear expression over cardinalities: `factor` times the total weight of `groups`, plus `offset`."""
 
-    groups: tuple[Group, ...]
-    more: int = 0
-    times: int = 1
+    groups: tuple[CountGroup, ...]
+    offset: int = 0
+    factor: int = 1
 
-    def plus(self, other: Any) -> Count:
-        """The sum of a count and another count or a constant."""
-        if isinstance(other, Count) and other.groups:
+    def plus(self, other: Any) -> CountExpr:
+        if isinstance(other, CountExpr) and other.groups:
             if not self.groups:
                 return other.plus(self)
-            if self.times != other.times:
+            if self.factor != other.factor:
                 raise CannotEncode("a sum of counts, of which one is multiplied")
-            return Count(self.groups + other.groups, self.more + other.more, self.times)
-        if not isinstance(other, int | Count):
+            return CountExpr(self.groups + other.groups, self.offset + other.offset, self.factor)
+        if not isinstance(other, int | CountExpr):
             raise CannotEncode("a count is added to a number that is not known")
-        return Count(self.groups, self.more + (other if isinstance(other, int) else other.more), self.times)
+        return CountExpr(self.groups, self.offset + (other if isinstance(other, int) else other.offset), self.factor)
 
-    def multiplied(self, by: int) -> Count:
-        """So many times the count."""
-        return Count(self.groups, self.more * by, self.times * by)
+    def scaled(self, factor: int) -> CountExpr:
+        return CountExpr(self.groups, self.offset * factor, self.factor * factor)
 
-    def when(self, condition: Truth) -> Count:
-        """The same where a condition holds, and else 0."""
+    def guarded_by(self, condition: BoolTerm) -> CountExpr:
+        """Return a count that equals this one if `condition` holds, and 0 otherwise."""
         if condition is True:
             return self
-        if self.times != 1:
+        if self.factor != 1:
             raise CannotEncode("a count that is multiplied only in some cases")
-        groups = tuple((variables, and_(condition, there), times) for variables, there, times in self.groups)
-        return Count((*groups, ([], condition, self.more)) if self.more else groups)
+        groups = tuple((variables, and_(condition, guard), weight) for variables, guard, weight in self.groups)
+        return CountExpr((*groups, ([], condition, self.offset)) if self.offset else groups)
 
-    def summed_over(self, variables: list[Any], there: Truth, copies: Number) -> list[Group]:
+    def summed_over(self, variables: list[Any], guard: BoolTerm, copies: IntTerm) -> list[CountGroup]:
         """Return the groups of the sum of this count over a domain whose elements occur `copies` times each."""
-        constant = [(variables, there, self.more * copies)] if self.more else []
-        factor = copies if self.times == 1 else self.times * copies
+        constant = [(variables, guard, self.offset * copies)] if self.offset else []
+        factor = copies if self.factor == 1 else self.factor * copies
         return constant + [
-            ([*variables, *inner], and_(there, also), weight * factor) for inner, also, weight in self.groups
+            ([*variables, *inner], and_(guard, extra), weight * factor) for inner, extra, weight in self.groups
         ]
 
 
-def compared(world: World, operator: str, count: Count, number: Any) -> Truth:
-    """A count beside a number: `lt`, `le`, `eq`, `ge` or `gt`."""
+def compare_count(theory: ModelTheory, operator: str, count: CountExpr, number: Any) -> BoolTerm:
+    """Encode the comparison of a count with a number. `operator` is `lt`, `le`, `eq`, `ge` or `gt`."""
     match operator:
         case "ge":
-            return at_least(world, count, number)
+            return encode_at_least(theory, count, number)
         case "gt":
-            return at_least(world, count, number + 1)
+            return encode_at_least(theory, count, number + 1)
         case "lt":
-            return not_(at_least(world, count, number))
+            return not_(encode_at_least(theory, count, number))
         case "le":
-            return not_(at_least(world, count, number + 1))
+            return not_(encode_at_least(theory, count, number + 1))
         case "eq":
-            return and_(at_least(world, count, number), not_(at_least(world, count, number + 1)))
+            return and_(encode_at_least(theory, count, number), not_(encode_at_least(theory, count, number + 1)))
     raise CannotEncode("arithmetic over how many there are")
 
 
-def at_least(world: World, count: Count, number: Number) -> Truth:
-    """Whether there are at least so many. The number is small, or as many as all nodes, or the size of a quorum."""
-    sure, least = world.sizes.sure, number - count.more
-    if count.times != 1:
-        # twice as many are at least five if they are at least three
-        least = (
-            (least + (count.times - 1)) // count.times
-            if isinstance(least, int)
-            else (least + (count.times - 1)) / count.times
+def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> BoolTerm:
+    """Encode `count >= number`, with quantifiers for 1, 2, all nodes or a quorum, and with arithmetic otherwise."""
+    is_valid, threshold = theory.params.is_valid, number - count.offset
+    if count.factor != 1:
+        # Round up: 2 * n >= 5 if and only if n >= 3.
+        threshold = (
+            (threshold + (count.factor - 1)) // count.factor
+            if isinstance(threshold, int)
+            else (threshold + (count.factor - 1)) / count.factor
         )
-    if sure(less(least, 1)):
+    if is_valid(int_lt(threshold, 1)):
         return True
-    if sure(equal_terms(least, 1)):
-        return or_(*(exists(variables, and_(there, less(0, times))) for variables, there, times in count.groups))
-    node, inside = _nodes(world, count)
+    if is_valid(equal_terms(threshold, 1)):
+        return or_(*(exists(variables, and_(guard, int_lt(0, weight))) for variables, guard, weight in count.groups))
+    node, predicate = _as_node_count(theory, count)
     if node is not None:
-        size = world.sizes.size(node)
-        if sure(less(size, least)):
+        size = theory.params.node_count(node)
+        if is_valid(int_lt(size, threshold)):
             return False
-        if sure(equal_terms(size, least)):
-            return world.all_nodes(node, inside)
-    if sure(equal_terms(least, 2)):
+        if is_valid(equal_terms(size, threshold)):
+            return theory.for_all_nodes(node, predicate)
+    if is_valid(equal_terms(threshold, 2)):
         return not_(_at_most_one(count))
     if node is not None:
-        number = world.totals.how_many(node, inside) if _is_reckoned(world, node, least) else None
-        return world.some_quorum(node, least, inside) if number is None else not_(less(number, least))
-    return not_(less(as_number(world, Count(count.groups)), least))
+        number = theory.sums.count_nodes(node, predicate) if _needs_arithmetic(theory, node, threshold) else None
+        return theory.exists_quorum(node, threshold, predicate) if number is None else not_(int_lt(number, threshold))
+    return not_(int_lt(count_to_term(theory, CountExpr(count.groups)), threshold))
 
 
-def _is_reckoned(world: World, node: NodeType, least: Number) -> bool:
-    """Whether a number has nothing to do with how many nodes there are. Else it may be that of a quorum, which z3 gets
-    along with better than with numbers."""
-    size = world.sizes.size(node)
-    return not symbols(least).keys() & symbols(size).keys() and not world.sizes.sure(less(size, least + least))
+def _needs_arithmetic(theory: ModelTheory, node: NodeType, k: IntTerm) -> bool:
+    """Return True if the threshold `k` is unrelated to the number of nodes. Any other threshold may be a quorum size,
+    and z3 handles quorum axioms better than arithmetic."""
+    size = theory.params.node_count(node)
+    return not find_symbols(k).keys() & find_symbols(size).keys() and not theory.params.is_valid(int_lt(size, k + k))
 
 
-def _nodes(world: World, count: Count) -> tuple[NodeType | None, Callable[[Any], Truth]]:
-    """The node type whose nodes are counted, each once, and whether one is."""
+def _as_node_count(theory: ModelTheory, count: CountExpr) -> tuple[NodeType | None, Callable[[Any], BoolTerm]]:
+    """Return the node type and membership predicate if `count` counts nodes once each. Otherwise the type is None."""
     if len(count.groups) != 1:
         return None, bool
-    (variables, there, times), *_ = count.groups
-    if len(variables) != 1 or not isinstance(times, int) or times != 1:
+    (variables, guard, weight), *_ = count.groups
+    if len(variables) != 1 or not isinstance(weight, int) or weight != 1:
         return None, bool
-    return world.node_of(variables[0]), lambda one: replaced(there, [(variables[0], one)])
+    return theory.node_type_of(variables[0]), lambda node: substitute(guard, [(variables[0], node)])
 
 
-def _at_most_one(count: Count) -> Truth:
-    """No group has a thing that counts twice, and no two things, of one group or of two, are there at once."""
-    claims: list[Truth] = []
-    for place, (variables, there, times) in enumerate(count.groups):
-        claims.append(for_all(variables, under(there, less(times, 2))))
-        for other, (others, also, often) in enumerate(count.groups[place:], place):
-            copies, pairs = renamed(others)
-            both = and_(there, less(0, times), replaced(also, pairs), less(0, replaced(often, pairs)))
-            same = and_(*map(equal_terms, variables, copies)) if other == place else False
-            claims.append(for_all([*variables, *copies], under(both, same)))
+def _at_most_one(count: CountExpr) -> BoolTerm:
+    """Encode that no member has a weight above 1 and that all groups together have at most one member."""
+    claims: list[BoolTerm] = []
+    for i, (variables, guard, weight) in enumerate(count.groups):
+        claims.append(for_all(variables, implies(guard, int_lt(weight, 2))))
+        for j, (variables2, guard2, weight2) in enumerate(count.groups[i:], i):
+            copies, pairs = fresh_copies(variables2)
+            both = and_(guard, int_lt(0, weight), substitute(guard2, pairs), int_lt(0, substitute(weight2, pairs)))
+            same = and_(*map(equal_terms, variables, copies)) if j == i else False
+            claims.append(for_all([*variables, *copies], implies(both, same)))
     return and_(*claims)
 
 
-def as_number(world: World, value: Any) -> Any:
-    """Return a value in a form that can be stored: a count becomes a number. Raises CannotEncode if there is none."""
-    if isinstance(value, Unordered):
-        raise CannotEncode(UNORDERED)
-    if not isinstance(value, Count):
+def count_to_term(theory: ModelTheory, value: Any) -> Any:
+    """Convert a `CountExpr` to a storable integer term, or raise CannotEncode. Other values pass through."""
+    if isinstance(value, UnorderedList):
+        raise CannotEncode(UNORDERED_LIST_ERROR)
+    if not isinstance(value, CountExpr):
         return value
-    if value.times != 1:
-        return value.times * as_number(world, Count(value.groups)) + value.more
-    total: Any = value.more
-    for variables, there, times in value.groups:
-        total = total + summed(world, variables, there, times)
+    if value.factor != 1:
+        return value.factor * count_to_term(theory, CountExpr(value.groups)) + value.offset
+    total: Any = value.offset
+    for variables, guard, weight in value.groups:
+        total = total + encode_sum(theory, variables, guard, weight)
     return total
 
 
-def summed(world: World, variables: list[Any], there: Truth, share: Number) -> Number:
-    """The sum of a number that some things have."""
+def encode_sum(theory: ModelTheory, variables: list[Any], guard: BoolTerm, summand: IntTerm) -> IntTerm:
+    """Encode the sum of `summand` over all values of `variables` that satisfy `guard`."""
     if not variables:
-        return merged(there, share, 0)
-    node = world.node_of(variables[0]) if len(variables) == 1 else None
-    if node is not None and not open_variables(share):
-        many = world.totals.how_many(node, lambda one: replaced(there, [(variables[0], one)]))
-        total = None if many is None else many * share
+        return ite(guard, summand, 0)
+    node = theory.node_type_of(variables[0]) if len(variables) == 1 else None
+    if node is not None and not free_variables(summand):
+        count = theory.sums.count_nodes(node, lambda member: substitute(guard, [(variables[0], member)]))
+        total = None if count is None else count * summand
     else:
-        total = world.totals.sum_of(variables, there, share)
+        total = theory.sums.sum_of(variables, guard, summand)
     if total is None:
         raise CannotEncode("a number of things, or their sum, that differs from one turn to the next")
     return total
 
 
-def things(shapes: Sequence[tuple[list[Any], Truth, Any]]) -> Count:
-    """The number of all things of some shapes, each of which counts once."""
-    return Count(tuple((variables, there, 1) for variables, there, _ in shapes))
+def count_shapes(shapes: Sequence[tuple[list[Any], BoolTerm, Any]]) -> CountExpr:
+    """Return the number of values that match any of the shapes, each with weight 1."""
+    return CountExpr(tuple((variables, guard, 1) for variables, guard, _ in shapes))

@@ -1,4 +1,4 @@
-"""The kinds of values that are one term where they are part of something: maps, sets, bags and sequences."""
+"""First-order encodings of maps, sets, bags and sequences."""
 
 from __future__ import annotations
 
@@ -9,164 +9,166 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.scalar_encodings import (
-    IN,
-    AnyKind,
-    Case,
-    FactsOfKinds,
-    Shape,
-    cases_together,
-    every_together,
+    CONTENTS_PREFIX,
+    EncodingRegistry,
+    FirstOrderEncoding,
+    ShapeCase,
+    ValueShape,
+    product_of_cases,
+    product_of_shapes,
 )
-from quorate.analyses.prove.parameterized.sequences import listed, within
-from quorate.analyses.prove.parameterized.symbolic_parameters import LONG
+from quorate.analyses.prove.parameterized.sequences import in_bounds, sequence_of
+from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
 from quorate.analyses.prove.parameterized.values import (
-    ELEMENT,
-    AnySequence,
+    ELEMENT_SUFFIX,
+    SymbolicSeq,
     Value,
     equal_terms,
     for_all,
-    fresh,
-    merged,
-    term,
-    under,
+    fresh_var,
+    implies,
+    ite,
+    to_term,
 )
 from quorate.language.types import BagType, BoolType, IntType, MapType, SeqType, SetType, Type
-from quorate.smt.terms import Truth, and_, or_
+from quorate.smt.terms import BoolTerm, and_, or_
 
-HOW_OFTEN = IntType(0, 2**61)
-"""The type of numbers without a bound: copies of a message in a bag, and lengths of sequences that have no end."""
-MOST_IN_KEY = 2
-"""The longest sequences that are taken apart in a message, a key or an element: each length is a case."""
+UNBOUNDED_COUNT = IntType(0, 2**61)
+"""The type of message multiplicities in a bag and of the lengths of unbounded sequences."""
+MAX_UNROLLED_LENGTH = 2
+"""The longest sequence in a message, key or element that is split into one case per length."""
 
 
-class AnyWhole(AnyKind):
-    """Maps, sets, bags and long sequences: as parts they are things of a sort, known by what is in them."""
+class FirstOrderCollection(FirstOrderEncoding):
+    """The base encoding of collections. As a key or element, a collection is a term of an uninterpreted sort."""
 
-    def cases(self, value: Value) -> Iterator[Case]:
-        whole = fresh("whole", self._sort())
-        yield True, "", (self.world.described(whole, self.equal(self.contents(whole), value)),)
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
+        handle = fresh_var("whole", self._sort())
+        yield True, "", (self.theory.skolem_term(handle, self.equal(self.contents(handle), value)),)
 
-    def every(self) -> Iterator[Shape]:
-        variable = fresh("turn", self._sort())
+    def shapes(self) -> Iterator[ValueShape]:
+        variable = fresh_var("turn", self._sort())
         yield [variable], True, self.contents(variable)
 
     def _sort(self) -> Any:
-        self.world.wholes[repr(self.kind)] = self.kind
+        self.theory.opaque_types[repr(self.kind)] = self.kind
         return z3.DeclareSort(repr(self.kind))
 
-    def contents(self, whole: Any) -> Value:
-        """The contents of such a part. Its numbers may be outside their types: there is one also for what cannot be
-        made."""
-        return self.unknown(f"{IN}{whole.sort().name()}", (whole,))
+    def contents(self, handle: Any) -> Value:
+        """Return the collection that `handle` denotes. Its integers may be out of range, because the sort also has
+        elements for ill-typed collections."""
+        return self.unknown(f"{CONTENTS_PREFIX}{handle.sort().name()}", (handle,))
 
 
-class AnyFunction(AnyWhole):
-    """Functions from keys to values."""
+class FirstOrderFunction(FirstOrderCollection):
+    """The encoding of a collection as a Python function from symbolic keys to symbolic values."""
 
-    def __init__(self, world: FactsOfKinds, kind: Any, keys: Type, values: Type) -> None:
-        super().__init__(world, kind)
-        self.keys, self.values = world.of(keys), world.of(values)
+    def __init__(self, theory: EncodingRegistry, kind: Any, keys: Type, values: Type) -> None:
+        super().__init__(theory, kind)
+        self.keys, self.values = theory.encoding(keys), theory.encoding(values)
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        return functools.partial(self._reached, name, keys)
+        return functools.partial(self._apply_uninterpreted, name, keys)
 
-    def _reached(self, name: str, keys: Sequence[Any], key: Value) -> Value:
-        """The value of an unknown function for a key: there is one function for each shape of the key."""
+    def _apply_uninterpreted(self, name: str, keys: Sequence[Any], key: Value) -> Value:
+        """Return an unconstrained collection's value at `key`, with one uninterpreted function per key shape."""
         shapes = list(self.keys.cases(key))
-        found = [(when, self.values.unknown(name + suffix, (*keys, *terms))) for when, suffix, terms in shapes]
-        result = found[-1][1]
-        for when, value in found[-2::-1]:
-            result = merged(when, value, result)
+        branches = [(guard, self.values.unknown(name + suffix, (*keys, *terms))) for guard, suffix, terms in shapes]
+        result = branches[-1][1]
+        for guard, value in branches[-2::-1]:
+            result = ite(guard, value, result)
         return result
 
-    def equal(self, a: Callable[[Value], Value], b: Any) -> Truth:
-        shapes = self.keys.every()
-        return and_(*(for_all(v, under(when, self.values.equal(a(key), b(key)))) for v, when, key in shapes))
+    def equal(self, a: Callable[[Value], Value], b: Any) -> BoolTerm:
+        shapes = self.keys.shapes()
+        return and_(*(for_all(v, implies(guard, self.values.equal(a(key), b(key)))) for v, guard, key in shapes))
 
 
-class AnyMap(AnyFunction):
-    """Maps."""
+class FirstOrderMap(FirstOrderFunction):
+    """The encoding of a map as a function from keys to values."""
 
-    def __init__(self, world: FactsOfKinds, kind: MapType) -> None:
-        super().__init__(world, kind, kind.key_type, kind.value_type)
+    def __init__(self, theory: EncodingRegistry, kind: MapType) -> None:
+        super().__init__(theory, kind, kind.key_type, kind.value_type)
 
     def initial(self, init: Any) -> Value:
         if not isinstance(init, Mapping):
-            part = self.values.initial(init)
-            return lambda key: part
+            value = self.values.initial(init)
+            return lambda key: value
         keys = [self.keys.initial(key) for key in init]
         pairs = list(zip(keys, map(self.values.initial, init.values()), strict=True))
-        return lambda key: self.looked_up(pairs, key)
+        return lambda key: self.lookup(pairs, key)
 
-    def looked_up(self, pairs: Sequence[tuple[Value, Value]], key: Value) -> Value:
-        """The value for a key in a map that is written down."""
-        found = pairs[-1][1]
-        for known, value in pairs[-2::-1]:
-            found = merged(self.keys.equal(key, known), value, found)
-        return found
+    def lookup(self, pairs: Sequence[tuple[Value, Value]], key: Value) -> Value:
+        """Return the value for `key` in a map literal, as an if-then-else chain over `pairs`."""
+        result = pairs[-1][1]
+        for candidate, value in pairs[-2::-1]:
+            result = ite(self.keys.equal(key, candidate), value, result)
+        return result
 
 
-class AnySet(AnyFunction):
-    """Sets: whether each element is there."""
+class FirstOrderSet(FirstOrderFunction):
+    """The encoding of a set as its membership predicate."""
 
-    def __init__(self, world: FactsOfKinds, kind: SetType) -> None:
-        super().__init__(world, kind, kind.element, BoolType())
+    def __init__(self, theory: EncodingRegistry, kind: SetType) -> None:
+        super().__init__(theory, kind, kind.element, BoolType())
 
     def initial(self, init: Any) -> Value:
         items = list(map(self.keys.initial, init))
-        return lambda item: or_(*(self.keys.equal(item, one) for one in items))
+        return lambda item: or_(*(self.keys.equal(item, member) for member in items))
 
 
-class AnyBag(AnyFunction):
-    """Bags: how often each element is there."""
+class FirstOrderBag(FirstOrderFunction):
+    """The encoding of a bag as a function from elements to multiplicities."""
 
-    def __init__(self, world: FactsOfKinds, kind: BagType) -> None:
-        super().__init__(world, kind, kind.element, HOW_OFTEN)
+    def __init__(self, theory: EncodingRegistry, kind: BagType) -> None:
+        super().__init__(theory, kind, kind.element, UNBOUNDED_COUNT)
 
     def initial(self, init: Any) -> Value:
         return super().initial(init) if init else lambda item: 0
 
 
-class AnySeq(AnyWhole):
-    """Sequences. Short ones are taken apart: each length is a case."""
+class FirstOrderSeq(FirstOrderCollection):
+    """The encoding of a sequence as a length and an element function. Short ones are case-split by length."""
 
-    def __init__(self, world: FactsOfKinds, kind: SeqType) -> None:
-        super().__init__(world, kind)
-        self.element = world.of(kind.element)
-        self.is_short = kind.max_len <= MOST_IN_KEY
+    def __init__(self, theory: EncodingRegistry, kind: SeqType) -> None:
+        super().__init__(theory, kind)
+        self.element = theory.encoding(kind.element)
+        self.is_short = kind.max_len <= MAX_UNROLLED_LENGTH
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        most = self.kind.max_len
-        length = self.world.of(HOW_OFTEN if most >= LONG else IntType(0, most)).unknown(f"{name}#", keys)
-        return AnySequence(length, lambda place: self.element.unknown(f"{name}{ELEMENT}", (*keys, term(place))))
+        max_len = self.kind.max_len
+        length = self.theory.encoding(UNBOUNDED_COUNT if max_len >= UNBOUNDED_LENGTH else IntType(0, max_len)).unknown(
+            f"{name}#", keys
+        )
+        return SymbolicSeq(length, lambda i: self.element.unknown(f"{name}{ELEMENT_SUFFIX}", (*keys, to_term(i))))
 
     def initial(self, init: Any) -> Value:
-        return self.row(list(map(self.element.initial, init)))
+        return self.from_items(list(map(self.element.initial, init)))
 
-    def row(self, items: Sequence[Value]) -> AnySequence:
-        """A sequence of some elements. What is at a place beyond them is never asked for."""
-        return listed(list(items)) if items else AnySequence(0, lambda place: self.element.unknown("beyond the end"))
+    def from_items(self, items: Sequence[Value]) -> SymbolicSeq:
+        """Return the sequence of `items`. Its value at an out-of-range index is unspecified."""
+        return sequence_of(list(items)) if items else SymbolicSeq(0, lambda i: self.element.unknown("beyond the end"))
 
-    def cases(self, value: Value) -> Iterator[Case]:
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
         if not self.is_short:
             yield from super().cases(value)
             return
         for length in range(self.kind.max_len + 1):
-            here = equal_terms(value.length, length)
-            if here is not False:
-                items = [value.at(place) for place in range(length)]
-                for when, suffix, terms in cases_together([self.element] * length, items):
-                    yield and_(here, when), f"#{length}{suffix}", terms
+            has_length = equal_terms(value.length, length)
+            if has_length is not False:
+                items = [value.at(i) for i in range(length)]
+                for guard, suffix, terms in product_of_cases([self.element] * length, items):
+                    yield and_(has_length, guard), f"#{length}{suffix}", terms
 
-    def every(self) -> Iterator[Shape]:
+    def shapes(self) -> Iterator[ValueShape]:
         if not self.is_short:
-            yield from super().every()
+            yield from super().shapes()
             return
         for length in range(self.kind.max_len + 1):
-            for variables, when, items in every_together([self.element] * length):
-                yield variables, when, self.row(items)
+            for variables, guard, items in product_of_shapes([self.element] * length):
+                yield variables, guard, self.from_items(items)
 
-    def equal(self, a: Value, b: Value) -> Truth:
-        place = fresh("place", z3.IntSort())
-        same = self.element.equal(a.at(place), b.at(place))
-        return and_(equal_terms(a.length, b.length), for_all([place], under(within(a, place), same)))
+    def equal(self, a: Value, b: Value) -> BoolTerm:
+        i = fresh_var("place", z3.IntSort())
+        same = self.element.equal(a.at(i), b.at(i))
+        return and_(equal_terms(a.length, b.length), for_all([i], implies(in_bounds(a, i), same)))

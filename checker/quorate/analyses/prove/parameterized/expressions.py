@@ -1,4 +1,4 @@
-"""IR → formulas over any number of nodes: what expressions mean there. A comprehension is a quantifier."""
+"""Translation of IR expressions to first-order formulas. Comprehensions become quantifiers."""
 
 from __future__ import annotations
 
@@ -8,28 +8,35 @@ from typing import Any, assert_never
 import z3
 
 from quorate.analyses.prove.parameterized import sequences
-from quorate.analyses.prove.parameterized.cardinality import Count, Group, as_number, compared, summed, things
-from quorate.analyses.prove.parameterized.fifo_channels import queues_of
-from quorate.analyses.prove.parameterized.signature import World
-from quorate.analyses.prove.parameterized.symbolic_parameters import LONG, Sizes
-from quorate.analyses.prove.parameterized.unordered_comprehensions import Unordered
+from quorate.analyses.prove.parameterized.cardinality import (
+    CountExpr,
+    CountGroup,
+    compare_count,
+    count_shapes,
+    count_to_term,
+    encode_sum,
+)
+from quorate.analyses.prove.parameterized.fifo_channels import find_queues
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH, SymbolicParameters
+from quorate.analyses.prove.parameterized.unordered_comprehensions import UnorderedList
 from quorate.analyses.prove.parameterized.values import (
-    AnySequence,
-    SentMessage,
+    SymbolicSeq,
+    TaggedRecord,
     Value,
-    each_kind,
     equal_terms,
     exists,
     for_all,
-    fresh,
-    merged,
-    open_variables,
-    replaced,
-    term,
-    under,
+    free_variables,
+    fresh_var,
+    implies,
+    ite,
+    substitute,
+    to_term,
+    variants,
 )
 from quorate.compiler import ir
-from quorate.compiler.lowering.conversion import converted
+from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.ops import OPERATORS
 from quorate.language.types import (
     BagType,
@@ -44,212 +51,211 @@ from quorate.language.types import (
     Type,
     UnionType,
 )
-from quorate.smt.statements import Executor
-from quorate.smt.terms import Truth, and_, less, not_, operate, or_
+from quorate.smt.statements import SymbolicExecutor
+from quorate.smt.terms import BoolTerm, and_, apply_operator, int_lt, not_, or_
 from quorate.smt.values import CannotEncode, Maybe
 
-COMPARISONS = {"lt": "gt", "gt": "lt", "le": "ge", "ge": "le", "eq": "eq"}
-"""The comparisons between numbers, each with the one that says the same with its operands exchanged."""
-Turn = tuple[list[Any], Truth, Any]
-"""A turn of loops: the variables it is for, the condition that there is one, and how often it comes."""
+SWAPPED_COMPARISON = {"lt": "gt", "gt": "lt", "le": "ge", "ge": "le", "eq": "eq"}
+"""For each comparison operator, the equivalent operator with the operands swapped."""
+SymbolicIteration = tuple[list[Any], BoolTerm, Any]
+"""A generic iteration of nested loops: its bound variables, its guard and its multiplicity."""
 
 
-class AnyEvaluator(Executor):
-    """Evaluates expressions over unknown states of any number of nodes.
+class ParameterizedEvaluator(SymbolicExecutor):
+    """An evaluator of IR expressions over symbolic states with any number of nodes.
 
-    Where a property may fail, it does not hold. `faults` has the conditions, with their own variables bound.
+    A property is false where its evaluation may fail. `faults` holds these conditions, with loop variables bound.
     """
 
-    def __init__(self, world: World, system: ir.System, states: Sequence[list[Value]]) -> None:
+    def __init__(self, theory: ModelTheory, system: ir.System, states: Sequence[list[Value]]) -> None:
         super().__init__(system, states)
-        self.world, self.sizes = world, world.sizes
-        self.turning = 0  # how many loops there are around the present piece of text
+        self.theory, self.params = theory, theory.params
+        self.loop_depth = 0  # The number of quantified loops around the current IR node.
 
-    def fail_if(self, condition: Truth, site: int) -> None:
+    def fail_if(self, condition: BoolTerm, site: int) -> None:
         if condition is not False:
-            here = and_(self.live(), condition)
-            self.faults.append((site, exists(open_variables(here), here)))
+            fails = and_(self.path_condition(), condition)
+            self.faults.append((site, exists(free_variables(fails), fails)))
 
-    def plain(self, node: ir.Expr) -> Value:
-        """A value that is kept somewhere, and so is no count."""
-        return as_number(self.world, self.value(node))
+    def storable(self, node: ir.Expr) -> Value:
+        """Evaluate an expression to a value that can be stored: a symbolic count becomes an integer term."""
+        return count_to_term(self.theory, self.evaluate(node))
 
-    # -- statements, of helpers that an expression calls
+    # -- statements in helpers that an expression calls
 
-    def statement(self, node: ir.Statement) -> None:
+    def exec_statement(self, node: ir.Statement) -> None:
         match node:
             case ir.Assign(slot, value):
-                new, live = self.value(value), self.live()
+                new, live = self.evaluate(value), self.path_condition()
                 if slot in self.locals and live is not True:
-                    new = merged(live, as_number(self.world, new), as_number(self.world, self.locals[slot]))
+                    new = ite(live, count_to_term(self.theory, new), count_to_term(self.theory, self.locals[slot]))
                 self.locals[slot] = new
             case _:
-                super().statement(node)
+                super().exec_statement(node)
 
-    def each(self, domain: ir.Domain) -> Iterator[tuple[Truth, Value]]:
-        """The turns of a loop over a few known things, each with the condition that there is one."""
-        for variables, there, item, times in self._domain(domain):
+    def iter_domain(self, domain: ir.Domain) -> Iterator[tuple[BoolTerm, Value]]:
+        """Unroll a loop into the guard and item of each iteration, or raise CannotEncode."""
+        for variables, guard, item, copies in self._domain_shapes(domain):
             if variables:
                 raise CannotEncode("a `for` loop")
-            if not isinstance(times, int) or times != 1:
+            if not isinstance(copies, int) or copies != 1:
                 raise CannotEncode("a `for` loop over a bag")
-            yield there, item
+            yield guard, item
 
     # -- expressions
 
-    def value(self, node: ir.Expr) -> Value:
+    def evaluate(self, node: ir.Expr) -> Value:
         if isinstance(node, ir.Make):
-            return tuple(self.plain(field) for field in node.fields)
-        return super().value(node)
+            return tuple(self.storable(field) for field in node.fields)
+        return super().evaluate(node)
 
-    def constant(self, node: ir.Const) -> Value:
-        if node.source is not None and self.sizes.depends(node.source):
-            return self.sizes.term(node.source)
+    def eval_const(self, node: ir.Const) -> Value:
+        if node.source is not None and self.params.is_symbolic(node.source):
+            return self.params.term(node.source)
         if isinstance(node.type, OptionType | NothingType):
             return Maybe(False, None)
-        return self.world.of(node.type).literal(node.value)
+        return self.theory.encoding(node.type).literal(node.value)
 
-    def choose(self, condition: ir.Expr, then: ir.Expr, otherwise: ir.Expr) -> Value:
-        decided = self.value(condition)
-        if isinstance(decided, bool):
-            return self.value(then if decided else otherwise)
-        with self.under(decided):
-            first = self.value(then)
-        with self.under(not_(decided)):
-            second = self.value(otherwise)
-        if isinstance(then.type, IntType) and _counts(first) and _counts(second):
-            return _count(first).when(decided).plus(_count(second).when(not_(decided)))
-        return merged(decided, as_number(self.world, first), as_number(self.world, second))
+    def eval_conditional(self, condition: ir.Expr, then: ir.Expr, otherwise: ir.Expr) -> Value:
+        test = self.evaluate(condition)
+        if isinstance(test, bool):
+            return self.evaluate(then if test else otherwise)
+        with self.assuming(test):
+            first = self.evaluate(then)
+        with self.assuming(not_(test)):
+            second = self.evaluate(otherwise)
+        if isinstance(then.type, IntType) and _is_count_like(first) and _is_count_like(second):
+            return _to_count(first).guarded_by(test).plus(_to_count(second).guarded_by(not_(test)))
+        return ite(test, count_to_term(self.theory, first), count_to_term(self.theory, second))
 
-    def index(self, node: ir.Index) -> Value:
-        whole, index = self.value(node.container), self.plain(node.index)
+    def eval_index(self, node: ir.Index) -> Value:
+        container, index = self.evaluate(node.container), self.storable(node.index)
         if isinstance(node.container.type, MapType):
-            return whole(index)
-        return whole.at(self.place(whole, index, own_type(node.index), node.site))
+            return container(index)
+        return container.at(self.checked_index(container, index, original_type(node.index), node.site))
 
-    def place(self, whole: AnySequence, index: Any, kind: Type, site: int) -> Any:
-        """A Python index as a place; a fault at the site when there is none."""
-        place = sequences.position(whole, index, kind)
-        self.fail_if(not_(sequences.within(whole, place)), site)
-        return place
+    def checked_index(self, sequence: SymbolicSeq, index: Any, kind: Type, site: int) -> Any:
+        """Convert a Python index to a nonnegative offset, and record a failure at `site` if it is out of range."""
+        offset = sequences.normalize_index(sequence, index, kind)
+        self.fail_if(not_(sequences.in_bounds(sequence, offset)), site)
+        return offset
 
     # -- operators
 
-    def operate(self, node: ir.Operate) -> Value:
-        values = [self.value(argument) for argument in node.arguments]
+    def eval_operator(self, node: ir.Operate) -> Value:
+        values = [self.evaluate(argument) for argument in node.arguments]
         kind: Any = node.arguments[0].type if node.arguments else node.type
-        if any(isinstance(value, Count) for value in values) and node.operator != "int":
-            if node.operator in OPERATORS or node.operator in COMPARISONS:
-                return self._counted(node, values)
-            values = [as_number(self.world, value) for value in values]
+        if any(isinstance(value, CountExpr) for value in values) and node.operator != "int":
+            if node.operator in OPERATORS or node.operator in SWAPPED_COMPARISON:
+                return self._operate_on_count(node, values)
+            values = [count_to_term(self.theory, value) for value in values]
         if node.operator in OPERATORS and not (isinstance(kind, SetType) or node.operator in ("int", "not")):
             return self._arithmetic(node, values)
         match node.operator:
             case "int":
-                return Count((([], values[0], 1),))
+                return CountExpr((([], values[0], 1),))
             case "not":
                 return not_(values[0])
             case "tag":
                 return values[0].kind
             case "eq":
-                return self.world.of(kind).equal(*values)
+                return self.theory.encoding(kind).equal(*values)
             case "contains":
-                return self._there(kind, values[0], values[1])
+                return self._contains(kind, values[0], values[1])
             case "rank" if isinstance(kind, NodeType):
                 return values[0]
             case "count" if isinstance(kind, SeqType | MapType):
-                return self._among(kind, values[0], values[1])
+                return self._count_occurrences(kind, values[0], values[1])
             case "count":
-                found = values[0](values[1])
-                return found if isinstance(kind, BagType) else Count((([], found, 1),))
+                occurrences = values[0](values[1])
+                return occurrences if isinstance(kind, BagType) else CountExpr((([], occurrences, 1),))
             case "len":
                 return self._length(kind, values[0])
             case "full" if isinstance(kind.element, IntType):
-                # the set may be converted to a wider element type
-                return self.world.of(kind.element).inside
+                # The set may later be converted to a wider element type.
+                return self.theory.encoding(kind.element).in_range
             case "full":
                 return lambda item: True
             case "concat":
-                return sequences.concatenated(*values)
+                return sequences.concatenate(*values)
             case "subset":
-                shapes = self.world.of(kind.element).every()
-                return and_(*(for_all(v, under(and_(c, values[0](x)), values[1](x))) for v, c, x in shapes))
+                shapes = self.theory.encoding(kind.element).shapes()
+                return and_(*(for_all(v, implies(and_(c, values[0](x)), values[1](x))) for v, c, x in shapes))
             case "union" | "intersection" | "difference" if isinstance(node.type, SetType):
                 a, b = values
-                joined = {
+                operations = {
                     "union": lambda x: or_(a(x), b(x)),
                     "intersection": lambda x: and_(a(x), b(x)),
                     "difference": lambda x: and_(a(x), not_(b(x))),
                 }
-                return joined[node.operator]
+                return operations[node.operator]
         raise CannotEncode(f"`{node.operator}` of {kind.describe()}")
 
-    def _there(self, kind: Type, whole: Value, item: Value) -> Truth:
+    def _contains(self, kind: Type, container: Value, item: Value) -> BoolTerm:
         if isinstance(kind, BagType):
-            return less(0, whole(item))
+            return int_lt(0, container(item))
         if isinstance(kind, SeqType | MapType):
-            return compared(self.world, "ge", self._among(kind, whole, item), 1)
-        return whole(item)
+            return compare_count(self.theory, "ge", self._count_occurrences(kind, container, item), 1)
+        return container(item)
 
-    def _among(self, kind: SeqType | MapType, whole: Value, item: Value) -> Count:
-        """The number of times that something is in a sequence, or a message in a network that keeps its order."""
+    def _count_occurrences(self, kind: SeqType | MapType, source: Value, item: Value) -> CountExpr:
+        """Count the occurrences of an item in a sequence, or of a message in a FIFO network."""
         if isinstance(kind, MapType):
-            queue: Any = kind.value_type
-            found = Count(())
-            for here, message, _, waiting in queues_of(kind, whole, item):
-                found = found.plus(self._among(queue, waiting, message).when(here))
-            return found
-        if isinstance(whole, Unordered):
-            equal = self.world.of(kind.element).equal
-            return Count(tuple((v, and_(c, equal(x, item)), copies) for v, c, x, copies in whole.elements(self.world)))
-        place = fresh("place", z3.IntSort())
-        same = self.world.of(kind.element).equal(whole.at(place), item)
-        return Count((([place], and_(sequences.within(whole, place), same), 1),))
+            queue_type: Any = kind.value_type
+            total = CountExpr(())
+            for guard, message, _, channel in find_queues(kind, source, item):
+                total = total.plus(self._count_occurrences(queue_type, channel, message).guarded_by(guard))
+            return total
+        if isinstance(source, UnorderedList):
+            equal = self.theory.encoding(kind.element).equal
+            return CountExpr(tuple((v, and_(c, equal(x, item)), n) for v, c, x, n in source.elements(self.theory)))
+        index = fresh_var("place", z3.IntSort())
+        same = self.theory.encoding(kind.element).equal(source.at(index), item)
+        return CountExpr((([index], and_(sequences.in_bounds(source, index), same), 1),))
 
-    def _length(self, kind: Any, whole: Value) -> Any:
+    def _length(self, kind: Any, value: Value) -> Any:
         if isinstance(kind, SetType):
-            return things([(v, and_(c, whole(x)), x) for v, c, x in self.world.of(kind.element).every()])
+            return count_shapes([(v, and_(c, value(x)), x) for v, c, x in self.theory.encoding(kind.element).shapes()])
         if isinstance(kind, BagType):
-            return Count(tuple((v, c, whole(x)) for v, c, x in self.world.of(kind.element).every()))
+            return CountExpr(tuple((v, c, value(x)) for v, c, x in self.theory.encoding(kind.element).shapes()))
         if isinstance(kind, MapType):
-            return Count(tuple((v, c, whole(x).length) for v, c, x in self.world.of(kind.key_type).every()))
-        if isinstance(whole, Unordered):
-            return Count(tuple((v, c, copies) for v, c, _, copies in whole.elements(self.world)))
-        return whole.length
+            return CountExpr(tuple((v, c, value(x).length) for v, c, x in self.theory.encoding(kind.key_type).shapes()))
+        if isinstance(value, UnorderedList):
+            return CountExpr(tuple((v, c, copies) for v, c, _, copies in value.elements(self.theory)))
+        return value.length
 
-    def _counted(self, node: ir.Operate, values: list[Value]) -> Value:
-        """An operator with a count among its operands."""
+    def _operate_on_count(self, node: ir.Operate, values: list[Value]) -> Value:
         operator = node.operator
         if operator == "add":
-            if _counts(values[0]) and _counts(values[1]):
-                return _count(values[0]).plus(_count(values[1]))
+            if _is_count_like(values[0]) and _is_count_like(values[1]):
+                return _to_count(values[0]).plus(_to_count(values[1]))
         elif operator == "mul" and any(isinstance(value, int) and value > 0 for value in values):
-            by, count = sorted(values, key=lambda value: isinstance(value, Count))
-            return count.multiplied(by)
-        elif operator in COMPARISONS:
+            factor, count = sorted(values, key=lambda value: isinstance(value, CountExpr))
+            return count.scaled(factor)
+        elif operator in SWAPPED_COMPARISON:
             a, b = values
-            if not isinstance(a, Count):
-                a, b, operator = b, a, COMPARISONS[operator]
-            if not isinstance(b, Count):
-                return compared(self.world, operator, a, b)
-        numbers = [as_number(self.world, value) for value in values]
+            if not isinstance(a, CountExpr):
+                a, b, operator = b, a, SWAPPED_COMPARISON[operator]
+            if not isinstance(b, CountExpr):
+                return compare_count(self.theory, operator, a, b)
+        numbers = [count_to_term(self.theory, value) for value in values]
         return equal_terms(*numbers) if operator == "eq" else self._arithmetic(node, numbers)
 
     def _arithmetic(self, node: ir.Operate, values: list[Value]) -> Value:
-        row = OPERATORS[node.operator]
-        known = [value for value in values if isinstance(value, int)]
-        if row.bitwise and len(known) < len(values):
-            raise CannotEncode(f"`{row.symbol}` looks at the bits of a number")
-        if row.partial is not None:
-            undefined = less(values[1], 0) if row.partial == "shift" else equal_terms(values[1], 0)
+        spec = OPERATORS[node.operator]
+        constants = [value for value in values if isinstance(value, int)]
+        if spec.bitwise and len(constants) < len(values):
+            raise CannotEncode(f"`{spec.symbol}` looks at the bits of a number")
+        if spec.fault_kind is not None:
+            undefined = int_lt(values[1], 0) if spec.fault_kind == "shift" else equal_terms(values[1], 0)
             self.fail_if(undefined, node.site or 0)
             if undefined is True:
                 return 0
-        if len(known) == len(values):
-            return row.python(*values)
-        return operate(node.operator, [*map(term, values)], 0, 0)
+        if len(constants) == len(values):
+            return spec.python(*values)
+        return apply_operator(node.operator, [*map(to_term, values)], 0, 0)
 
-    # -- conversions and values with parts
+    # -- conversions and compound values
 
     def convert(self, value: Value, source: Type, target: Type, site: int) -> Value:
         if source == target:
@@ -258,263 +264,265 @@ class AnyEvaluator(Executor):
             case OptionType(), OptionType():
                 if value.value is None or isinstance(source.of, NothingType):
                     return Maybe(value.present, None)
-                with self.under(value.present):
+                with self.assuming(value.present):
                     return Maybe(value.present, self.convert(value.value, source.of, target.of, site))
             case _, OptionType():
-                return Maybe(True, as_number(self.world, self.convert(value, source, target.of, site)))
+                return Maybe(True, count_to_term(self.theory, self.convert(value, source, target.of, site)))
             case OptionType(), _:
                 self.fail_if(not_(value.present), site)
                 if value.value is None:
-                    return self.world.of(target).unknown(f"nothing at {site}")
+                    return self.theory.encoding(target).unknown(f"nothing at {site}")
                 return self.convert(value.value, source.of, target, site)
             case IntType(), IntType():
-                if isinstance(value, Count) and self.sizes.includes(target, source):
+                if isinstance(value, CountExpr) and self.params.is_subrange(target, source):
                     return value
-                value = as_number(self.world, value)
-                self.fail_if(self.sizes.outside(value, source, target), site)
+                value = count_to_term(self.theory, value)
+                self.fail_if(self.params.out_of_range(value, source, target), site)
                 return value
             case UnionType(), MessageType():
-                position = source.position(target.name)
-                found = next(((here, fields) for here, place, fields in each_kind(value) if place == position), None)
-                self.fail_if(True if found is None else not_(found[0]), site)
-                return self.world.of(target).unknown(f"nothing at {site}") if found is None else found[1]
+                position = source.variant_index(target.name)
+                variant = next(((guard, fields) for guard, tag, fields in variants(value) if tag == position), None)
+                self.fail_if(True if variant is None else not_(variant[0]), site)
+                return self.theory.encoding(target).unknown(f"nothing at {site}") if variant is None else variant[1]
             case MessageType(), UnionType():
-                return SentMessage(next(i for i, one in enumerate(target.options) if one.name == source.name), value)
+                return TaggedRecord(next(i for i, alt in enumerate(target.options) if alt.name == source.name), value)
         raise CannotEncode(f"{source.describe()} where {target.describe()} is needed")
 
-    def display(self, node: ir.Display) -> Value:
+    def eval_display(self, node: ir.Display) -> Value:
         kind = node.type
-        items = [self.plain(element) for element in node.elements]
+        items = [self.storable(element) for element in node.elements]
         if isinstance(kind, SeqType):
-            return self.world.of(kind).row(items)
+            return self.theory.encoding(kind).from_items(items)
         assert isinstance(kind, SetType)
-        return lambda x: or_(*(self.world.of(kind.element).equal(x, item) for item in items))
+        return lambda x: or_(*(self.theory.encoding(kind.element).equal(x, item) for item in items))
 
-    def slice(self, node: ir.Slice) -> Any:
-        whole = self.value(node.sequence)
+    def eval_slice(self, node: ir.Slice) -> Any:
+        seq = self.evaluate(node.sequence)
         first, last = (
-            None if bound is None else sequences.clamped(whole, self.plain(bound), own_type(bound))
+            None if bound is None else sequences.clamp_bound(seq, self.storable(bound), original_type(bound))
             for bound in (node.start, node.stop)
         )
-        return sequences.sliced(whole, first, last)
+        return sequences.subsequence(seq, first, last)
 
     # -- comprehensions
 
-    def turns(self, loops: tuple[ir.Loop, ...]) -> Iterator[Turn]:
-        """The turns of nested loops, one for each shape of what they range over. Their locals are set meanwhile."""
+    def iterations(self, loops: tuple[ir.Loop, ...]) -> Iterator[SymbolicIteration]:
+        """Yield one generic iteration of nested loops per element shape, with the loop locals bound."""
         if not loops:
             yield [], True, 1
             return
         loop, outer = loops[0], dict(self.locals)
-        for variables, there, item, times in self._domain(loop.domain):
+        for variables, guard, item, copies in self._domain_shapes(loop.domain):
             self.locals = {**outer, loop.slot: item}
-            self.turning += 1
+            self.loop_depth += 1
             depth = len(self.path)
-            self.path.append(there)
+            self.path.append(guard)
             for let in loop.lets:
-                self.locals[let.slot] = self.value(let.value)
-            wanted = [there]
+                self.locals[let.slot] = self.evaluate(let.value)
+            guards = [guard]
             for condition in loop.conditions:
-                wanted.append(self.value(condition))
-                self.path.append(wanted[-1])
-            for more, also, often in self.turns(loops[1:]):
-                if isinstance(times, int) and times == 1:
-                    often_here = often
-                elif isinstance(often, int) and often == 1:
-                    often_here = times
+                guards.append(self.evaluate(condition))
+                self.path.append(guards[-1])
+            for inner_variables, inner_guard, inner_copies in self.iterations(loops[1:]):
+                if isinstance(copies, int) and copies == 1:
+                    total_copies = inner_copies
+                elif isinstance(inner_copies, int) and inner_copies == 1:
+                    total_copies = copies
                 else:
                     raise CannotEncode("loops over two bags")
-                yield [*variables, *more], and_(*wanted, also), often_here
+                yield [*variables, *inner_variables], and_(*guards, inner_guard), total_copies
             del self.path[depth:]
-            self.turning -= 1
+            self.loop_depth -= 1
         self.locals = outer
 
-    def _domain(self, domain: ir.Domain) -> Iterator[tuple[list[Any], Truth, Value, Any]]:
-        """The domain of a loop: variables, the condition that a value is there, the value, and how often it is."""
+    def _domain_shapes(self, domain: ir.Domain) -> Iterator[tuple[list[Any], BoolTerm, Value, Any]]:
+        """Yield the bound variables, guard, value and multiplicity of each element shape in a loop's domain."""
         match domain:
             case ir.AllOf(kind):
-                if not _is_enumerable(self.world, kind):
+                if not _is_enumerable(self.theory, kind):
                     raise CannotEncode(f"a loop over all values of {kind.describe()}")
-                yield from ((v, c, x, 1) for v, c, x in self.world.of(kind).every())
+                yield from ((v, c, x, 1) for v, c, x in self.theory.encoding(kind).shapes())
             case ir.Range(_, start, stop):
-                number = fresh("turn", z3.IntSort())
-                first, last = self.plain(start), self.plain(stop)
-                yield [number], and_(not_(less(number, first)), less(number, last)), number, 1
+                number = fresh_var("turn", z3.IntSort())
+                first, last = self.storable(start), self.storable(stop)
+                yield [number], and_(not_(int_lt(number, first)), int_lt(number, last)), number, 1
             case ir.Elements(_, container, option):
-                yield from self._elements(container.type, self.value(container), option)
+                yield from self._item_shapes(container.type, self.evaluate(container), option)
             case _:
                 assert_never(domain)
 
-    def _elements(self, kind: Any, whole: Value, option: int | None) -> Iterator[tuple[list[Any], Truth, Value, Any]]:
-        if isinstance(whole, Unordered):
-            yield from whole.elements(self.world)
+    def _item_shapes(
+        self, kind: Any, value: Value, option: int | None
+    ) -> Iterator[tuple[list[Any], BoolTerm, Value, Any]]:
+        if isinstance(value, UnorderedList):
+            yield from value.elements(self.theory)
             return
-        if isinstance(kind, SeqType) and isinstance(whole.length, int):
-            # nothing would lead z3 to a variable for the place
-            yield from (([], True, whole.at(place), 1) for place in range(whole.length))
+        if isinstance(kind, SeqType) and isinstance(value.length, int):
+            # Unroll, because no trigger would make z3 instantiate an index variable.
+            yield from (([], True, value.at(index), 1) for index in range(value.length))
             return
         if isinstance(kind, SeqType):
-            place = fresh("place", z3.IntSort())
-            yield [place], sequences.within(whole, place), whole.at(place), 1
+            index = fresh_var("place", z3.IntSort())
+            yield [index], sequences.in_bounds(value, index), value.at(index), 1
             return
-        queue: Any = kind.value_type if isinstance(kind, MapType) else kind
-        element = queue.element
-        for variables, there, item in self.world.of(element if option is None else element.options[option]).every():
-            message = item if option is None else SentMessage(option, item)
+        collection_type: Any = kind.value_type if isinstance(kind, MapType) else kind
+        elem = collection_type.element
+        for variables, guard, item in self.theory.encoding(elem if option is None else elem.options[option]).shapes():
+            message = item if option is None else TaggedRecord(option, item)
             if isinstance(kind, MapType):
-                [([place], waits, _)] = self._among(kind, whole, message).groups
-                yield [*variables, place], and_(there, waits), item, 1
+                [([index], is_queued, _)] = self._count_occurrences(kind, value, message).groups
+                yield [*variables, index], and_(guard, is_queued), item, 1
                 continue
-            held = whole(message)
+            membership = value(message)
             if isinstance(kind, BagType):
-                yield variables, and_(there, less(0, held)), item, held
+                yield variables, and_(guard, int_lt(0, membership)), item, membership
             else:
-                yield variables, and_(there, held), item, 1
+                yield variables, and_(guard, membership), item, 1
 
-    def fold(self, node: ir.Fold) -> Value:
+    def eval_fold(self, node: ir.Fold) -> Value:
         kind: Any = node.type
         match node.kind:
             case "any":
                 return or_(
-                    *(exists(v, and_(there, self.value(node.element))) for v, there, _ in self.turns(node.loops))
+                    *(exists(v, and_(c, self.evaluate(node.element))) for v, c, _ in self.iterations(node.loops))
                 )
             case "all":
                 return and_(
-                    *(for_all(v, under(there, self.value(node.element))) for v, there, _ in self.turns(node.loops))
+                    *(for_all(v, implies(c, self.evaluate(node.element))) for v, c, _ in self.iterations(node.loops))
                 )
             case "sum":
                 return self._sum(node)
             case "min" | "max":
-                return self._extreme(node)
-            case "set" if (same := _in_another_type(self.sizes, node)) is not None:
-                return self.value(same)
+                return self._min_or_max(node)
+            case "set" if (source := _conversion_source(self.params, node)) is not None:
+                return self.evaluate(source)
             case "set" if isinstance(kind, SetType):
-                made = [(v, there, self.plain(node.element)) for v, there, _ in self.turns(node.loops)]
-                return lambda x: or_(*(exists(v, and_(c, self.world.of(kind.element).equal(e, x))) for v, c, e in made))
+                shapes = [(v, c, self.storable(node.element)) for v, c, _ in self.iterations(node.loops)]
+                return lambda x: or_(
+                    *(exists(v, and_(c, self.theory.encoding(kind.element).equal(e, x))) for v, c, e in shapes)
+                )
             case "map":
-                return self._map(node)
+                return self._dict_comprehension(node)
             case "seq":
-                return self._listed(node)
+                return self._list_comprehension(node)
         raise CannotEncode(f"{kind.describe()} is made")
 
-    def _listed(self, node: ir.Fold) -> AnySequence | Unordered:
-        """Encode a list comprehension. It keeps its order if it maps each element of a sequence or range."""
-        (loop, *others), size = node.loops, self.sizes
+    def _list_comprehension(self, node: ir.Fold) -> SymbolicSeq | UnorderedList:
+        """Encode a list comprehension. It keeps its order only if it maps every element of one sequence or range."""
+        (loop, *others), params = node.loops, self.params
         if others or loop.conditions:
-            return self._unordered(node)
+            return self._unordered_list(node)
         match loop.domain:
             case ir.Range(_, start, stop):
-                first, last = self.plain(start), self.plain(stop)
+                first, last = self.storable(start), self.storable(stop)
             case ir.Elements(_, container) if isinstance(container.type, SeqType):
-                source = self.value(container)
-                if isinstance(source, Unordered):
-                    return self._unordered(node)
+                source = self.evaluate(container)
+                if isinstance(source, UnorderedList):
+                    return self._unordered_list(node)
                 first, last = 0, source.length
-                most = node.type.max_len  # type: ignore[attr-defined]
-                if most < min(container.type.max_len, LONG):
-                    self.fail_if(less(most, last), node.site)
+                max_len = node.type.max_len  # type: ignore[attr-defined]
+                if max_len < min(container.type.max_len, UNBOUNDED_LENGTH):
+                    self.fail_if(int_lt(max_len, last), node.site)
             case ir.AllOf(IntType() as kind):
-                first, last = size.term(kind.ends[0]), sequences.plus(size.term(kind.ends[1]), 1)
+                first, last = params.term(kind.bounds[0]), sequences.plus(params.term(kind.bounds[1]), 1)
             case ir.AllOf(NodeType(symmetric=False) as kind):
-                first, last = 0, size.size(kind)
+                first, last = 0, params.node_count(kind)
             case _:
-                return self._unordered(node)
-        made = [(variables, self.plain(node.element)) for variables, _, _ in self.turns(node.loops)]
-        if not any(variables for variables, _ in made):
-            row: AnySequence = self.world.of(node.type).row([element for _, element in made])
-            return row
-        [([place], element)] = made
+                return self._unordered_list(node)
+        elements = [(variables, self.storable(node.element)) for variables, _, _ in self.iterations(node.loops)]
+        if not any(variables for variables, _ in elements):
+            sequence: SymbolicSeq = self.theory.encoding(node.type).from_items([element for _, element in elements])
+            return sequence
+        [([index], element)] = elements
         length = sequences.minus(last, first)
 
-        def found(at: Any) -> Value:
-            return replaced(element, [(place, term(sequences.plus(at, first)))])
+        def element_at(offset: Any) -> Value:
+            return substitute(element, [(index, to_term(sequences.plus(offset, first)))])
 
-        return AnySequence(merged(less(length, 0), 0, length), found)
+        return SymbolicSeq(ite(int_lt(length, 0), 0, length), element_at)
 
-    def _unordered(self, node: ir.Fold) -> Unordered:
-        return Unordered(tuple((v, there, self.plain(node.element), n) for v, there, n in self.turns(node.loops)))
+    def _unordered_list(self, node: ir.Fold) -> UnorderedList:
+        return UnorderedList(tuple((v, c, self.storable(node.element), n) for v, c, n in self.iterations(node.loops)))
 
     def _sum(self, node: ir.Fold) -> Value:
-        groups: list[Group] = []
+        groups: list[CountGroup] = []
         numbers = []
-        for variables, there, times in self.turns(node.loops):
-            element = self.value(node.element)
-            if not _counts(element):
-                numbers.append(summed(self.world, variables, there, as_number(self.world, element) * times))
+        for variables, guard, copies in self.iterations(node.loops):
+            element = self.evaluate(node.element)
+            if not _is_count_like(element):
+                numbers.append(encode_sum(self.theory, variables, guard, count_to_term(self.theory, element) * copies))
                 continue
-            groups += _count(element).summed_over(variables, there, times)
-        found = Count(tuple(groups))
-        return sum(numbers, as_number(self.world, found)) if numbers else found
+            groups += _to_count(element).summed_over(variables, guard, copies)
+        count = CountExpr(tuple(groups))
+        return sum(numbers, count_to_term(self.theory, count)) if numbers else count
 
-    def _map(self, node: ir.Fold) -> Value:
-        made = [(v, self.plain(node.element)) for v, _, _ in self.turns(node.loops)]
-        if len(made) != 1 or len(made[0][0]) != 1:
+    def _dict_comprehension(self, node: ir.Fold) -> Value:
+        entries = [(v, self.storable(node.element)) for v, _, _ in self.iterations(node.loops)]
+        if len(entries) != 1 or len(entries[0][0]) != 1:
             raise CannotEncode("a map whose keys are no nodes or numbers is made")
-        [([key], value)], kind = made, node.loops[0].domain.type
+        [([key], value)], kind = entries, node.loops[0].domain.type
 
-        def at(other: Value) -> Value:
-            match list(self.world.of(kind).cases(other)):
+        def lookup(other: Value) -> Value:
+            match list(self.theory.encoding(kind).cases(other)):
                 case [(_, _, [part])]:
-                    return replaced(value, [(key, part)])
+                    return substitute(value, [(key, part)])
             raise CannotEncode(f"a dict comprehension over {kind.describe()}")
 
-        return at
+        return lookup
 
-    def _extreme(self, node: ir.Fold) -> Any:
-        """The greatest or least of some numbers: a new number, known by what is true of it. Of finitely many there is
-        one. It depends on every variable that is bound around it."""
-        best, is_least = fresh("best", z3.IntSort()), node.kind == "min"
-        reached, some, bounds = [], [], []
-        is_optional = isinstance(node.type, OptionType)  # with a default that may be None
-        for variables, there, _ in self.turns(node.loops):
-            value = self.plain(node.element).value if is_optional else self.plain(node.element)
-            beyond = less(value, best) if is_least else less(best, value)
-            reached.append(exists(variables, and_(there, equal_terms(best, value))))
-            some.append(exists(variables, there))
-            bounds.append(for_all(variables, under(there, not_(beyond))))
-        nothing = not_(or_(*some))
+    def _min_or_max(self, node: ir.Fold) -> Any:
+        """Encode `min()` or `max()` as a Skolem term over the enclosing bound variables. The term is well defined
+        because every real collection is finite."""
+        best, is_min = fresh_var("best", z3.IntSort()), node.kind == "min"
+        attained, nonempty, bounds = [], [], []
+        is_optional = isinstance(node.type, OptionType)  # The default may be None.
+        for variables, guard, _ in self.iterations(node.loops):
+            value = self.storable(node.element).value if is_optional else self.storable(node.element)
+            is_better = int_lt(value, best) if is_min else int_lt(best, value)
+            attained.append(exists(variables, and_(guard, equal_terms(best, value))))
+            nonempty.append(exists(variables, guard))
+            bounds.append(for_all(variables, implies(guard, not_(is_better))))
+        is_empty = not_(or_(*nonempty))
         if node.default is None:
-            self.fail_if(nothing, node.site)
-        default = None if node.default is None else self.plain(node.default)
-        reached.append(nothing if default is None or is_optional else and_(nothing, equal_terms(best, default)))
-        extreme = self.world.described(best, and_(or_(*reached), *bounds))
-        return merged(nothing, default, Maybe(True, extreme)) if is_optional else extreme
+            self.fail_if(is_empty, node.site)
+        default = None if node.default is None else self.storable(node.default)
+        attained.append(is_empty if default is None or is_optional else and_(is_empty, equal_terms(best, default)))
+        extreme = self.theory.skolem_term(best, and_(or_(*attained), *bounds))
+        return ite(is_empty, default, Maybe(True, extreme)) if is_optional else extreme
 
 
-def own_type(node: ir.Expr) -> Type:
-    """The type of an index before the compiler made it one of any integer."""
-    return own_type(node.value) if isinstance(node, ir.Convert) else node.type
+def original_type(node: ir.Expr) -> Type:
+    """Return the type that an index had before the compiler widened it."""
+    return original_type(node.value) if isinstance(node, ir.Convert) else node.type
 
 
-def _counts(value: Any) -> bool:
-    """Whether a value can be part of a count."""
-    return isinstance(value, Count) or (isinstance(value, int) and not isinstance(value, bool) and value >= 0)
+def _is_count_like(value: Any) -> bool:
+    """Return True for a symbolic count or a nonnegative integer constant."""
+    return isinstance(value, CountExpr) or (isinstance(value, int) and not isinstance(value, bool) and value >= 0)
 
 
-def _count(value: Any) -> Count:
-    return value if isinstance(value, Count) else Count((), value)
+def _to_count(value: Any) -> CountExpr:
+    return value if isinstance(value, CountExpr) else CountExpr((), value)
 
 
-def _is_enumerable(world: World, kind: Type) -> bool:
-    """Return whether a quantifier over a type ranges over its values only.
-
-    The sort of a map, bag or long sequence also has elements whose contents are out of range.
-    """
-    if isinstance(kind, MapType | BagType) or (isinstance(kind, SeqType) and not world.of(kind).is_short):
+def _is_enumerable(theory: ModelTheory, kind: Type) -> bool:
+    """Return True if a quantifier over the type ranges over well-typed values only. The sort of a map, bag or long
+    sequence also has elements whose contents are out of range."""
+    if isinstance(kind, MapType | BagType) or (isinstance(kind, SeqType) and not theory.encoding(kind).is_short):
         return False
-    return all(_is_enumerable(world, part) for part in kind.parts)
+    return all(_is_enumerable(theory, part) for part in kind.parts)
 
 
-def _in_another_type(sizes: Sizes, node: ir.Fold) -> ir.Expr | None:
-    """The collection that a comprehension only has in another type, if that is the same function of its elements."""
-    whole, kind = converted(node), node.type
-    if whole is None or type(whole.type) is not type(kind):
+def _conversion_source(params: SymbolicParameters, node: ir.Fold) -> ir.Expr | None:
+    """Return the source of a comprehension that only converts a collection's type, if its encoding is unchanged."""
+    source, kind = conversion_operand(node), node.type
+    if source is None or type(source.type) is not type(kind):
         return None
-    return whole if _same_parts(sizes, whole.type.element, kind.element) else None  # type: ignore[attr-defined]
+    return source if _has_same_encoding(params, source.type.element, kind.element) else None  # type: ignore[attr-defined]
 
 
-def _same_parts(sizes: Sizes, source: Type, target: Type) -> bool:
-    """Whether values of two types are the same terms, without a look at their range."""
+def _has_same_encoding(params: SymbolicParameters, source: Type, target: Type) -> bool:
+    """Return True if `source` values convert to `target` as the same terms, without a range check."""
     if source == target or isinstance(source, NothingType):
         return True
-    return isinstance(source, IntType) and isinstance(target, IntType) and sizes.includes(target, source)
+    return isinstance(source, IntType) and isinstance(target, IntType) and params.is_subrange(target, source)

@@ -1,4 +1,4 @@
-"""Networks that keep their order, over any number of nodes: a row of messages for each link from one to another."""
+"""First-order encoding of FIFO networks: one message queue per link from a sender to a receiver."""
 
 from __future__ import annotations
 
@@ -6,30 +6,31 @@ from collections.abc import Iterator
 from typing import Any
 
 from quorate.analyses.prove.parameterized import sequences
-from quorate.analyses.prove.parameterized.signature import World
-from quorate.analyses.prove.parameterized.values import AnySequence, SentMessage, Value, each_kind, merged
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.values import SymbolicSeq, TaggedRecord, Value, ite, variants
 from quorate.language.types import MapType, UnionType
-from quorate.smt.terms import Truth, and_, less
+from quorate.smt.terms import BoolTerm, and_, int_lt
 
 
-def queues_of(kind: MapType, whole: Value, message: Value) -> Iterator[tuple[Truth, SentMessage, Value, AnySequence]]:
-    """Where a message waits or would wait, for each type that it may have: when it has it, the message, its link, and
-    the queue there."""
+def find_queues(
+    kind: MapType, network: Value, message: Value
+) -> Iterator[tuple[BoolTerm, TaggedRecord, Value, SymbolicSeq]]:
+    """Yield the guard, typed message, link and queue for each type that `message` may have."""
     union: Any = kind.value_type.element  # type: ignore[attr-defined]
-    for here, place, fields in each_kind(message):
-        record = union.options[place]
-        parts = dict(zip(record.fields, fields, strict=True))
-        link: Value = parts["src"], parts["dst"]
+    for guard, tag, fields in variants(message):
+        record = union.options[tag]
+        by_name = dict(zip(record.fields, fields, strict=True))
+        link: Value = by_name["src"], by_name["dst"]
         if isinstance(kind.key_type, UnionType):
             ends = {end: record.fields[end] for end in ("src", "dst")}
-            link = SentMessage(next(n for n, one in enumerate(kind.key_type.options) if one.fields == ends), link)
-        yield here, SentMessage(place, fields), link, whole(link)
+            link = TaggedRecord(next(n for n, alt in enumerate(kind.key_type.options) if alt.fields == ends), link)
+        yield guard, TaggedRecord(tag, fields), link, network(link)
 
 
-def received(world: World, kind: MapType, whole: Value, message: SentMessage) -> tuple[Truth, Value]:
-    """The condition that a message is the first of its queue, and the network without it."""
-    [(_, _, link, queue)] = queues_of(kind, whole, message)
-    first = and_(less(0, queue.length), world.of(kind.value_type).element.equal(queue.at(0), message))
-    rest = sequences.popped(queue, 0)
-    links = world.of(kind.key_type)
-    return first, lambda other: merged(links.equal(other, link), rest, whole(other))
+def encode_receive(theory: ModelTheory, kind: MapType, network: Value, message: TaggedRecord) -> tuple[BoolTerm, Value]:
+    """Return the condition that `message` is at the head of its queue, and the network after its removal."""
+    [(_, _, link, queue)] = find_queues(kind, network, message)
+    is_head = and_(int_lt(0, queue.length), theory.encoding(kind.value_type).element.equal(queue.at(0), message))
+    rest = sequences.remove_at(queue, 0)
+    links = theory.encoding(kind.key_type)
+    return is_head, lambda other: ite(links.equal(other, link), rest, network(other))

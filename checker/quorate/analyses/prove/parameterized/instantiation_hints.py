@@ -1,9 +1,9 @@
-"""What leads z3 to the right instance of a hypothesis.
+"""Quantifier instantiation hints (triggers) for z3's E-matching.
 
-z3 looks at *for all ballots* for those terms that a function in the formula is applied to. If nothing but an inner
-quantifier speaks of the ballot, as in *no quorum has voted in it*, there is no such function, and the hypothesis is
-never used. So what a question speaks of is `known`, and such a hypothesis is one about what is known. That makes
-hypotheses weaker, and nothing else: a proof stays one.
+z3 instantiates "for all ballots" with the terms that match a function application in the body. If the ballot occurs
+only under an inner quantifier, as in "no quorum has voted in it", there is no trigger and the hypothesis is never used.
+Such a variable is therefore guarded by a marker predicate, which is asserted of the query's ground terms. The guard
+only weakens hypotheses, so proofs remain sound.
 """
 
 from __future__ import annotations
@@ -13,76 +13,76 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.values import ELEMENT, for_all, fresh, parts
+from quorate.analyses.prove.parameterized.values import ELEMENT_SUFFIX, for_all, fresh_var, subterms
 
 
-def known(one: Any) -> Any:
-    """That a term is one that hypotheses are looked at for."""
-    return z3.Function(f"known {one.sort().name()}", one.sort(), z3.BoolSort())(one)
+def trigger_marker(term: Any) -> Any:
+    """Return the atom that marks `term` as a candidate for quantifier instantiation."""
+    return z3.Function(f"known {term.sort().name()}", term.sort(), z3.BoolSort())(term)
 
 
-def opened(claims: Sequence[Any]) -> tuple[list[Any], list[Any]]:
-    """Claims with a constant for each thing that there is, and what is known then."""
-    opening = _Opening()
-    made = [opening.without(claim, True) for claim in claims]
-    spoken_of = {one.sexpr(): one for one in parts(*made) if _is_thing(one)}
-    return made, [known(spoken_of[text]) for text in sorted(spoken_of)]
+def skolemize_and_mark(claims: Sequence[Any]) -> tuple[list[Any], list[Any]]:
+    """Return the Skolemized claims, and a trigger marker for each of their constants and sequence elements."""
+    skolemizer = _Skolemizer()
+    skolemized = [skolemizer.skolemize(claim, True) for claim in claims]
+    ground_terms = {term.sexpr(): term for term in subterms(*skolemized) if _is_instantiation_term(term)}
+    return skolemized, [trigger_marker(ground_terms[key]) for key in sorted(ground_terms)]
 
 
-def _is_thing(one: Any) -> bool:
-    """True for a constant, and for what is at a place in a sequence."""
-    if not z3.is_app(one) or one.decl().kind() != z3.Z3_OP_UNINTERPRETED or z3.is_bool(one):
+def _is_instantiation_term(t: Any) -> bool:
+    """Return True for a non-Boolean uninterpreted constant or ground sequence element."""
+    if not z3.is_app(t) or t.decl().kind() != z3.Z3_OP_UNINTERPRETED or z3.is_bool(t):
         return False
-    return one.num_args() == 0 or (one.decl().name().endswith(ELEMENT) and not any(map(z3.is_var, parts(one))))
+    return t.num_args() == 0 or (t.decl().name().endswith(ELEMENT_SUFFIX) and not any(map(z3.is_var, subterms(t))))
 
 
-class _Opening:
-    """Puts constants in the place of variables of which there is one for all."""
+class _Skolemizer:
+    """A rewriter that replaces outermost existential variables with numbered witness constants."""
 
     def __init__(self) -> None:
-        self.made = 0
+        self.witness_count = 0
 
-    def without(self, formula: Any, positive: bool) -> Any:
-        """A formula, or what is under a `not`, without the quantifiers that say *there is*."""
+    def skolemize(self, formula: Any, positive: bool) -> Any:
+        """Remove the outermost existential quantifiers. `positive` is the polarity of `formula`."""
         if z3.is_not(formula):
-            return z3.Not(self.without(formula.arg(0), not positive))
+            return z3.Not(self.skolemize(formula.arg(0), not positive))
         if z3.is_and(formula) or z3.is_or(formula):
-            inner = [self.without(one, positive) for one in formula.children()]
+            inner = [self.skolemize(child, positive) for child in formula.children()]
             return z3.And(inner) if z3.is_and(formula) else z3.Or(inner)
         if z3.is_quantifier(formula) and formula.is_exists() == positive:
-            there = [self._witness(formula.var_sort(place)) for place in range(formula.num_vars())]
-            return self.without(z3.substitute_vars(formula.body(), *reversed(there)), positive)
+            witnesses = [self._new_witness(formula.var_sort(i)) for i in range(formula.num_vars())]
+            return self.skolemize(z3.substitute_vars(formula.body(), *reversed(witnesses)), positive)
         return formula
 
-    def _witness(self, sort: Any) -> Any:
-        self.made += 1
-        return z3.Const(f"witness {self.made}", sort)
+    def _new_witness(self, sort: Any) -> Any:
+        self.witness_count += 1
+        return z3.Const(f"witness {self.witness_count}", sort)
 
 
-def led(formula: Any, positive: bool = True) -> Any:
-    """A hypothesis, or what is under a `not`, whose variables are known where no function would lead to them."""
+def add_triggers(formula: Any, positive: bool = True) -> Any:
+    """Guard each universal variable that lacks a trigger with a marker. `positive` is the polarity of `formula`."""
     if z3.is_not(formula):
-        return z3.Not(led(formula.arg(0), not positive))
+        return z3.Not(add_triggers(formula.arg(0), not positive))
     if z3.is_and(formula) or z3.is_or(formula):
-        inner = [led(one, positive) for one in formula.children()]
+        inner = [add_triggers(child, positive) for child in formula.children()]
         return z3.And(inner) if z3.is_and(formula) else z3.Or(inner)
     if not z3.is_quantifier(formula) or formula.num_patterns() or formula.is_exists() == positive:
         return formula
-    variables = [fresh("led", formula.var_sort(place)) for place in range(formula.num_vars())]
-    body = led(z3.substitute_vars(formula.body(), *reversed(variables)), positive)
-    found = {one.get_id() for one in _reached(body)}
-    unless = [z3.Not(known(one)) for one in variables if one.get_id() not in found]
-    whole = for_all(variables, z3.Or(*unless, body if positive else z3.Not(body)))
-    return whole if positive else z3.Not(whole)
+    variables = [fresh_var("led", formula.var_sort(i)) for i in range(formula.num_vars())]
+    body = add_triggers(z3.substitute_vars(formula.body(), *reversed(variables)), positive)
+    triggered = {term.get_id() for term in _function_arguments(body)}
+    unmarked = [z3.Not(trigger_marker(var)) for var in variables if var.get_id() not in triggered]
+    quantified = for_all(variables, z3.Or(*unmarked, body if positive else z3.Not(body)))
+    return quantified if positive else z3.Not(quantified)
 
 
-def _reached(formula: Any) -> Iterator[Any]:
-    """What functions of the model are applied to, outside of inner quantifiers."""
-    todo = [formula]
-    while todo:
-        one = todo.pop()
-        if z3.is_quantifier(one):
+def _function_arguments(formula: Any) -> Iterator[Any]:
+    """Yield the arguments of uninterpreted functions, except those under an inner quantifier."""
+    stack = [formula]
+    while stack:
+        term = stack.pop()
+        if z3.is_quantifier(term):
             continue
-        todo += one.children()
-        if z3.is_app(one) and one.decl().kind() == z3.Z3_OP_UNINTERPRETED:
-            yield from one.children()
+        stack += term.children()
+        if z3.is_app(term) and term.decl().kind() == z3.Z3_OP_UNINTERPRETED:
+            yield from term.children()

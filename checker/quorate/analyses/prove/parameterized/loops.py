@@ -1,7 +1,7 @@
-"""A `for` loop that changes the state, read as one step in which all turns happen at once.
+"""Loop summarization: a `for` loop that updates the state is encoded as all its iterations in parallel.
 
-That is what the loop does if each turn reads and writes places of its own: `self.known[k] = ...` for each k. Or if the
-turns do nothing but add to a set.
+This is exact if the iterations access disjoint locations, as in `self.known[k] = ...` for each k, or if they only add
+to a set.
 """
 
 from __future__ import annotations
@@ -12,65 +12,72 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.values import AnySequence, OneOf, SentMessage, Value, exists, replaced, term
+from quorate.analyses.prove.parameterized.values import (
+    SymbolicSeq,
+    SymbolicUnion,
+    TaggedRecord,
+    Value,
+    exists,
+    substitute,
+    to_term,
+)
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes, parts
+from quorate.compiler.ir_walk import child_nodes, walk_ir
 from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType, Type
 from quorate.smt.terms import or_
 from quorate.smt.values import CannotEncode, Maybe
 
-Spot = tuple[Any, ...]
-"""Where in the keys that lead to a place something stands: the number of the key, the kind of a message, the numbers of
-the fields."""
+KeyPosition = tuple[Any, ...]
+"""The position of a scalar in a location's keys: the key's index, then message tags and field indices."""
 
 
 @dataclass(frozen=True)
-class Write:
-    """A change of a place in the state: the keys that lead there, and for one element of a set or bag the element.
-    `adds` says that it only puts an element into a set."""
+class StateWrite:
+    """A write to a state variable. `keys` identify the location, including the element of a set or bag. `is_set_add`
+    means that the write only inserts into a set."""
 
     variable: int
     keys: tuple[Value, ...]
-    adds: bool
+    is_set_add: bool
 
 
-def spots(keys: Sequence[Value], sought: Any) -> set[Spot]:
-    """Where in some keys a variable stands by itself."""
-    return {spot for number, key in enumerate(keys) for spot, part in _scalars((number,), key) if part.eq(sought)}
+def find_key_positions(keys: Sequence[Value], variable: Any) -> set[KeyPosition]:
+    """Return the positions in `keys` that hold exactly `variable`."""
+    return {pos for i, key in enumerate(keys) for pos, part in _scalar_positions((i,), key) if part.eq(variable)}
 
 
-def _scalars(spot: Spot, value: Value) -> Iterator[tuple[Spot, Any]]:
+def _scalar_positions(position: KeyPosition, value: Value) -> Iterator[tuple[KeyPosition, Any]]:
     match value:
-        case SentMessage(kind, fields):
-            yield from _scalars((*spot, f"kind {kind}"), fields)
+        case TaggedRecord(tag, fields):
+            yield from _scalar_positions((*position, f"kind {tag}"), fields)
         case tuple():
-            for number, part in enumerate(value):
-                yield from _scalars((*spot, number), part)
-        case Maybe() | OneOf():
+            for i, part in enumerate(value):
+                yield from _scalar_positions((*position, i), part)
+        case Maybe() | SymbolicUnion():
             return
         case _ if z3.is_ast(value):
-            yield spot, value
+            yield position, value
 
 
-def refuse_order(node: ir.For, given: Mapping[int, Any]) -> None:
-    """Refuse a loop in which it matters which turn comes first. `given` are the locals that have a value already."""
-    inside = list(nodes(node.body))
-    labels = {node.label, *(one.label for one in inside if isinstance(one, ir.Block | ir.For))}
-    if any(isinstance(one, ir.Leave) and one.label not in labels for one in inside):
+def require_order_independence(node: ir.For, outer_locals: Mapping[int, Any]) -> None:
+    """Raise CannotEncode if the loop may exit early or assigns one of `outer_locals`, so that its order matters."""
+    body = list(walk_ir(node.body))
+    labels = {node.label, *(child.label for child in body if isinstance(child, ir.Block | ir.For))}
+    if any(isinstance(child, ir.Leave) and child.label not in labels for child in body):
         raise CannotEncode("a `for` loop that may end early")
-    if any(isinstance(one, ir.Assign) and one.slot in given for one in inside):
+    if any(isinstance(child, ir.Assign) and child.slot in outer_locals for child in body):
         raise CannotEncode("a `for` loop in which one turn builds on another")
 
 
-def accesses(part: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
-    """The places of the state that a part of the IR reads: the variable, and the keys that lead there."""
-    todo = [part]
-    while todo:
-        one = todo.pop()
-        keys, inner = [], one
-        is_lookup = isinstance(one, ir.Operate) and one.operator in ("contains", "count")
-        if is_lookup and isinstance(one.arguments[0].type, SetType | BagType):
-            inner, item = one.arguments
+def state_reads(root: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
+    """Yield the variable index and the key expressions of each state location that an IR fragment reads."""
+    stack = [root]
+    while stack:
+        node = stack.pop()
+        keys, inner = [], node
+        is_lookup = isinstance(node, ir.Operate) and node.operator in ("contains", "count")
+        if is_lookup and isinstance(node.arguments[0].type, SetType | BagType):
+            inner, item = node.arguments
             keys = [item]
         while isinstance(inner, ir.Index | ir.Field):
             if isinstance(inner, ir.Field):
@@ -79,68 +86,67 @@ def accesses(part: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
             if isinstance(inner.container.type, MapType):
                 keys.insert(0, inner.index)
             else:
-                # what comes behind a place in a sequence leads nowhere else
-                todo += [*keys, inner.index]
+                # Keys after a sequence index are not tracked, so only scan them for further reads.
+                stack += [*keys, inner.index]
                 keys = []
             inner = inner.container
         if isinstance(inner, ir.Variable):
             yield inner.index, keys
-            todo += keys
+            stack += keys
         else:
-            todo += parts(one)
+            stack += child_nodes(node)
 
 
-def is_plain(node: ir.Expr) -> bool:
-    """Whether an expression only puts together what locals hold."""
-    return all(isinstance(one, ir.Local | ir.Field | ir.Make | ir.Convert) for one in nodes(node))
+def is_local_expr(node: ir.Expr) -> bool:
+    """Return True if the expression only projects, combines or converts local variables."""
+    return all(isinstance(child, ir.Local | ir.Field | ir.Make | ir.Convert) for child in walk_ir(node))
 
 
-class AllTurns:
-    """What a variable of the state is after all turns of a loop, if each has places of its own.
+class ParallelLoopSummary:
+    """The combined effect of all iterations of a loop that access disjoint locations.
 
-    `own` says for each variable of the turn where in the keys of a place it stands; for places whose last key is a
-    message, by the kind of the message.
+    `positions` locates each loop variable in the keys of every accessed location, by tag within a message.
     """
 
-    def __init__(self, variables: Sequence[Any], own: Sequence[Spot]) -> None:
-        self.variables, self.own = variables, own
+    def __init__(self, variables: Sequence[Any], positions: Sequence[KeyPosition]) -> None:
+        self.variables, self.positions = variables, positions
 
-    def after(self, kind: Type, before: Value, turn: Value, keys: tuple[Value, ...] = ()) -> Value:
-        """The value after all turns, from that before the loop and that after one turn alone."""
-        if turn is before:
+    def final_value(self, kind: Type, before: Value, iterated: Value, keys: tuple[Value, ...] = ()) -> Value:
+        """Return the value after the loop, given its values `before` the loop and after one generic iteration."""
+        if iterated is before:
             return before
-        deepest = max(spot[0] for spot in self.own)
+        deepest = max(position[0] for position in self.positions)
         match kind:
             case RecordType():
-                parts = zip(kind.fields.values(), before, turn, strict=True)
-                return tuple(self.after(part, old, new, keys) for part, old, new in parts)
+                parts = zip(kind.fields.values(), before, iterated, strict=True)
+                return tuple(self.final_value(part, old, new, keys) for part, old, new in parts)
             case MapType() | SetType() | BagType():
-                within = kind.value_type if isinstance(kind, MapType) else None
+                value_type = kind.value_type if isinstance(kind, MapType) else None
 
-                def at(key: Value) -> Value:
+                def lookup(key: Value) -> Value:
                     path = (*keys, key)
-                    if len(path) <= deepest and within is not None:
-                        return self.after(within, before(key), turn(key), path)
-                    found = [_part(path, spot) for spot in self.own]
-                    if any(part is None for part in found):
+                    if len(path) <= deepest and value_type is not None:
+                        return self.final_value(value_type, before(key), iterated(key), path)
+                    bindings = [_scalar_at(path, position) for position in self.positions]
+                    if any(part is None for part in bindings):
                         return before(key)
-                    return replaced(turn(key), list(zip(self.variables, map(term, found), strict=True)))
+                    return substitute(iterated(key), list(zip(self.variables, map(to_term, bindings), strict=True)))
 
-                return at
-        # Every write has keys up to `deepest`, and `write_keys` follows only records and maps: no turn writes here.
+                return lookup
+        # Every write has keys up to `deepest`, and `write_keys` follows only records and maps, so this is unchanged.
         return before
 
 
-def _part(keys: tuple[Value, ...], spot: Spot) -> Any:
-    """What stands at a spot; None if there is a message of another kind."""
-    number, *inside = spot
-    if number >= len(keys):
+def _scalar_at(keys: tuple[Value, ...], position: KeyPosition) -> Any:
+    """Return the scalar at `position`, or None if there are too few keys or a message has a different tag."""
+    index, *steps = position
+    if index >= len(keys):
         return None
-    value = keys[number]
-    for step in inside:
-        if isinstance(value, OneOf):
+    value = keys[index]
+    for step in steps:
+        if isinstance(value, SymbolicUnion):
             raise CannotEncode("a key of one type or of another")
-        if isinstance(value, SentMessage):
+        if isinstance(value, TaggedRecord):
             if step != f"kind {value.kind}":
                 return None
             value = value.fields
@@ -149,27 +155,27 @@ def _part(keys: tuple[Value, ...], spot: Spot) -> Any:
     return value
 
 
-def gathered(variables: Sequence[Any], kind: Type, before: Value, turn: Value) -> Value:
-    """A variable to whose sets the turns of a loop only add."""
+def merge_set_adds(variables: Sequence[Any], kind: Type, before: Value, iterated: Value) -> Value:
+    """Return a variable's value after a loop whose iterations only add to the sets in it."""
     match kind:
         case RecordType():
-            parts = zip(kind.fields.values(), before, turn, strict=True)
-            return tuple(gathered(variables, part, old, new) for part, old, new in parts)
+            parts = zip(kind.fields.values(), before, iterated, strict=True)
+            return tuple(merge_set_adds(variables, part, old, new) for part, old, new in parts)
         case MapType():
-            return lambda key: gathered(variables, kind.value_type, before(key), turn(key))
+            return lambda key: merge_set_adds(variables, kind.value_type, before(key), iterated(key))
         case SeqType():
-            return AnySequence(before.length, lambda at: gathered(variables, kind.element, before.at(at), turn.at(at)))
+            return SymbolicSeq(
+                before.length, lambda i: merge_set_adds(variables, kind.element, before.at(i), iterated.at(i))
+            )
         case SetType():
-            return lambda item: or_(before(item), exists(variables, turn(item)))
-    # A written path leads only through records, maps and sequences, so no turn adds to a set in any other type.
+            return lambda item: or_(before(item), exists(variables, iterated(item)))
+    # Write paths lead only through records, maps and sequences, so any other type is unchanged.
     return before
 
 
 def write_keys(kind: Type, path: Sequence[Any], element: Sequence[Value]) -> tuple[Value, ...]:
-    """Return the keys that identify a written place: the map keys on its path, then the set or bag `element`.
-
-    They end at the first sequence, whose positions are not tracked.
-    """
+    """Return the keys that identify a written location: the map keys on its path, then the set or bag `element`. They
+    end at the first sequence, because sequence indices are not tracked."""
     keys = []
     for step in path:
         match kind:

@@ -1,7 +1,6 @@
-"""Proofs for any number of nodes, and for every value of other parameters.
+"""Inductive proofs for any number of nodes and for all values of other integer parameters.
 
-Only a proof counts. Where there is none, nothing is known: not that a property fails, and not for which sizes it
-holds.
+The method is incomplete: a failed proof shows neither that a property is violated nor for which sizes it holds.
 """
 
 from __future__ import annotations
@@ -12,97 +11,98 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
 
-from quorate.analyses.prove.assumptions import Assumptions, bounds_of, constraint_clauses
-from quorate.analyses.prove.induction import Pool, ProofExplainer, Prover
+from quorate.analyses.prove.assumptions import ProofAssumptions, constraint_clauses, proof_bounds
+from quorate.analyses.prove.induction import ProofExplainer, Prover, SolverPool
 from quorate.analyses.prove.parameterized.capacities import capacity_failures
-from quorate.analyses.prove.parameterized.query_solver import MOST_SECONDS, AnyAsker
-from quorate.analyses.prove.parameterized.symbolic_parameters import numbers_of_nodes
-from quorate.analyses.prove.parameterized.validation.validate import validate
+from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
+from quorate.analyses.prove.parameterized.symbolic_parameters import node_count_parameters
+from quorate.analyses.prove.parameterized.validation.validate import validate_encoding
 from quorate.analyses.prove.queries import Query, QueryAnswer
-from quorate.analyses.prove.step_failures import FailureProof, prove_no_failure
-from quorate.analyses.prove.workers import answering
-from quorate.compiler.build import Build
+from quorate.analyses.prove.step_failures import NoFailureProof, prove_no_failure
+from quorate.analyses.prove.workers import open_solver_pool
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.data.reasons.parameterized import Gap, LemmaUnproved, NoProofAfter, NoProofAtStart
-from quorate.data.reasons.unproved import BrokenElsewhere
+from quorate.data.reasons.parameterized import ConsecutionUnproved, InitiationUnproved, LemmaUnproved, ProofGap
+from quorate.data.reasons.unproved import OtherStepNotInductive
 from quorate.data.results import PropertyResult
 from quorate.language.properties.base import Property
 
-NOT_ASKED = QueryAnswer("unknown", 0.0, why=BrokenElsewhere())
+SKIPPED_ANSWER = QueryAnswer("unknown", 0.0, why=OtherStepNotInductive())
 
 
 @dataclass(frozen=True)
-class ForAny:
-    """What was proved for every value of some `parameters`: goals, and what they rest on. `refused` says what has no
-    formula; `idle` names the actions that can never be taken where the hypotheses hold; `gaps` says where z3 has no
-    proof."""
+class ParameterizedResult:
+    """The goals that are proved for all values of `parameters`, and the lemmas that their proofs use.
+
+    `unsupported` has encoding errors, `dead_actions` the provably disabled actions, and `gaps` the unproved steps.
+    """
 
     parameters: tuple[str, ...] = ()
     goals: tuple[PropertyResult, ...] = ()
     lemmas: tuple[PropertyResult, ...] = ()
-    refused: tuple[Diagnostic, ...] = ()
-    idle: tuple[str, ...] = ()
-    gaps: tuple[Gap, ...] = ()
-    assumptions: Assumptions = field(default_factory=Assumptions)
+    unsupported: tuple[Diagnostic, ...] = ()
+    dead_actions: tuple[str, ...] = ()
+    gaps: tuple[ProofGap, ...] = ()
+    assumptions: ProofAssumptions = field(default_factory=ProofAssumptions)
 
 
-class AnyProver(Prover):
-    """A proof about a model in which some parameters have no value, and nodes are without number."""
+class ParameterizedProver(Prover):
+    """An induction prover for a model with symbolic parameters, such as the number of nodes."""
 
     def __init__(
         self,
-        build: Build,
-        asker: AnyAsker,
+        build: ModelBuild,
+        solver: ParameterizedSolver,
         query_time: float,
         stopped: Callable[[], bool],
-        told: Callable[[str], None],
+        report: Callable[[str], None],
         *,
         workers: int,
     ) -> None:
-        super().__init__(build, asker.properties, query_time, stopped, told)
+        super().__init__(build, solver.properties, query_time, stopped, report)
         self._workers = workers
 
-    def _answers(self, pool: Pool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
-        """The answers, a few at a time. One step without a proof is enough: there is no other answer."""
-        lost, waiting = set[int](), list(queries)
+    def _dispatch(self, pool: SolverPool, queries: Sequence[Query]) -> Iterable[tuple[Query, QueryAnswer]]:
+        """Answer queries in batches. Skip a goal's remaining queries once one of its steps is unproved."""
+        failed_goals, waiting = set[int](), list(queries)
         while waiting:
-            now, waiting = waiting[: self._workers], waiting[self._workers :]
-            for query, answer in pool.answers(now, self.stopped):
+            batch, waiting = waiting[: self._workers], waiting[self._workers :]
+            for query, answer in pool.answers(batch, self.stopped):
                 if query.kind == "step" and answer.status != "yes":
-                    lost.add(query.goal)
+                    failed_goals.add(query.goal)
                 yield query, answer
-            yield from ((query, NOT_ASKED) for query in waiting if query.goal in lost)
-            waiting = [query for query in waiting if query.goal not in lost]
+            yield from ((query, SKIPPED_ANSWER) for query in waiting if query.goal in failed_goals)
+            waiting = [query for query in waiting if query.goal not in failed_goals]
 
-    def idle(self, pool: Pool) -> tuple[str, ...]:
-        """The actions that can never be taken, as what is proved shows."""
+    def find_dead_actions(self, pool: SolverPool) -> tuple[str, ...]:
+        """Return the names of the actions that are disabled in every state that satisfies the proved invariants."""
         proved = tuple(number for number in self.proved() if self.properties[number].kind == "invariant")
-        asked = [
-            Query("idle", -1, action, proved, seconds=min(self.query_time, MOST_SECONDS) / 4) for action in self.actions
+        queries = [
+            Query("idle", -1, action, proved, seconds=min(self.query_time, MAX_SECONDS) / 4) for action in self.actions
         ]
-        answers = pool.answers(asked, self.stopped)
-        return tuple(self.names[query.action] for query, answer in answers if answer.status == "yes")
+        answers = pool.answers(queries, self.stopped)
+        return tuple(self.action_names[query.action] for query, answer in answers if answer.status == "yes")
 
-    def gap(self, goal: int) -> Gap:
-        """Where z3 has no proof of a property."""
+    def explain_gap(self, goal: int) -> ProofGap:
+        """Return the first obligation of `goal` that z3 could not prove."""
         name = self.properties[goal].name
-        at_start = self.first[goal].why
+        at_start = self.base_cases[goal].why
         if at_start is not None:
-            return NoProofAtStart(name, at_start)
-        for action, step in enumerate(self.names):
-            answer = self.steps.get((goal, action))
-            if answer is not None and answer.why is not None and answer is not NOT_ASKED:
-                return NoProofAfter(name, step, answer.why)
+            return InitiationUnproved(name, at_start)
+        for action, step in enumerate(self.action_names):
+            answer = self.step_cases.get((goal, action))
+            if answer is not None and answer.why is not None and answer is not SKIPPED_ANSWER:
+                return ConsecutionUnproved(name, step, answer.why)
         return LemmaUnproved(name)
 
     def result(self, goal: int, explainer: ProofExplainer) -> PropertyResult:
-        found = super().result(goal, explainer)
-        assert found.proof is not None
-        return dataclasses.replace(found, proof=dataclasses.replace(found.proof, for_any=True))
+        result = super().result(goal, explainer)
+        assert result.proof is not None
+        return dataclasses.replace(result, proof=dataclasses.replace(result.proof, for_any=True))
 
 
-def prove_for_any(
-    build: Build,
+def prove_parameterized(
+    build: ModelBuild,
     goals: Sequence[Property],
     lemmas: Sequence[Property],
     parameters: Sequence[str],
@@ -110,50 +110,50 @@ def prove_for_any(
     query_time: float,
     workers: int,
     stopped: Callable[[], bool],
-    told: Callable[[str], None],
-) -> ForAny:
-    """Prove properties for every value of some parameters. The result has those of the goals that are proved.
+    report: Callable[[str], None],
+) -> ParameterizedResult:
+    """Prove `goals` for all values of `parameters`. The result lists only the goals that are proved.
 
-    What holds for any number of nodes holds for three, and is easier to prove than by counting to three. So all numbers
-    of nodes are without a value at first, and those that have one keep it only if that proves more.
+    A proof for any number of nodes covers a fixed number too, and is usually easier for z3. The first attempt therefore
+    makes all node counts symbolic; they keep their concrete values only if that proves at least as many goals.
     """
     names = tuple(parameters)
     attempt = partial(
-        _attempted, build, goals, lemmas, query_time=query_time, workers=workers, stopped=stopped, told=told
+        _attempt_proof, build, goals, lemmas, query_time=query_time, workers=workers, stopped=stopped, report=report
     )
-    found = attempt(tuple(dict.fromkeys([*names, *numbers_of_nodes(build.model)])))
-    if len(found.goals) < len(goals) and len(found.parameters) > len(names):
-        found = max(attempt(names), found, key=lambda one: len(one.goals))
-    return dataclasses.replace(found, parameters=names)
+    result = attempt(tuple(dict.fromkeys([*names, *node_count_parameters(build.model)])))
+    if len(result.goals) < len(goals) and len(result.parameters) > len(names):
+        result = max(attempt(names), result, key=lambda candidate: len(candidate.goals))
+    return dataclasses.replace(result, parameters=names)
 
 
-class _Encoded:
-    """The parameterized formulas of a model, and the diagnostics of the steps and properties that have none."""
+class _ParameterizedModel:
+    """The parameterized encoding of a model, with diagnostics for the actions and properties that have none."""
 
-    def __init__(self, build: Build, properties: Sequence[Property], free: tuple[str, ...]) -> None:
+    def __init__(self, build: ModelBuild, properties: Sequence[Property], free: tuple[str, ...]) -> None:
         self._arguments = build, properties, free
-        self._asker = AnyAsker(build, properties, free)
+        self._solver = ParameterizedSolver(build, properties, free)
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """z3 terms cannot be pickled, so a spawned worker builds them again, in the same order."""
+        """Return the constructor arguments. z3 terms cannot be pickled, so a spawned worker rebuilds them in order."""
         return self._arguments, {}
 
     @cached_property
-    def refusals(self) -> tuple[dict[Property, Diagnostic | None], tuple[Diagnostic, ...]]:
-        """For each property the reason if it has no formula, and the reasons for the steps without one."""
-        asker = self._asker
-        unfit = {prop: asker.refused(number) for number, prop in enumerate(asker.properties)}
-        return unfit, tuple(asker.without_formula())
+    def diagnostics(self) -> tuple[dict[Property, Diagnostic | None], tuple[Diagnostic, ...]]:
+        """The encoding error (or None) of each property, and the encoding errors of the actions and initial states."""
+        solver = self._solver
+        by_property = {prop: solver.property_error(number) for number, prop in enumerate(solver.properties)}
+        return by_property, tuple(solver.step_errors())
 
     @cached_property
-    def fit(self) -> AnyAsker:
-        """The asker for the properties that have a formula."""
-        unfit, _ = self.refusals
-        return self._asker.only([n for n, prop in enumerate(self._asker.properties) if unfit[prop] is None])
+    def supported_solver(self) -> ParameterizedSolver:
+        """The query solver, restricted to the properties that can be encoded."""
+        errors, _ = self.diagnostics
+        return self._solver.restricted_to([n for n, prop in enumerate(self._solver.properties) if errors[prop] is None])
 
 
-def _attempted(
-    build: Build,
+def _attempt_proof(
+    build: ModelBuild,
     goals: Sequence[Property],
     lemmas: Sequence[Property],
     names: tuple[str, ...],
@@ -161,47 +161,47 @@ def _attempted(
     query_time: float,
     workers: int,
     stopped: Callable[[], bool],
-    told: Callable[[str], None],
-) -> ForAny:
-    """What is proved where exactly these parameters have no value."""
-    everything = list(dict.fromkeys([*goals, *lemmas]))
+    report: Callable[[str], None],
+) -> ParameterizedResult:
+    """Try to prove `goals` with exactly the parameters in `names` symbolic."""
+    properties = list(dict.fromkeys([*goals, *lemmas]))
     try:
-        encoded = _Encoded(build, everything, names)
+        encoded = _ParameterizedModel(build, properties, names)
     except LoadError as error:
-        # this raises if the model does not compile at its own parameter values either
-        build.system(everything)
-        return ForAny(names, refused=error.diagnostics)
-    unfit, steps = encoded.refusals
-    refused = (*steps, *(found for goal in goals if (found := unfit[goal]) is not None))
-    kept = [prop for prop in everything if unfit[prop] is None]
-    wanted = [number for number, prop in enumerate(kept) if prop in goals]
-    if not wanted or steps:
-        return ForAny(names, refused=refused)
-    fit = encoded.fit
-    prover = AnyProver(fit.build, fit, query_time, stopped, told, workers=workers)
-    with answering(lambda: encoded.fit, workers) as pool:
-        prover.run(pool, wanted, 1)
-        done = [number for number in wanted if number in prover.proved()]
-        idle = prover.idle(pool) if done else ()
-        gaps = tuple(prover.gap(goal) for goal in wanted if goal not in done)
-        no_failure = prove_no_failure(prover, pool, fit.system) if done else FailureProof()
-    if done:
-        validate(fit, build.model, sorted(prover.proved()))
-    assumptions = _assumptions(build, fit, names, done, no_failure) if done else Assumptions()
+        # This raises if the model does not compile at its concrete parameter values either.
+        build.system(properties)
+        return ParameterizedResult(names, unsupported=error.diagnostics)
+    property_errors, step_errors = encoded.diagnostics
+    unsupported = (*step_errors, *(reason for goal in goals if (reason := property_errors[goal]) is not None))
+    supported = [prop for prop in properties if property_errors[prop] is None]
+    targets = [number for number, prop in enumerate(supported) if prop in goals]
+    if not targets or step_errors:
+        return ParameterizedResult(names, unsupported=unsupported)
+    solver = encoded.supported_solver
+    prover = ParameterizedProver(solver.build, solver, query_time, stopped, report, workers=workers)
+    with open_solver_pool(lambda: encoded.supported_solver, workers) as pool:
+        prover.run(pool, targets, 1)
+        proven = [number for number in targets if number in prover.proved()]
+        dead_actions = prover.find_dead_actions(pool) if proven else ()
+        gaps = tuple(prover.explain_gap(goal) for goal in targets if goal not in proven)
+        no_failure = prove_no_failure(prover, pool, solver.system) if proven else NoFailureProof()
+    if proven:
+        validate_encoding(solver, build.model, sorted(prover.proved()))
+    assumptions = _collect_assumptions(build, solver, names, proven, no_failure) if proven else ProofAssumptions()
     explainer = ProofExplainer(prover, ())
-    proved = assumptions.qualify_all(prover.result(goal, explainer) for goal in done)
+    proved = assumptions.annotate_all(prover.result(goal, explainer) for goal in proven)
     used = {name for result in proved if result.proof is not None for name in result.proof.lemmas}
     used |= no_failure.lemmas
-    along = [goal for goal in prover.numbers if kept[goal].name in used and goal not in done]
-    helpers = assumptions.qualify_all(prover.result(goal, explainer) for goal in along)
-    return ForAny(names, proved, helpers, refused, idle, gaps, assumptions)
+    used_lemmas = [goal for goal in prover.indices if supported[goal].name in used and goal not in proven]
+    lemma_results = assumptions.annotate_all(prover.result(goal, explainer) for goal in used_lemmas)
+    return ParameterizedResult(names, proved, lemma_results, unsupported, dead_actions, gaps, assumptions)
 
 
-def _assumptions(
-    build: Build, asker: AnyAsker, free: Sequence[str], goals: Sequence[int], no_failure: FailureProof
-) -> Assumptions:
-    """Return the assumptions of a parameterized proof. Only its obligation that no step fails uses constraints."""
-    system = asker.system
-    clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in no_failure.clauses]
-    bounds = bounds_of(asker.model, system, free, [system.properties[goal] for goal in goals], clauses)
-    return Assumptions(bounds, (*no_failure.open, *capacity_failures(build, system)))
+def _collect_assumptions(
+    build: ModelBuild, solver: ParameterizedSolver, free: Sequence[str], goals: Sequence[int], safety: NoFailureProof
+) -> ProofAssumptions:
+    """Return the assumptions of a parameterized proof. Only the obligation that no step fails uses constraints."""
+    system = solver.system
+    clauses = [clause for number, clause in enumerate(constraint_clauses(system)) if number in safety.clauses]
+    bounds = proof_bounds(solver.model, system, free, [system.properties[goal] for goal in goals], clauses)
+    return ProofAssumptions(bounds, (*safety.failures, *capacity_failures(build, system)))

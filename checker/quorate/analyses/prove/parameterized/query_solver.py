@@ -1,4 +1,4 @@
-"""Answers the questions of a proof for any number of nodes."""
+"""Solving the proof obligations of a parameterized proof with z3."""
 
 from __future__ import annotations
 
@@ -15,314 +15,305 @@ import z3
 
 from quorate.analyses.prove.assumptions import constraint_clauses
 from quorate.analyses.prove.parameterized import instantiation_hints
-from quorate.analyses.prove.parameterized.expressions import AnyEvaluator
-from quorate.analyses.prove.parameterized.hypothesis_selection import FewHypotheses
-from quorate.analyses.prove.parameterized.signature import World
-from quorate.analyses.prove.parameterized.statements import AnyStep, step
-from quorate.analyses.prove.parameterized.symbolic_parameters import opened
-from quorate.analyses.prove.parameterized.values import Value, exists, open_variables
-from quorate.analyses.prove.queries import Query, QueryAnswer, reason_of, word
-from quorate.compiler.build import Build
+from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
+from quorate.analyses.prove.parameterized.hypothesis_selection import HypothesisSelector
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
+from quorate.analyses.prove.parameterized.symbolic_parameters import parameterize_build
+from quorate.analyses.prove.parameterized.values import Value, exists, free_variables
+from quorate.analyses.prove.queries import Query, QueryAnswer, unknown_reason, validity_status
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import Diagnostic
-from quorate.data.reasons.unproved import MayBeBroken, NoFormula, QueryTimedOut, SolverSaid
+from quorate.data.reasons.unproved import NotEncodable, PossibleCti, QueryTimedOut, SolverGaveUp
 from quorate.language.properties.base import Property
-from quorate.smt.encoding import no_formula
-from quorate.smt.terms import Truth, and_, not_, or_, truth
+from quorate.smt.encoding import unsupported_diagnostic
+from quorate.smt.terms import BoolTerm, and_, not_, or_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
-STEPS = 150_000
-"""How many steps of its own, for each second that a question may take, z3 is given before it is asked in another way.
-It takes a million in about a second on a machine with nothing else to do.
-
-A limit in steps does not depend on how busy the machine is, so what is proved once is proved each time."""
-MOST_SECONDS = 20.0
-"""What z3 shows at all for any number of nodes, it shows in a few seconds."""
-BUDGETS = (0.2, 1.0)
-"""The fractions of the step limit for successive rounds of all strategies. One strategy often succeeds at once where
-another uses up its whole limit, so each gets a short try first."""
-FAILURE_SHARE = 0.03
-"""The fraction of the step limit for showing that an action cannot fail."""
-AGAIN: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
+RLIMIT_PER_SECOND = 150_000
+"""The z3 resource limit (`rlimit`) of one strategy per second of query time; an idle machine uses about a million per
+second. Unlike a timeout, it does not depend on machine load, so proofs are reproducible."""
+MAX_SECONDS = 20.0
+"""The cap on a query's budget. z3 proves a parameterized query within a few seconds or not at all."""
+ROUND_BUDGETS = (0.2, 1.0)
+"""The fractions of the resource limit for successive rounds of all strategies. One strategy often succeeds immediately
+where another exhausts its limit, so each gets a short try first."""
+NO_FAILURE_BUDGET = 0.03
+"""The fraction of the resource limit for proving that an action cannot fail."""
+RETRY_STRATEGIES: tuple[tuple[bool, float, Mapping[str, int]], ...] = (
     (True, 1.0, {}),
     (False, 0.25, {"relevancy": 0, "case_split": 1}),
     (True, 0.25, {"random_seed": 1}),
     (False, 0.25, {"random_seed": 2}),
 )
-"""z3 finds a proof soon or never, so several short tries bring more than a long one. For each: whether it gets only the
-hypotheses that a proof at the model's own numbers needs, its share of the steps, and its options."""
+"""Retries after a timeout: (use only the selected hypotheses, fraction of the resource limit, z3 options). z3 finds a
+proof quickly or never, so several short tries beat one long try."""
 
 
-class AnyAsker:
-    """Answers queries about a model whose `free` parameters have no value. Only a "yes" means anything: a "no" is
-    "unknown".
+class ParameterizedSolver:
+    """A solver for queries about a model whose `free` parameters are symbolic. Only a "yes" answer is conclusive.
+    Raises LoadError if a declaration cannot be encoded, and ParameterError if a name is not an integer parameter."""
 
-    Raises LoadError for declarations that have no formula then, ParameterError for a name that is no number.
-    """
-
-    def __init__(self, build: Build, properties: Sequence[Property], free: Sequence[str]) -> None:
-        self.build, sizes = build.once(opened, tuple(free))
+    def __init__(self, build: ModelBuild, properties: Sequence[Property], free: Sequence[str]) -> None:
+        self.build, params = build.cached(parameterize_build, tuple(free))
         self.model, self.properties = self.build.model, tuple(properties)
         self.system = self.build.system(properties)
-        self.few = FewHypotheses(build, self.properties)
-        self.world = World(sizes)
-        self.before = [self.world.of(kind).unknown(name) for name, kind in self.system.variables]
-        self.most_seconds = MOST_SECONDS
-        """z3 gets the steps of so many seconds at most. The rest of a question's time is for a busy machine."""
-        self.spent = 0
-        """The steps that z3 has taken for all questions so far."""
-        self._steps: dict[int, AnyStep] = {}
-        self._holds: dict[int, Truth] = {}
-        self._leads: dict[int, tuple[Any, Any]] = {}
-        self._followed: dict[tuple[int, tuple[int, ...]], QueryAnswer] = {}
+        self.selector = HypothesisSelector(build, self.properties)
+        self.theory = ModelTheory(params)
+        self.before = [self.theory.encoding(kind).unknown(name) for name, kind in self.system.variables]
+        self.max_seconds = MAX_SECONDS
+        """The cap on the seconds that are converted to a resource limit. Any further time absorbs machine load."""
+        self.rlimit_used = 0
+        """The z3 resource count of all queries so far."""
+        self._steps: dict[int, ParameterizedStep] = {}
+        self._hypotheses: dict[int, BoolTerm] = {}
+        self._trigger_cache: dict[int, tuple[Any, Any]] = {}
+        self._implication_cache: dict[tuple[int, tuple[int, ...]], QueryAnswer] = {}
 
-    def only(self, numbers: Sequence[int]) -> AnyAsker:
-        """The same with some of the properties only."""
-        made = copy.copy(self)
-        made.properties = tuple(self.properties[number] for number in numbers)
-        made.system = dataclasses.replace(self.system, properties=tuple(self.system.properties[n] for n in numbers))
-        made._holds = {new: self.assumed(old) for new, old in enumerate(numbers)}
-        made._followed, made.few = {}, FewHypotheses(self.few.build, made.properties)
-        return made
+    def restricted_to(self, indices: Sequence[int]) -> ParameterizedSolver:
+        clone = copy.copy(self)
+        clone.properties = tuple(self.properties[number] for number in indices)
+        clone.system = dataclasses.replace(self.system, properties=tuple(self.system.properties[i] for i in indices))
+        clone._hypotheses = {new: self.hypothesis(old) for new, old in enumerate(indices)}
+        clone._implication_cache, clone.selector = {}, HypothesisSelector(self.selector.build, clone.properties)
+        return clone
 
-    # -- what has no formula
+    # -- unsupported constructs
 
-    def without_formula(self) -> Iterator[Diagnostic]:
-        """The parts of actions and initial states without a formula, with their places."""
+    def step_errors(self) -> Iterator[Diagnostic]:
+        """Yield a diagnostic for each action, and one for the initial states, that cannot be encoded."""
         for number, action in enumerate(self.system.actions):
-            if (refusal := _refusal(partial(self.step, number))) is not None:
-                yield no_formula(refusal, self.system, action)
-        if (refusal := _refusal(lambda: self.beginnings)) is not None:
-            yield Diagnostic("Q801", f"the initial states have no formula: {refusal}")
+            if (error := _encoding_error(partial(self.transition, number))) is not None:
+                yield unsupported_diagnostic(error, self.system, action)
+        if (error := _encoding_error(lambda: self.initial_steps)) is not None:
+            yield Diagnostic("Q801", f"the initial states have no formula: {error}")
 
-    def refused(self, goal: int) -> Diagnostic | None:
-        """The reason if a property has no formula."""
-        refusal = _refusal(partial(self.assumed, goal))
-        return None if refusal is None else no_formula(refusal, self.system, self.system.properties[goal])
+    def property_error(self, goal: int) -> Diagnostic | None:
+        error = _encoding_error(partial(self.hypothesis, goal))
+        return None if error is None else unsupported_diagnostic(error, self.system, self.system.properties[goal])
 
     # -- formulas
 
-    def holds(self, goal: int, state: list[Value], old: list[Value] | None = None) -> Truth:
-        """Whether a property holds of a state without failing."""
-        formulas = AnyEvaluator(self.world, self.system, [state, state if old is None else old])
-        value = formulas.value(self.system.properties[goal].condition)
-        return and_(value, *(not_(fails) for _, fails in formulas.faults))
+    def encode_property(self, goal: int, state: list[Value], old: list[Value] | None = None) -> BoolTerm:
+        """Encode that a property evaluates to true in `state` without failing. `old` is the state before the step."""
+        evaluator = ParameterizedEvaluator(self.theory, self.system, [state, state if old is None else old])
+        value = evaluator.evaluate(self.system.properties[goal].condition)
+        return and_(value, *(not_(fails) for _, fails in evaluator.faults))
 
-    def assumed(self, goal: int) -> Truth:
-        """A property of the state before a step."""
-        if goal not in self._holds:
-            self._holds[goal] = self.holds(goal, self.before)
-        return self._holds[goal]
+    def hypothesis(self, goal: int) -> BoolTerm:
+        """Return the cached formula for a property in the state before a step."""
+        if goal not in self._hypotheses:
+            self._hypotheses[goal] = self.encode_property(goal, self.before)
+        return self._hypotheses[goal]
 
-    def step(self, action: int) -> AnyStep:
-        """A step by an action."""
+    def transition(self, action: int) -> ParameterizedStep:
+        """Return the cached transition of an action from the symbolic state `before`."""
         if action not in self._steps:
-            self._steps[action] = step(self.world, self.system, action, self.before)
+            self._steps[action] = encode_action(self.theory, self.system, action, self.before)
         return self._steps[action]
 
     @functools.cached_property
-    def beginnings(self) -> tuple[AnyStep, ...]:
-        """The initial states: as declared, or as the `@init` methods make them."""
-        declared = [self._declared(name) for name in self.model.variables]
+    def initial_steps(self) -> tuple[ParameterizedStep, ...]:
+        """The initial states: one step per `@init` method, or a single step to the declared initial values."""
+        declared = [self._declared_value(name) for name in self.model.variables]
         inits = compile_inits(self.model)
         if not inits.actions:
-            return (AnyStep(True, declared),)
-        return tuple(step(self.world, inits, number, declared) for number in range(len(inits.actions)))
+            return (ParameterizedStep(True, declared),)
+        return tuple(encode_action(self.theory, inits, number, declared) for number in range(len(inits.actions)))
 
-    def _declared(self, name: str) -> Value:
-        """The value that a variable is declared with; an unknown one, if it is left to an `@init` method."""
-        kind, init = self.world.of(dict(self.system.variables)[name]), self.model._declared[name].init
-        return kind.unknown(f"unset {name}") if init is ... else kind.initial(init)
+    def _declared_value(self, name: str) -> Value:
+        """Return a variable's declared initial value, or an unconstrained value if an `@init` method sets it."""
+        encoding, init = self.theory.encoding(dict(self.system.variables)[name]), self.model._declared[name].init
+        return encoding.unknown(f"unset {name}") if init is ... else encoding.initial(init)
 
-    # -- answers
+    # -- queries
 
     def answer(self, query: Query) -> QueryAnswer:
-        """Answer a query. What has no formula, and what z3 itself cannot do, is unknown."""
-        began = time.perf_counter()
+        """Answer a query. The status is "unknown" if the query cannot be encoded or z3 raises an error."""
+        start = time.perf_counter()
         try:
             match query.kind:
                 case "trivial":
-                    return self._trivial(query, began)
+                    return self._check_trivial(query, start)
                 case "first":
-                    return self._first(query, began)
+                    return self._check_initiation(query, start)
                 case "idle":
-                    assumed = {number: self.assumed(number) for number in query.hypotheses}
-                    enabled = self.step(query.action).enabled
-                    return self._ask([enabled], assumed, query, began, briefly=True)
+                    assumed = {number: self.hypothesis(number) for number in query.hypotheses}
+                    enabled = self.transition(query.action).enabled
+                    return self._refute([enabled], assumed, query, start, quick=True)
                 case "step":
-                    return self._step(query, began)
+                    return self._check_consecution(query, start)
                 case "no failure":
-                    return self._no_failure(query, began)
+                    return self._check_no_failure(query, start)
                 case _:
                     assert_never(query.kind)
-        except CannotEncode as refusal:
-            return QueryAnswer("unknown", time.perf_counter() - began, why=NoFormula(str(refusal)))
-        except z3.Z3Exception as error:
-            return QueryAnswer("unknown", time.perf_counter() - began, why=SolverSaid(str(error)))
+        except CannotEncode as error:
+            return QueryAnswer("unknown", time.perf_counter() - start, why=NotEncodable(str(error)))
+        except z3.Z3Exception as z3_error:
+            return QueryAnswer("unknown", time.perf_counter() - start, why=SolverGaveUp(str(z3_error)))
 
-    def _trivial(self, query: Query, began: float) -> QueryAnswer:
-        """Whether a property holds of every state of the types."""
+    def _check_trivial(self, query: Query, start: float) -> QueryAnswer:
+        """Check whether a property holds in every well-typed state."""
         if self.properties[query.goal].kind == "step_invariant":
             return QueryAnswer("no", 0.0)
-        return self._ask([not_(self.assumed(query.goal))], {}, query, began, briefly=True)
+        return self._refute([not_(self.hypothesis(query.goal))], {}, query, start, quick=True)
 
-    def _first(self, query: Query, began: float) -> QueryAnswer:
-        """Whether a property holds of all initial states."""
+    def _check_initiation(self, query: Query, start: float) -> QueryAnswer:
+        """Check whether a property holds in all initial states."""
         if self.properties[query.goal].kind == "step_invariant":
             return QueryAnswer("yes", 0.0)
-        for first in self.beginnings:
-            answer = self._ask([first.enabled, not_(self.holds(query.goal, first.after))], {}, query, began)
+        for init in self.initial_steps:
+            answer = self._refute([init.enabled, not_(self.encode_property(query.goal, init.after))], {}, query, start)
             if answer.status != "yes":
                 return answer
-        return QueryAnswer("yes", time.perf_counter() - began)
+        return QueryAnswer("yes", time.perf_counter() - start)
 
-    def _step(self, query: Query, began: float) -> QueryAnswer:
-        """Whether a property holds after a step from a state in which the hypotheses do."""
-        assumed = {number: self.assumed(number) for number in query.hypotheses}
+    def _check_consecution(self, query: Query, start: float) -> QueryAnswer:
+        """Check whether a property holds after a step from any state that satisfies the hypotheses."""
+        assumed = {n: self.hypothesis(n) for n in query.hypotheses}
         is_step_invariant = self.properties[query.goal].kind == "step_invariant"
         if not is_step_invariant:
-            follows = self._follows(query, {number: claim for number, claim in assumed.items() if number > query.goal})
-            if follows.status == "yes":
-                return follows
-        taken = self.step(query.action)
-        broken = not_(self.holds(query.goal, taken.after, self.before if is_step_invariant else None))
-        has_full_budget = min(query.seconds, self.most_seconds) >= MOST_SECONDS
-        for budget, way in itertools.product(BUDGETS if has_full_budget else (1.0,), query.ways):
-            one_way = dataclasses.replace(query, ways=(way,))
-            answer = self._insisting([taken.enabled, broken], assumed, one_way, began, budget)
+            implied = self._check_implied(query, {n: claim for n, claim in assumed.items() if n > query.goal})
+            if implied.status == "yes":
+                return implied
+        transition = self.transition(query.action)
+        violated = not_(self.encode_property(query.goal, transition.after, self.before if is_step_invariant else None))
+        has_full_budget = min(query.seconds, self.max_seconds) >= MAX_SECONDS
+        for budget, strategy in itertools.product(ROUND_BUDGETS if has_full_budget else (1.0,), query.strategies):
+            attempt = dataclasses.replace(query, strategies=(strategy,))
+            answer = self._refute_with_retries([transition.enabled, violated], assumed, attempt, start, budget)
             if answer.status == "yes":
                 break
         return answer
 
-    def _insisting(
-        self, claims: list[Truth], assumed: Mapping[int, Truth], query: Query, began: float, budget: float
+    def _refute_with_retries(
+        self, claims: list[BoolTerm], assumed: Mapping[int, BoolTerm], query: Query, start: float, budget: float
     ) -> QueryAnswer:
-        """Ask about a step. Where z3 goes astray, and there is a proof at the model's own numbers, ask `AGAIN`."""
-        answer = self._ask(claims, assumed, query, began, share=budget)
-        is_astray = isinstance(answer.why, QueryTimedOut)
-        if is_astray and (few := self.few.needed(query.goal, query.action, query.hypotheses)) is not None:
-            for is_few, share, options in AGAIN:
-                told = {number: assumed[number] for number in few} if is_few else assumed
-                again = self._ask(claims, told, query, began, share=budget * share, options=options)
-                if again.status == "yes":
-                    return again
-        return dataclasses.replace(answer, seconds=time.perf_counter() - began)
+        """Refute `claims`. After a timeout, try `RETRY_STRATEGIES` if the step is provable at the concrete sizes."""
+        answer = self._refute(claims, assumed, query, start, share=budget)
+        timed_out = isinstance(answer.why, QueryTimedOut)
+        if timed_out and (selected := self.selector.select(query.goal, query.action, query.hypotheses)) is not None:
+            for use_selected, share, options in RETRY_STRATEGIES:
+                subset = {number: assumed[number] for number in selected} if use_selected else assumed
+                retry = self._refute(claims, subset, query, start, share=budget * share, options=options)
+                if retry.status == "yes":
+                    return retry
+        return dataclasses.replace(answer, seconds=time.perf_counter() - start)
 
-    def _no_failure(self, query: Query, began: float) -> QueryAnswer:
-        """Ask whether an action cannot fail where the hypotheses and constraints hold; if it may, find the site."""
-        failures = self._failures(query.action)
+    def _check_no_failure(self, query: Query, start: float) -> QueryAnswer:
+        """Check that an action cannot fail under the hypotheses and constraints. If it may fail, find the site."""
+        failures = self._failure_conditions(query.action)
         if not failures:
             return QueryAnswer("yes", 0.0)
-        assumed = {number: self.assumed(number) for number in query.hypotheses} | self._constraints
-        answer = self._ask([or_(*failures.values())], assumed, query, began, share=FAILURE_SHARE)
+        assumed = {number: self.hypothesis(number) for number in query.hypotheses} | self._constraints
+        answer = self._refute([or_(*failures.values())], assumed, query, start, share=NO_FAILURE_BUDGET)
         if answer.status == "yes" or len(failures) == 1:
             return dataclasses.replace(answer, site=next(iter(failures)))
         core = set[int]()
         for site, fails in failures.items():
-            answer = self._ask([fails], assumed, query, began, share=FAILURE_SHARE)
+            answer = self._refute([fails], assumed, query, start, share=NO_FAILURE_BUDGET)
             if answer.status != "yes":
                 return dataclasses.replace(answer, site=site)
             core.update(answer.core)
         return dataclasses.replace(answer, core=tuple(sorted(core)))
 
-    def _failures(self, action: int) -> dict[int | None, Truth]:
+    def _failure_conditions(self, action: int) -> dict[int | None, BoolTerm]:
         """Return the conditions under which an action, or a constraint on its successor, may fail, by site."""
-        taken, by_site = self.step(action), dict[int | None, Truth]()
-        evaluator = AnyEvaluator(self.world, self.system, [taken.after, taken.after])
+        step, by_site = self.transition(action), dict[int | None, BoolTerm]()
+        evaluator = ParameterizedEvaluator(self.theory, self.system, [step.after, step.after])
         for constraint in self.system.constraints:
-            evaluator.value(constraint.condition)
-        for site, fails in (*taken.failures, *((site, and_(taken.enabled, one)) for site, one in evaluator.faults)):
+            evaluator.evaluate(constraint.condition)
+        for site, fails in (*step.failures, *((site, and_(step.enabled, fault)) for site, fault in evaluator.faults)):
             if fails is not False:
-                by_site[site] = or_(by_site.get(site, False), exists(open_variables(fails), fails))
+                by_site[site] = or_(by_site.get(site, False), exists(free_variables(fails), fails))
         return by_site
 
     @functools.cached_property
-    def _constraints(self) -> dict[int, Truth]:
+    def _constraints(self) -> dict[int, BoolTerm]:
         """The constraint clauses in the state before a step. Clause `n` has the key `~n`."""
-        evaluator = AnyEvaluator(self.world, self.system, [self.before, self.before])
-        return {~n: evaluator.value(clause.condition) for n, clause in enumerate(constraint_clauses(self.system))}
+        evaluator = ParameterizedEvaluator(self.theory, self.system, [self.before, self.before])
+        return {~n: evaluator.evaluate(clause.condition) for n, clause in enumerate(constraint_clauses(self.system))}
 
-    def _follows(self, query: Query, later: Mapping[int, Truth]) -> QueryAnswer:
-        """Whether a property is true wherever those listed after it are: then it is after each step, as they are.
-
-        It may rest on later ones only, for else two could rest on each other in one and the same state.
-        """
+    def _check_implied(self, query: Query, later: Mapping[int, BoolTerm]) -> QueryAnswer:
+        """Check whether the `later` properties imply the goal within one state, so that it is inductive if they are.
+        Using only later properties rules out circular reasoning."""
         key = query.goal, tuple(later)
-        if key not in self._followed:
-            broken = not_(self.assumed(query.goal))
-            began = time.perf_counter()
-            self._followed[key] = self._ask([broken], later, query, began, briefly=True)
-            return self._followed[key]
-        return dataclasses.replace(self._followed[key], seconds=0.0)
+        if key not in self._implication_cache:
+            violated = not_(self.hypothesis(query.goal))
+            start = time.perf_counter()
+            self._implication_cache[key] = self._refute([violated], later, query, start, quick=True)
+            return self._implication_cache[key]
+        return dataclasses.replace(self._implication_cache[key], seconds=0.0)
 
-    def _ask(
+    def _refute(
         self,
-        claims: list[Truth],
-        assumed: Mapping[int, Truth],
+        claims: list[BoolTerm],
+        assumed: Mapping[int, BoolTerm],
         query: Query,
-        began: float,
+        start: float,
         *,
-        briefly: bool = False,
+        quick: bool = False,
         share: float = 1.0,
         options: Mapping[str, int] | None = None,
     ) -> QueryAnswer:
-        """Whether the claims contradict each other where the hypotheses hold: "yes" or "unknown".
+        """Answer "yes" if the claims are unsatisfiable under the `assumed` hypotheses, and "unknown" otherwise.
 
-        z3 is asked in the ways of the query, each time first with only those hypotheses that speak of nothing else than
-        the claims do. A proof can do without what is asked `briefly`: by matching patterns, with a tenth of the steps.
-        Else z3 gets a `share` of them.
+        Each strategy of the query first tries only the hypotheses whose symbols all occur in the claims. z3 gets
+        `share` of the resource limit. A `quick` query, which a proof can do without, uses only E-matching and a tenth
+        of that.
         """
-        steps = max(1, int(share * min(query.seconds, self.most_seconds) * STEPS / (10 if briefly else 1)))
-        # in a context of its own z3 takes the same steps, whatever it was asked before
-        asked, own = self.world.names(claims), z3.Context()
-        close = {number: claim for number, claim in assumed.items() if self.world.mentioned(claim).names <= asked}
-        spent = self.spent
-        for matching in (True,) if briefly else query.ways:
-            for told in (close, assumed) if len(close) < len(assumed) else (assumed,):
-                facts = self.world.facts([*claims, *told.values()], counted=not matching)
-                asked_now, assumed_now = list(map(truth, claims)), {n: truth(one) for n, one in told.items()}
-                if matching:
-                    asked_now, known = instantiation_hints.opened(asked_now)
-                    facts += known
-                    assumed_now = {number: self._led(one) for number, one in assumed_now.items()}
-                labels = {f"hypothesis {number}": number for number in told}
-                implied = [z3.Implies(z3.Bool(label), assumed_now[number]) for label, number in labels.items()]
-                solver = self._solver(own, matching, steps, began + query.seconds - time.perf_counter())
+        rlimit = max(1, int(share * min(query.seconds, self.max_seconds) * RLIMIT_PER_SECOND / (10 if quick else 1)))
+        # A fresh context makes z3's search independent of earlier queries.
+        names, context = self.theory.symbol_names(claims), z3.Context()
+        related = {number: claim for number, claim in assumed.items() if self.theory.symbols_of(claim).names <= names}
+        used_before = self.rlimit_used
+        for ematching in (True,) if quick else query.strategies:
+            for subset in (related, assumed) if len(related) < len(assumed) else (assumed,):
+                axioms = self.theory.relevant_axioms([*claims, *subset.values()], include_costly=not ematching)
+                goals, premises = list(map(to_z3_bool, claims)), {n: to_z3_bool(f) for n, f in subset.items()}
+                if ematching:
+                    goals, markers = instantiation_hints.skolemize_and_mark(goals)
+                    axioms += markers
+                    premises = {number: self._with_triggers(f) for number, f in premises.items()}
+                labels = {f"hypothesis {number}": number for number in subset}
+                implied = [z3.Implies(z3.Bool(label), premises[number]) for label, number in labels.items()]
+                solver = self._make_solver(context, ematching, rlimit, start + query.seconds - time.perf_counter())
                 solver.set(**options or {})
-                solver.add(*(formula.translate(own) for formula in (*facts, *asked_now, *implied)))
-                status = word(solver.check(*(z3.Bool(label, own) for label in labels)))
-                # all solvers of a context share the number
-                self.spent = spent + solver.statistics().get_key_value("rlimit count")
+                solver.add(*(formula.translate(context) for formula in (*axioms, *goals, *implied)))
+                status = validity_status(solver.check(*(z3.Bool(label, context) for label in labels)))
+                # The count is cumulative over all solvers of a context.
+                self.rlimit_used = used_before + solver.statistics().get_key_value("rlimit count")
                 if status == "yes":
                     core = tuple(sorted(labels[str(label)] for label in solver.unsat_core()))
-                    return QueryAnswer("yes", time.perf_counter() - began, core=core)
-                why = reason_of(solver, status) or MayBeBroken()
-        return QueryAnswer("unknown", time.perf_counter() - began, why=why)
+                    return QueryAnswer("yes", time.perf_counter() - start, core=core)
+                reason = unknown_reason(solver, status) or PossibleCti()
+        return QueryAnswer("unknown", time.perf_counter() - start, why=reason)
 
-    def _led(self, formula: Any) -> Any:
-        """A hypothesis as z3 gets along with it by matching patterns."""
-        number = formula.get_id()
-        if number not in self._leads:
-            # the formula is kept, so that no other gets its number
-            self._leads[number] = formula, instantiation_hints.led(formula)
-        return self._leads[number][1]
+    def _with_triggers(self, formula: Any) -> Any:
+        """Return the cached form of a hypothesis with triggers for E-matching."""
+        ast_id = formula.get_id()
+        if ast_id not in self._trigger_cache:
+            # Keep the formula alive, so that z3 does not reuse its id.
+            self._trigger_cache[ast_id] = formula, instantiation_hints.add_triggers(formula)
+        return self._trigger_cache[ast_id][1]
 
     @staticmethod
-    def _solver(context: Any, matching: bool, steps: int, seconds: float) -> Any:
-        """A solver with so many steps, and some seconds at most; one that matches patterns alone finds proofs only."""
-        made = z3.SimpleSolver(ctx=context) if matching else z3.Solver(ctx=context)
-        made.set("rlimit", steps)
-        made.set("timeout", max(1, int(seconds * 1000)))
-        if matching:
-            # cases are split in the order of the formula, as Boogie has it done
-            made.set(mbqi=False, auto_config=False, case_split=3)
-        return made
+    def _make_solver(context: Any, ematching: bool, rlimit: int, seconds: float) -> Any:
+        """Create a z3 solver with a resource limit and a timeout. With `ematching` it finds proofs but no models."""
+        solver = z3.SimpleSolver(ctx=context) if ematching else z3.Solver(ctx=context)
+        solver.set("rlimit", rlimit)
+        solver.set("timeout", max(1, int(seconds * 1000)))
+        if ematching:
+            # Split cases in formula order, as Boogie does.
+            solver.set(mbqi=False, auto_config=False, case_split=3)
+        return solver
 
 
-def _refusal(formula: Callable[[], Any]) -> CannotEncode | None:
-    """The reason if there is no formula."""
+def _encoding_error(encode: Callable[[], Any]) -> CannotEncode | None:
+    """Call `encode`, and return the reason if it fails."""
     try:
-        formula()
+        encode()
     except CannotEncode as refusal:
         return refusal
     except z3.Z3Exception as error:

@@ -1,4 +1,4 @@
-"""The kinds of values that are told by terms: scalars, options, records and unions."""
+"""First-order encodings of scalars, options, records and unions."""
 
 from __future__ import annotations
 
@@ -8,100 +8,95 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.background_axioms import Facts
-from quorate.analyses.prove.parameterized.symbolic_parameters import Sizes
+from quorate.analyses.prove.parameterized.background_axioms import AxiomStore
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
 from quorate.analyses.prove.parameterized.values import (
-    OneOf,
-    SentMessage,
+    SymbolicUnion,
+    TaggedRecord,
     Value,
-    each_kind,
     equal_terms,
     for_all,
-    fresh,
-    term,
+    fresh_var,
+    to_term,
+    variants,
 )
 from quorate.language.declarations import RecordConstant
 from quorate.language.params import Expression
 from quorate.language.types import BoolType, EndlessType, IntType, OptionType, RecordType, Type, UnionType
-from quorate.smt.terms import Number, Truth, and_, between, less, not_, or_
-from quorate.smt.type_encodings import refuse_versions
+from quorate.smt.terms import BoolTerm, IntTerm, and_, in_range, int_lt, not_, or_
+from quorate.smt.type_encodings import reject_version_types
 from quorate.smt.values import CannotEncode, Maybe
 
-IN = "in "
-"""The prefix of the functions that say what is in a part."""
-MOST_LISTED = 8
-"""Of so many nodes each is told by name."""
-Shape = tuple[list[Any], Truth, Value]
-"""Values of one shape: the variables in them, what must be true of these, and the value."""
-Case = tuple[Truth, str, tuple[Any, ...]]
-"""A shape that a value may have: when it has it, a name for it, and the terms in it."""
+CONTENTS_PREFIX = "in "
+"""The name prefix of the functions that give the contents of a nested collection."""
+MAX_ENUMERATED_NODES = 8
+"""The largest fixed node count that gets a domain closure axiom, with one constant per node."""
+ValueShape = tuple[list[Any], BoolTerm, Value]
+"""A family of values with the same structure: its bound variables, their guard, and the value built from them."""
+ShapeCase = tuple[BoolTerm, str, tuple[Any, ...]]
+"""One shape that a given value may have: the guard for that shape, a name suffix, and the value's scalar terms."""
 
 
-class AnyKind:
-    """The values of a type, as formulas over any number of nodes."""
+class FirstOrderEncoding:
+    """The encoding of one type's values as z3 terms. Unsupported operations raise CannotEncode."""
 
-    def __init__(self, world: FactsOfKinds, kind: Any) -> None:
-        self.world, self.kind = world, kind
+    def __init__(self, theory: EncodingRegistry, kind: Any) -> None:
+        self.theory, self.kind = theory, kind
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        """An unknown value: a function of the keys that lead to it."""
+        """Declare an unconstrained value, built from uninterpreted functions of the enclosing collections' `keys`."""
         raise CannotEncode(f"{self.kind.describe()} has no formula")
 
     def literal(self, value: Any) -> Value:
-        """A constant, by its rank; an integer by itself."""
+        """Encode a constant, which is given as its rank, or as its value for integers."""
         raise CannotEncode(f"a constant of {self.kind.describe()}")
 
     def initial(self, init: Any) -> Value:
-        """The value that a variable is declared with."""
         raise CannotEncode(f"an initial value of {self.kind.describe()}")
 
-    def cases(self, value: Value) -> Iterator[Case]:
-        """The shapes that a value may have as part of a message, a key or an element."""
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
+        """Yield the shapes that `value` may have when it is used in a message, key or element."""
         raise CannotEncode(f"{self.kind.describe()} is part of a message, a key or an element")
 
-    def every(self) -> Iterator[Shape]:
-        """All values, with new variables."""
+    def shapes(self) -> Iterator[ValueShape]:
+        """Yield shapes over fresh variables that together cover all values of the type."""
         raise CannotEncode(f"{self.kind.describe()} is part of a message, a key or an element")
 
-    def equal(self, a: Value, b: Value) -> Truth:
-        """The formula that two values are equal."""
+    def equal(self, a: Value, b: Value) -> BoolTerm:
         return equal_terms(a, b)
 
 
-# -- values without parts
+# -- scalars
 
 
-class AnyScalar(AnyKind):
-    """A term of one z3 sort."""
+class FirstOrderScalar(FirstOrderEncoding):
+    """The encoding of a value as a single z3 term."""
 
     def sort(self) -> Any:
-        """The z3 sort."""
         return z3.IntSort()
 
-    def inside(self, value: Number) -> Truth:
-        """That a number is one of the type."""
+    def in_range(self, value: IntTerm) -> BoolTerm:
+        """Return the condition that a term of the sort is a value of the type."""
         return True
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
         function = z3.Function(name, *(key.sort() for key in keys), self.sort())
-        if function.range() == z3.IntSort() and not name.startswith(IN) and self.world.is_new(name):
-            places = [fresh("key", key.sort()) for key in keys]
-            self.world.note(for_all(places, self.inside(function(*places))), function)
+        if function.range() == z3.IntSort() and not name.startswith(CONTENTS_PREFIX) and self.theory.register(name):
+            arguments = [fresh_var("key", key.sort()) for key in keys]
+            self.theory.add_axiom(for_all(arguments, self.in_range(function(*arguments))), function)
         return function(*keys)
 
-    def cases(self, value: Value) -> Iterator[Case]:
-        # the world knows the sort from now on
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
+        # Called for its side effect: it registers the sort's axioms.
         self.sort()
-        yield True, "", (term(value),)
+        yield True, "", (to_term(value),)
 
-    def every(self) -> Iterator[Shape]:
-        variable = fresh("turn", self.sort())
-        yield [variable], self.inside(variable), variable
+    def shapes(self) -> Iterator[ValueShape]:
+        variable = fresh_var("turn", self.sort())
+        yield [variable], self.in_range(variable), variable
 
 
-class AnyBool(AnyScalar):
-    """Truth values."""
-
+class FirstOrderBool(FirstOrderScalar):
     def sort(self) -> Any:
         return z3.BoolSort()
 
@@ -109,19 +104,18 @@ class AnyBool(AnyScalar):
         return bool(value)
 
     def initial(self, init: Any) -> Value:
-        return bool(self.world.sizes.fixed(init))
+        return bool(self.theory.params.concrete_value(init))
 
-    def every(self) -> Iterator[Shape]:
+    def shapes(self) -> Iterator[ValueShape]:
         yield from (([], True, value) for value in (False, True))
 
 
-class AnyEnum(AnyScalar):
-    """Members of an enumeration, which z3 wants to be declared once."""
+class FirstOrderEnum(FirstOrderScalar):
+    """The encoding of an enum as a z3 enumeration sort."""
 
     @property
     def members(self) -> tuple[Any, ...]:
-        """The members, as z3 declares them."""
-        return _declared(self.kind.describe(), tuple(member.name for member in self.kind.members))
+        return _declare_enum_sort(self.kind.describe(), tuple(member.name for member in self.kind.members))
 
     def sort(self) -> Any:
         return self.members[0].sort()
@@ -130,54 +124,55 @@ class AnyEnum(AnyScalar):
         return self.members[value]
 
     def initial(self, init: Any) -> Value:
-        return self.literal(self.kind.rank(self.kind.check(self.world.sizes.fixed(init))))
+        return self.literal(self.kind.rank(self.kind.check(self.theory.params.concrete_value(init))))
 
-    def every(self) -> Iterator[Shape]:
+    def shapes(self) -> Iterator[ValueShape]:
         yield from (([], True, member) for member in self.members)
 
 
 @functools.cache
-def _declared(name: str, members: tuple[str, ...]) -> tuple[Any, ...]:
+def _declare_enum_sort(name: str, members: tuple[str, ...]) -> tuple[Any, ...]:
+    """Return an enumeration sort's constants. They are cached because z3 rejects a second declaration."""
     return tuple(z3.EnumSort(f"{name}: {', '.join(members)}", members)[1])
 
 
-class AnyInt(AnyScalar):
-    """Integers."""
+class FirstOrderInt(FirstOrderScalar):
+    """The encoding of an integer range as z3's `Int` sort, with bounds that may be symbolic."""
 
-    def inside(self, value: Number) -> Truth:
+    def in_range(self, value: IntTerm) -> BoolTerm:
         if isinstance(self.kind, EndlessType):
             return True
-        least, most = map(self.world.sizes.term, self.kind.ends)
-        return between(value, least, most)
+        lo, hi = map(self.theory.params.term, self.kind.bounds)
+        return in_range(value, lo, hi)
 
     def literal(self, value: Any) -> Value:
         return value
 
     def initial(self, init: Any) -> Value:
-        return self.world.sizes.term(init) if isinstance(init, Expression) else init
+        return self.theory.params.term(init) if isinstance(init, Expression) else init
 
 
-class AnyNode(AnyScalar):
-    """Interchangeable nodes, a sort of their own."""
+class SymmetricNodeEncoding(FirstOrderScalar):
+    """The encoding of symmetric nodes as an uninterpreted sort."""
 
     def sort(self) -> Any:
         name, size = self.kind.describe(), self.kind.size
         sort = z3.DeclareSort(name)
-        if isinstance(size, int) and size <= MOST_LISTED and name not in self.world.seldom:
-            nodes = [z3.Const(f"node {place}", sort) for place in range(size)]
-            one = fresh("node", sort)
-            known = for_all([one], or_(*(one == node for node in nodes)))
-            self.world.seldom[name] = z3.And(z3.Distinct(*nodes), known)
+        if isinstance(size, int) and size <= MAX_ENUMERATED_NODES and name not in self.theory.costly_axioms:
+            nodes = [z3.Const(f"node {i}", sort) for i in range(size)]
+            any_node = fresh_var("node", sort)
+            closure = for_all([any_node], or_(*(any_node == node for node in nodes)))
+            self.theory.costly_axioms[name] = z3.And(z3.Distinct(*nodes), closure)
         return sort
 
-    def every(self) -> Iterator[Shape]:
-        for variables, there, value in super().every():
-            self.world.nodes[value.decl().name()] = self.kind
-            yield variables, there, value
+    def shapes(self) -> Iterator[ValueShape]:
+        for variables, guard, value in super().shapes():
+            self.theory.node_types[value.decl().name()] = self.kind
+            yield variables, guard, value
 
 
-class AnyOrderedNode(AnyNode):
-    """Nodes in an order: numbers from 0."""
+class OrderedNodeEncoding(SymmetricNodeEncoding):
+    """The encoding of ordered nodes as integers from 0."""
 
     def sort(self) -> Any:
         return z3.IntSort()
@@ -185,148 +180,152 @@ class AnyOrderedNode(AnyNode):
     def literal(self, value: Any) -> Value:
         return value
 
-    def inside(self, value: Number) -> Truth:
-        return and_(not_(less(value, 0)), less(value, self.world.sizes.size(self.kind)))
+    def in_range(self, value: IntTerm) -> BoolTerm:
+        return and_(not_(int_lt(value, 0)), int_lt(value, self.theory.params.node_count(self.kind)))
 
 
-# -- values that are taken apart where they are part of something
+# -- compound values, which are flattened into scalars when used as keys or elements
 
 
-class AnyOption(AnyKind):
-    """Values that may be absent."""
+class FirstOrderOption(FirstOrderEncoding):
+    """The encoding of an optional value as a presence flag and a payload."""
 
-    def __init__(self, world: FactsOfKinds, kind: OptionType) -> None:
-        super().__init__(world, kind)
-        self.inner = world.of(kind.of)
+    def __init__(self, theory: EncodingRegistry, kind: OptionType) -> None:
+        super().__init__(theory, kind)
+        self.inner = theory.encoding(kind.of)
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        return Maybe(self.world.of(BoolType()).unknown(f"{name}?", keys), self.inner.unknown(name, keys))
+        return Maybe(self.theory.encoding(BoolType()).unknown(f"{name}?", keys), self.inner.unknown(name, keys))
 
     def initial(self, init: Any) -> Value:
-        if isinstance(init, Expression) and not self.world.sizes.depends(init):
-            init = self.world.sizes.fixed(init)
+        if isinstance(init, Expression) and not self.theory.params.is_symbolic(init):
+            init = self.theory.params.concrete_value(init)
         return Maybe(False, None) if init is None else Maybe(True, self.inner.initial(init))
 
-    def cases(self, value: Value) -> Iterator[Case]:
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
         if value.present is not True:
             yield not_(value.present), "-", ()
         if value.present is not False:
-            for when, suffix, terms in self.inner.cases(value.value):
-                yield and_(value.present, when), f"+{suffix}", terms
+            for guard, suffix, terms in self.inner.cases(value.value):
+                yield and_(value.present, guard), f"+{suffix}", terms
 
-    def every(self) -> Iterator[Shape]:
+    def shapes(self) -> Iterator[ValueShape]:
         yield [], True, Maybe(False, None)
-        for variables, when, value in self.inner.every():
-            yield variables, when, Maybe(True, value)
+        for variables, guard, value in self.inner.shapes():
+            yield variables, guard, Maybe(True, value)
 
-    def equal(self, a: Value, b: Value) -> Truth:
-        there = and_(a.present, b.present)
-        alike_inside = and_(there, self.inner.equal(a.value, b.value)) if there is not False else False
-        return or_(and_(not_(a.present), not_(b.present)), alike_inside)
+    def equal(self, a: Value, b: Value) -> BoolTerm:
+        both_present = and_(a.present, b.present)
+        same_payload = and_(both_present, self.inner.equal(a.value, b.value)) if both_present is not False else False
+        return or_(and_(not_(a.present), not_(b.present)), same_payload)
 
 
-class AnyRecord(AnyKind):
-    """Records and messages."""
+class FirstOrderRecord(FirstOrderEncoding):
+    """The encoding of a record or message as a tuple of its fields."""
 
-    def __init__(self, world: FactsOfKinds, kind: RecordType) -> None:
-        super().__init__(world, kind)
-        self.fields = {name: world.of(field) for name, field in kind.fields.items()}
+    def __init__(self, theory: EncodingRegistry, kind: RecordType) -> None:
+        super().__init__(theory, kind)
+        self.fields = {name: theory.encoding(field) for name, field in kind.fields.items()}
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        return tuple(part.unknown(f"{name}.{field}", keys) for field, part in self.fields.items())
+        return tuple(encoding.unknown(f"{name}.{field}", keys) for field, encoding in self.fields.items())
 
     def initial(self, init: Any) -> Value:
         if not isinstance(init, RecordConstant):
             return super().initial(init)
         given = dict(init.fields)
-        return tuple(part.initial(given[name]) for name, part in self.fields.items())
+        return tuple(encoding.initial(given[name]) for name, encoding in self.fields.items())
 
-    def cases(self, value: Value) -> Iterator[Case]:
-        yield from cases_together(list(self.fields.values()), value)
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
+        yield from product_of_cases(list(self.fields.values()), value)
 
-    def every(self) -> Iterator[Shape]:
-        yield from every_together(list(self.fields.values()))
+    def shapes(self) -> Iterator[ValueShape]:
+        yield from product_of_shapes(list(self.fields.values()))
 
-    def equal(self, a: Value, b: Value) -> Truth:
-        return and_(*(part.equal(x, y) for part, x, y in zip(self.fields.values(), a, b, strict=True)))
+    def equal(self, a: Value, b: Value) -> BoolTerm:
+        return and_(*(field.equal(x, y) for field, x, y in zip(self.fields.values(), a, b, strict=True)))
 
 
-def cases_together(kinds: Sequence[AnyKind], values: Sequence[Value]) -> list[Case]:
-    """The shapes that several values may have."""
-    found: list[Case] = [(True, "", ())]
-    for kind, value in zip(kinds, values, strict=True):
-        found = [
-            (and_(when, more), name + suffix, (*terms, *others))
-            for when, name, terms in found
-            for more, suffix, others in kind.cases(value)
+def product_of_cases(encodings: Sequence[FirstOrderEncoding], values: Sequence[Value]) -> list[ShapeCase]:
+    """Return every combination of the shapes that `values` may have."""
+    product: list[ShapeCase] = [(True, "", ())]
+    for encoding, value in zip(encodings, values, strict=True):
+        product = [
+            (and_(guard, next_guard), name + suffix, (*terms, *next_terms))
+            for guard, name, terms in product
+            for next_guard, suffix, next_terms in encoding.cases(value)
         ]
-    return found
+    return product
 
 
-def every_together(kinds: Sequence[AnyKind]) -> list[Shape]:
-    """All combinations of values."""
-    found: list[Shape] = [([], True, ())]
-    for kind in kinds:
-        found = [
-            ([*variables, *more], and_(when, also), (*values, value))
-            for variables, when, values in found
-            for more, also, value in kind.every()
+def product_of_shapes(encodings: Sequence[FirstOrderEncoding]) -> list[ValueShape]:
+    """Return the shapes that cover all tuples with one value from each encoding."""
+    product: list[ValueShape] = [([], True, ())]
+    for encoding in encodings:
+        product = [
+            ([*variables, *next_variables], and_(guard, next_guard), (*values, value))
+            for variables, guard, values in product
+            for next_variables, next_guard, value in encoding.shapes()
         ]
-    return found
+    return product
 
 
-class AnyUnion(AnyKind):
-    """Records of several types, such as the messages in a network."""
+class FirstOrderUnion(FirstOrderEncoding):
+    """The encoding of a tagged union of records, such as the messages of a network."""
 
-    def __init__(self, world: FactsOfKinds, kind: UnionType) -> None:
-        super().__init__(world, kind)
-        self.options = [world.of(option) for option in kind.options]
+    def __init__(self, theory: EncodingRegistry, kind: UnionType) -> None:
+        super().__init__(theory, kind)
+        self.options = [theory.encoding(option) for option in kind.options]
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
-        places = IntType(0, len(self.options) - 1)
-        options = tuple(one.unknown(f"{name}:{one.kind.describe()}", keys) for one in self.options)
-        return OneOf(self.world.of(places).unknown(f"{name}:", keys), options)
+        tag_type = IntType(0, len(self.options) - 1)
+        options = tuple(option.unknown(f"{name}:{option.kind.describe()}", keys) for option in self.options)
+        return SymbolicUnion(self.theory.encoding(tag_type).unknown(f"{name}:", keys), options)
 
     def initial(self, init: Any) -> Value:
         if not isinstance(init, RecordConstant):
             return super().initial(init)
-        place = self.kind.position(init.record.name)
-        return SentMessage(place, self.options[place].initial(init))
+        tag = self.kind.variant_index(init.record.name)
+        return TaggedRecord(tag, self.options[tag].initial(init))
 
-    def cases(self, value: Value) -> Iterator[Case]:
-        for here, place, fields in each_kind(value):
-            record = self.options[place]
-            for when, suffix, terms in record.cases(fields):
-                yield and_(here, when), f":{record.kind.describe()}{suffix}", terms
+    def cases(self, value: Value) -> Iterator[ShapeCase]:
+        for has_tag, tag, fields in variants(value):
+            record = self.options[tag]
+            for guard, suffix, terms in record.cases(fields):
+                yield and_(has_tag, guard), f":{record.kind.describe()}{suffix}", terms
 
-    def every(self) -> Iterator[Shape]:
-        for place, message in enumerate(self.options):
-            for variables, when, fields in message.every():
-                yield variables, when, SentMessage(place, fields)
+    def shapes(self) -> Iterator[ValueShape]:
+        for tag, message in enumerate(self.options):
+            for variables, guard, fields in message.shapes():
+                yield variables, guard, TaggedRecord(tag, fields)
 
-    def equal(self, a: Value, b: Value) -> Truth:
-        others = {place: (there, fields) for there, place, fields in each_kind(b)}
-        alike: list[Truth] = []
-        for here, place, fields in each_kind(a):
-            there, other = others.get(place, (False, None))
-            if here is not False and there is not False:
-                alike.append(and_(here, there, self.options[place].equal(fields, other)))
-        return or_(*alike)
+    def equal(self, a: Value, b: Value) -> BoolTerm:
+        others = {tag: (b_has_tag, fields) for b_has_tag, tag, fields in variants(b)}
+        matches: list[BoolTerm] = []
+        for a_has_tag, tag, fields in variants(a):
+            b_has_tag, other = others.get(tag, (False, None))
+            if a_has_tag is not False and b_has_tag is not False:
+                matches.append(and_(a_has_tag, b_has_tag, self.options[tag].equal(fields, other)))
+        return or_(*matches)
 
 
-class FactsOfKinds(Facts):
-    """Facts, and what is said of the values of each type."""
+class EncodingRegistry(AxiomStore):
+    """An axiom store that also creates and caches the encoding of each type."""
 
-    def __init__(self, sizes: Sizes, of_kind: Mapping[type[Type], Callable[[FactsOfKinds, Any], AnyKind]]) -> None:
-        super().__init__(sizes)
-        self._of_kind = of_kind
-        self._kinds: dict[Type, AnyKind] = {}
+    def __init__(
+        self,
+        params: SymbolicParameters,
+        table: Mapping[type[Type], Callable[[EncodingRegistry, Any], FirstOrderEncoding]],
+    ) -> None:
+        super().__init__(params)
+        self._factories = table
+        self._encodings: dict[Type, FirstOrderEncoding] = {}
 
-    def of(self, kind: Type) -> Any:
-        """The `AnyKind` of a type."""
-        if kind not in self._kinds:
-            refuse_versions(kind)
-            # a type without sizes is a subclass
-            known = (self._of_kind[one] for one in type(kind).__mro__ if one in self._of_kind)
-            self._kinds[kind] = next(known, AnyKind)(self, kind)
-        return self._kinds[kind]
+    def encoding(self, kind: Type) -> Any:
+        """Return the `FirstOrderEncoding` of a type."""
+        if kind not in self._encodings:
+            reject_version_types(kind)
+            # Search the base classes too, because types with symbolic sizes are subclasses.
+            factories = (self._factories[base] for base in type(kind).__mro__ if base in self._factories)
+            self._encodings[kind] = next(factories, FirstOrderEncoding)(self, kind)
+        return self._encodings[kind]

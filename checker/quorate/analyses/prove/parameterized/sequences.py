@@ -1,98 +1,89 @@
-"""Sequences of any length: what is at a place of a new one is said by what is at places of the old ones."""
+"""Operations on symbolic sequences of unbounded length. Each result is defined pointwise from its operands."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from quorate.analyses.prove.parameterized.values import AnySequence, Value, equal_terms, merged, term
+from quorate.analyses.prove.parameterized.values import SymbolicSeq, Value, equal_terms, ite, to_term
 from quorate.language.types import IntType, Type
-from quorate.smt.terms import Number, Truth, and_, less, not_
-from quorate.smt.type_encodings import ends
+from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_
+from quorate.smt.type_encodings import int_bounds
 
 
-def plus(a: Number, b: Number) -> Number:
-    """The sum of two numbers. z3 does not look at a hypothesis about `place + 0` when a question is about a place."""
+def plus(a: IntTerm, b: IntTerm) -> IntTerm:
+    """Return `a + b` without a zero operand, because z3's triggers do not match `i + 0` with `i`."""
     if _is_zero(a) or _is_zero(b):
         return b if _is_zero(a) else a
-    return a + b if isinstance(a, int) and isinstance(b, int) else term(a) + term(b)
+    return a + b if isinstance(a, int) and isinstance(b, int) else to_term(a) + to_term(b)
 
 
-def minus(a: Number, b: Number) -> Number:
-    """The difference of two numbers."""
+def minus(a: IntTerm, b: IntTerm) -> IntTerm:
     if _is_zero(b):
         return a
-    return a - b if isinstance(a, int) and isinstance(b, int) else term(a) - term(b)
+    return a - b if isinstance(a, int) and isinstance(b, int) else to_term(a) - to_term(b)
 
 
-def within(row: AnySequence, place: Number) -> Truth:
-    """Whether a sequence has something at a place."""
-    return and_(not_(less(place, 0)), less(place, row.length))
+def in_bounds(seq: SymbolicSeq, index: IntTerm) -> BoolTerm:
+    return and_(not_(int_lt(index, 0)), int_lt(index, seq.length))
 
 
-def position(row: AnySequence, index: Number, kind: Type) -> Number:
-    """A Python index as a place. It may count from the end, unless its type says otherwise: then z3 sees at once which
-    place is meant."""
-    if _is_positive(kind):
+def normalize_index(seq: SymbolicSeq, index: IntTerm, kind: Type) -> IntTerm:
+    """Convert a Python index, which may count from the end, to an offset from the start. An index of a nonnegative type
+    is returned unchanged, which keeps the term simple for z3."""
+    if _is_nonnegative(kind):
         return index
-    return merged(less(index, 0), plus(index, row.length), index)
+    return ite(int_lt(index, 0), plus(index, seq.length), index)
 
 
-def listed(items: list[Value]) -> AnySequence:
-    """A sequence of known length, which has something at all."""
+def sequence_of(items: list[Value]) -> SymbolicSeq:
+    """Return the symbolic sequence of `items`, which must not be empty."""
 
-    def at(place: Any) -> Value:
-        found = items[-1]
-        for number, item in reversed(list(enumerate(items[:-1]))):
-            found = merged(equal_terms(place, number), item, found)
-        return found
+    def at(i: Any) -> Value:
+        result = items[-1]
+        for position, item in reversed(list(enumerate(items[:-1]))):
+            result = ite(equal_terms(i, position), item, result)
+        return result
 
-    return AnySequence(len(items), at)
-
-
-def concatenated(a: AnySequence, b: AnySequence) -> AnySequence:
-    """One sequence behind another."""
-
-    def at(place: Any) -> Value:
-        return merged(less(place, a.length), a.at(place), b.at(minus(place, a.length)))
-
-    return AnySequence(plus(a.length, b.length), at)
+    return SymbolicSeq(len(items), at)
 
 
-def appended(row: AnySequence, item: Value) -> AnySequence:
-    """A sequence with an element more."""
-    return AnySequence(plus(row.length, 1), lambda place: merged(equal_terms(place, row.length), item, row.at(place)))
+def concatenate(a: SymbolicSeq, b: SymbolicSeq) -> SymbolicSeq:
+    def at(i: Any) -> Value:
+        return ite(int_lt(i, a.length), a.at(i), b.at(minus(i, a.length)))
+
+    return SymbolicSeq(plus(a.length, b.length), at)
 
 
-def popped(row: AnySequence, taken: Number) -> AnySequence:
-    """A sequence without the element at a place."""
-    return AnySequence(
-        minus(row.length, 1), lambda place: merged(less(place, taken), row.at(place), row.at(plus(place, 1)))
-    )
+def append(seq: SymbolicSeq, item: Value) -> SymbolicSeq:
+    return SymbolicSeq(plus(seq.length, 1), lambda i: ite(equal_terms(i, seq.length), item, seq.at(i)))
 
 
-def placed(row: AnySequence, where: Number, item: Value) -> AnySequence:
-    """A sequence with another element at a place."""
-    return AnySequence(row.length, lambda place: merged(equal_terms(place, where), item, row.at(place)))
+def remove_at(seq: SymbolicSeq, index: IntTerm) -> SymbolicSeq:
+    return SymbolicSeq(minus(seq.length, 1), lambda i: ite(int_lt(i, index), seq.at(i), seq.at(plus(i, 1))))
 
 
-def sliced(row: AnySequence, start: Number | None, stop: Number | None) -> AnySequence:
-    """A part of a sequence between two places within it."""
-    first, last = 0 if start is None else start, row.length if stop is None else stop
+def replace_at(seq: SymbolicSeq, index: IntTerm, item: Value) -> SymbolicSeq:
+    return SymbolicSeq(seq.length, lambda i: ite(equal_terms(i, index), item, seq.at(i)))
+
+
+def subsequence(seq: SymbolicSeq, start: IntTerm | None, stop: IntTerm | None) -> SymbolicSeq:
+    """Return `seq[start:stop]` for bounds that are already clamped to the sequence."""
+    first, last = 0 if start is None else start, seq.length if stop is None else stop
     length = minus(last, first)
-    return AnySequence(merged(less(length, 0), 0, length), lambda place: row.at(plus(place, first)))
+    return SymbolicSeq(ite(int_lt(length, 0), 0, length), lambda i: seq.at(plus(i, first)))
 
 
-def clamped(row: AnySequence, bound: Number, kind: Type) -> Number:
-    """The end of a slice as a place in a sequence, as Python has it."""
-    place = position(row, bound, kind)
-    if not _is_positive(kind):
-        place = merged(less(place, 0), 0, place)
-    return merged(less(row.length, place), row.length, place)
+def clamp_bound(seq: SymbolicSeq, bound: IntTerm, kind: Type) -> IntTerm:
+    """Convert a slice bound to an offset between 0 and the sequence's length, as Python does."""
+    offset = normalize_index(seq, bound, kind)
+    if not _is_nonnegative(kind):
+        offset = ite(int_lt(offset, 0), 0, offset)
+    return ite(int_lt(seq.length, offset), seq.length, offset)
 
 
-def _is_zero(number: Number) -> bool:
+def _is_zero(number: IntTerm) -> bool:
     return isinstance(number, int) and number == 0
 
 
-def _is_positive(kind: Type) -> bool:
-    return isinstance(kind, IntType) and ends(kind)[0] >= 0
+def _is_nonnegative(kind: Type) -> bool:
+    return isinstance(kind, IntType) and int_bounds(kind)[0] >= 0

@@ -1,4 +1,4 @@
-"""The world of a model without sizes: its values, its nodes and their quorums."""
+"""The first-order signature and axioms of a parameterized model, including quorums and their intersection."""
 
 from __future__ import annotations
 
@@ -7,76 +7,81 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.scalar_encodings import FactsOfKinds
-from quorate.analyses.prove.parameterized.sum_abstraction import Totals
-from quorate.analyses.prove.parameterized.symbolic_parameters import Sizes
-from quorate.analyses.prove.parameterized.type_encodings import OF_KIND
-from quorate.analyses.prove.parameterized.values import exists, for_all, for_all_in, fresh, open_variables, term, under
+from quorate.analyses.prove.parameterized.scalar_encodings import EncodingRegistry
+from quorate.analyses.prove.parameterized.sum_abstraction import SumAbstraction
+from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters
+from quorate.analyses.prove.parameterized.type_encodings import ENCODING_BY_TYPE
+from quorate.analyses.prove.parameterized.values import (
+    exists,
+    for_all,
+    for_all_triggered,
+    free_variables,
+    fresh_var,
+    implies,
+    to_term,
+)
 from quorate.language.types import NodeType
-from quorate.smt.terms import Number, Truth, and_, less, not_, truth
+from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
 
-class World(FactsOfKinds):
-    """What a model's formulas speak of."""
+class ModelTheory(EncodingRegistry):
+    """The sorts, functions and axioms that the formulas of one parameterized model share."""
 
-    def __init__(self, sizes: Sizes) -> None:
-        super().__init__(sizes, OF_KIND)
-        self.totals = Totals(self)
-        self._quorums: dict[tuple[NodeType, int], tuple[Number, Any, Any]] = {}
+    def __init__(self, params: SymbolicParameters) -> None:
+        super().__init__(params, ENCODING_BY_TYPE)
+        self.sums = SumAbstraction(self)
+        self._quorums: dict[tuple[NodeType, int], tuple[IntTerm, Any, Any]] = {}
 
-    def some_quorum(self, node: NodeType, least: Number, inside: Callable[[Any], Truth]) -> Truth:
-        """Whether at least so many nodes have something in common: they are, or include, a quorum of that size."""
-        member, is_one = self._quorum(node, least)
-        quorum, one = fresh("quorum", member.domain(0)), fresh("member", self.of(node).sort())
-        return exists([quorum], and_(is_one(quorum), for_all_in([member(quorum, one)], [one], inside(one))))
+    def exists_quorum(self, node: NodeType, threshold: IntTerm, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
+        """Encode that at least `threshold` nodes satisfy `predicate`: all members of some quorum satisfy it."""
+        member, is_quorum = self._declare_quorum_sort(node, threshold)
+        quorum, n = fresh_var("quorum", member.domain(0)), fresh_var("member", self.encoding(node).sort())
+        return exists([quorum], and_(is_quorum(quorum), for_all_triggered([member(quorum, n)], [n], predicate(n))))
 
-    def _quorum(self, node: NodeType, least: Number) -> tuple[Any, Any]:
-        """The sets of nodes, as a sort: who is a member, and which have at least so many.
-
-        That two always meet is a fact if arithmetic shows it from the model's own expressions.
-        """
-        least = z3.simplify(term(least))
-        if open_variables(least):
-            # whether a set is a quorum would depend on what the formula goes through
+    def _declare_quorum_sort(self, node: NodeType, threshold: IntTerm) -> tuple[Any, Any]:
+        """Declare a sort of node sets, and return its predicates for membership and for size `threshold` or more.
+        Quorum intersection becomes an axiom if arithmetic proves it from the model's own threshold expressions."""
+        threshold = z3.simplify(to_term(threshold))
+        if free_variables(threshold):
+            # The quorum predicate would depend on a quantified variable.
             raise CannotEncode("it counts to a number that differs from one thing to the next")
-        key = node, least.get_id()
+        key = node, threshold.get_id()
         if key not in self._quorums:
-            nodes, name = self.of(node).sort(), f"{node.describe()} {least.sexpr()}"
+            nodes, name = self.encoding(node).sort(), f"{node.describe()} {threshold.sexpr()}"
             sort = z3.DeclareSort(f"sets of {name}")
             member = z3.Function(f"in {name}", sort, nodes, z3.BoolSort())
-            is_one = z3.Function(f"quorum {name}", sort, z3.BoolSort())
-            self._quorums[key] = least, member, is_one
-            p, one = fresh("quorum", sort), fresh("member", nodes)
-            self.note(for_all([p, one], under(member(p, one), self.of(node).inside(one))), member)
-            if self.sizes.sure(less(0, least)):
-                self.note(for_all([p], under(is_one(p), exists([one], member(p, one)))), is_one)
-            if self.sizes.sure(not_(less(self.sizes.size(node), least))):
-                # all nodes together
-                every = for_all([one], under(self.of(node).inside(one), member(p, one)))
-                self.seldom[sort.name()] = truth(exists([p], and_(is_one(p), every)))
-            for (other, _), (most, *others) in self._quorums.items():
-                if other == node and self.sizes.sure(less(self.sizes.size(node), least + most)):
-                    self._always_meet((member, is_one), tuple(others))
-        _, member, is_one = self._quorums[key]
-        return member, is_one
+            is_quorum = z3.Function(f"quorum {name}", sort, z3.BoolSort())
+            self._quorums[key] = threshold, member, is_quorum
+            p, n = fresh_var("quorum", sort), fresh_var("member", nodes)
+            self.add_axiom(for_all([p, n], implies(member(p, n), self.encoding(node).in_range(n))), member)
+            if self.params.is_valid(int_lt(0, threshold)):
+                self.add_axiom(for_all([p], implies(is_quorum(p), exists([n], member(p, n)))), is_quorum)
+            if self.params.is_valid(not_(int_lt(self.params.node_count(node), threshold))):
+                # The set of all nodes is a quorum.
+                has_all = for_all([n], implies(self.encoding(node).in_range(n), member(p, n)))
+                self.costly_axioms[sort.name()] = to_z3_bool(exists([p], and_(is_quorum(p), has_all)))
+            for (other, _), (other_min, *others) in self._quorums.items():
+                if other == node and self.params.is_valid(int_lt(self.params.node_count(node), threshold + other_min)):
+                    self._add_intersection_axiom((member, is_quorum), tuple(others))
+        _, member, is_quorum = self._quorums[key]
+        return member, is_quorum
 
-    def quorums(self) -> list[tuple[NodeType, Number, Any, Any]]:
+    def quorums(self) -> list[tuple[NodeType, IntTerm, Any, Any]]:
         """Return the node type, the minimum size, and the member and quorum predicates of each sort of node sets."""
         return [(node, *quorum) for (node, _), quorum in self._quorums.items()]
 
-    def _always_meet(self, *kinds: tuple[Any, Any]) -> None:
-        """Note that two quorums of these kinds share a node."""
-        (member, is_one), (member2, is_one2) = sorted(kinds, key=lambda kind: str(kind[0].name()))
-        p, q, one = (fresh("both", sort) for sort in (member.domain(0), member2.domain(0), member.domain(1)))
-        meet = exists([one], and_(member(p, one), member2(q, one)))
-        self.note(for_all([p, q], under(and_(is_one(p), is_one2(q)), meet)), is_one, is_one2)
+    def _add_intersection_axiom(self, *predicates: tuple[Any, Any]) -> None:
+        """Add the axiom that two quorums share a node. Each argument is a (member, is_quorum) pair of predicates."""
+        (member, is_quorum), (member2, is_quorum2) = sorted(predicates, key=lambda pair: str(pair[0].name()))
+        p, q, n = (fresh_var("both", sort) for sort in (member.domain(0), member2.domain(0), member.domain(1)))
+        intersect = exists([n], and_(member(p, n), member2(q, n)))
+        self.add_axiom(for_all([p, q], implies(and_(is_quorum(p), is_quorum2(q)), intersect)), is_quorum, is_quorum2)
 
-    def all_nodes(self, node: NodeType, inside: Callable[[Any], Truth]) -> Truth:
-        """Whether something is true of all nodes."""
-        one = fresh("node", self.of(node).sort())
-        return for_all([one], under(self.of(node).inside(one), inside(one)))
+    def for_all_nodes(self, node: NodeType, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
+        n = fresh_var("node", self.encoding(node).sort())
+        return for_all([n], implies(self.encoding(node).in_range(n), predicate(n)))
 
-    def node_of(self, variable: Any) -> NodeType | None:
-        """The node type that a variable ranges over."""
-        return self.nodes.get(variable.decl().name())
+    def node_type_of(self, variable: Any) -> NodeType | None:
+        """Return the node type that a quantified variable ranges over, or None if it is not a node."""
+        return self.node_types.get(variable.decl().name())

@@ -1,4 +1,4 @@
-"""The search looks for a violation at the smallest sizes before anyone says that an invariant is proved for all."""
+"""Explicit-state search of the smallest instances, as a cross-check before a parameterized proof is reported."""
 
 from __future__ import annotations
 
@@ -7,95 +7,94 @@ import math
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 
-from quorate.analyses.prove.reachability import Spaces
-from quorate.compiler.build import Build
-from quorate.data.errors import REPORT, InternalError, LoadError, ParameterError
-from quorate.language.model import Model, each_initial_state
-from quorate.search.interpreted_search import NativeSearch, TooLargeError
+from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, ParameterError
+from quorate.language.model import Model, iter_initial_states
+from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 
-FURTHEST = 3
-"""How far the sizes that are searched lie above the smallest, all bounds together."""
-FURTHEST_ALONE, MOST_STATES_FURTHER = 6, 2_000
-"""After a failed proof a single size is raised this far, as long as its state spaces are this small."""
-MOST_SIZES, MOST_STATES = 20, 200_000
-"""How many sizes are searched at most. The search ends with the first that has more states: larger ones have more."""
-SECONDS, SLACK = 10.0, 20
-"""Processor time after which no further size is searched, and by how much a busy machine may draw that out."""
-MOST_TRIED = 1_000
-"""How many steps native Python may try at one size. It takes as long for them as the compiler for the model."""
+MAX_INCREASE = 3
+"""The maximum total by which the searched parameter values exceed their minimums."""
+MAX_SUSPECT_INCREASE, MAX_SUSPECT_STATES = 6, 2_000
+"""After a failed proof, a single parameter is raised this far while its state spaces stay this small."""
+MAX_INSTANCES, MAX_INSTANCE_STATES = 20, 200_000
+"""The limits on instances and on states per instance. The check ends at the first instance with more states."""
+MAX_CPU_SECONDS, WALL_TIME_FACTOR = 10.0, 20
+"""The CPU time after which no further instance is searched, and the factor by which wall time may exceed it."""
+MAX_INTERPRETED_STEPS = 1_000
+"""The steps to try in plain Python per instance. They take about as long as compiling the model."""
 
 
-def smallest(build: Build, bounds: Sequence[str], furthest: int = FURTHEST) -> Iterator[Build]:
-    """The model at the smallest values of some bounds, the smallest of all first; without those at which it is none."""
+def small_instances(build: ModelBuild, bounds: Sequence[str], max_increase: int = MAX_INCREASE) -> Iterator[ModelBuild]:
+    """Yield the model at the smallest values of the parameters `bounds`, in ascending order. Skip invalid values."""
     declared = {**build.model.parameters(), **build.model._node_counts()}
-    least = [declared[name].minimum or 0 for name in bounds]
-    further = itertools.product(range(furthest + 1), repeat=len(bounds))
-    for more in sorted((one for one in further if sum(one) <= furthest), key=sum):
-        values = {name: low + above for name, low, above in zip(bounds, least, more, strict=True)}
+    minimums = [declared[name].minimum or 0 for name in bounds]
+    candidates = itertools.product(range(max_increase + 1), repeat=len(bounds))
+    for increases in sorted((offsets for offsets in candidates if sum(offsets) <= max_increase), key=sum):
+        values = {name: low + above for name, low, above in zip(bounds, minimums, increases, strict=True)}
         try:
-            made = build.at(values)
-            next(each_initial_state(made.model), None)
+            instance = build.with_parameters(values)
+            next(iter_initial_states(instance.model), None)
         except (LoadError, ParameterError):
             continue
-        yield made
+        yield instance
 
 
-def failing(
-    build: Build,
+def find_small_violation(
+    build: ModelBuild,
     bounds: Sequence[str],
     names: Collection[str],
-    spaces: Spaces,
+    spaces: StateSpaceCache,
     deadline: float | None,
     *,
     is_suspect: bool = False,
-) -> tuple[Build, str] | None:
-    """The smallest values of some bounds at which a search finds one of some properties false, and which it is. None if
-    there are none among the smallest, or it takes longer than `SECONDS`. A property that `is_suspect`, because its
-    proof failed, is searched further."""
-    until, enough = min(time.perf_counter() + SLACK * SECONDS, deadline or math.inf), time.process_time() + SECONDS
-    furthest = FURTHEST_ALONE if is_suspect and len(bounds) == 1 else FURTHEST
-    for number, made in enumerate(itertools.islice(smallest(build, bounds, furthest), MOST_SIZES)):
-        left = until - time.perf_counter()
-        if left <= 0 or time.process_time() > enough or spaces.interrupted():
+) -> tuple[ModelBuild, str] | None:
+    """Return the smallest instance that violates one of the properties `names`, and that property's name. Return None
+    if there is none within `MAX_CPU_SECONDS`. `is_suspect` (the proof failed) extends the search to larger sizes."""
+    wall_deadline, cpu_deadline = (
+        min(time.perf_counter() + WALL_TIME_FACTOR * MAX_CPU_SECONDS, deadline or math.inf),
+        time.process_time() + MAX_CPU_SECONDS,
+    )
+    max_increase = MAX_SUSPECT_INCREASE if is_suspect and len(bounds) == 1 else MAX_INCREASE
+    for number, instance in enumerate(itertools.islice(small_instances(build, bounds, max_increase), MAX_INSTANCES)):
+        remaining = wall_deadline - time.perf_counter()
+        if remaining <= 0 or time.process_time() > cpu_deadline or spaces.interrupted():
             return None
-        if _is_fine(made.model, names, spaces.interrupted):
+        if _passes_interpreted_search(instance.model, names, spaces.interrupted):
             continue
-        is_further = len(bounds) == 1 and number > FURTHEST
-        reachable = spaces.of(made, left, MOST_STATES_FURTHER if is_further else MOST_STATES)
+        is_extra = len(bounds) == 1 and number > MAX_INCREASE
+        reachable = spaces.reachable(instance, remaining, MAX_SUSPECT_STATES if is_extra else MAX_INSTANCE_STATES)
         try:
             name = reachable.first_violated(names)
         except LoadError:
-            # z3 can do without what the search needs: states that can be packed, and arguments that can be gone through
+            # Unlike z3, the search needs states that can be packed and arguments that can be enumerated.
             continue
         if name is not None:
-            return made, name
-        if reachable.ran_out:
+            return instance, name
+        if reachable.hit_limit:
             return None
     return None
 
 
-def _is_fine(model: Model, names: Collection[str], interrupted: Callable[[], bool]) -> bool:
-    """True if native Python comes to the end of all states in no time, and finds none of some properties false."""
+def _passes_interpreted_search(model: Model, names: Collection[str], interrupted: Callable[[], bool]) -> bool:
+    """Return True if a short search in plain Python exhausts the state space with no fault or violation of `names`."""
     choices = sum(math.prod(kind.cardinality for kind in action.arguments.values()) for action in model.actions)
-    if choices > MOST_TRIED:
+    if choices > MAX_INTERPRETED_STEPS:
         return False
     try:
-        space = NativeSearch(model, MOST_TRIED // max(1, choices), interrupted).whole()
-    except (TooLargeError, KeyboardInterrupt):
+        space = InterpretedSearch(model, MAX_INTERPRETED_STEPS // max(1, choices), interrupted).explore_all()
+    except (TooManyStatesError, KeyboardInterrupt):
         return False
-    found = itertools.chain(*space.violates.values(), *(step.violates for step in space.steps))
-    return not space.faults and not any(name in names for name in found)
+    violated = itertools.chain(*space.violates.values(), *(step.violates for step in space.edges))
+    return not space.faults and not any(name in names for name in violated)
 
 
-def confirm(
-    build: Build, bounds: Sequence[str], proved: Collection[str], spaces: Spaces, deadline: float | None
+def cross_check_proof(
+    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: float | None
 ) -> None:
-    """Search the smallest sizes for a violation of what is proved for every value of some bounds.
-
-    Raises InternalError if there is one.
-    """
-    found = failing(build, bounds, proved, spaces, deadline)
-    if found is not None:
-        made, name = found
+    """Raise InternalError if a small instance violates a property that was `proved` for all values of `bounds`."""
+    violation = find_small_violation(build, bounds, proved, spaces, deadline)
+    if violation is not None:
+        small, name = violation
         sizes = " and ".join(bounds)
-        raise InternalError(f"z3 proves {name} for every {sizes}, but {made.model} violates it", hint=REPORT)
+        raise InternalError(f"z3 proves {name} for every {sizes}, but {small.model} violates it", hint=BUG_REPORT_HINT)

@@ -1,7 +1,7 @@
-"""IR → formulas over any number of nodes: what an action does to a state.
+"""Symbolic execution of IR statements, which turns an action into a first-order transition formula.
 
-What has no formula in a guard is left out: there are more steps then, never fewer, and what is proved of them is proved
-of the model's.
+A condition that cannot be encoded becomes a nondeterministic Boolean. This over-approximates the transition relation,
+so proofs remain sound.
 """
 
 from __future__ import annotations
@@ -13,233 +13,235 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized import sequences
-from quorate.analyses.prove.parameterized.expressions import AnyEvaluator, own_type
-from quorate.analyses.prove.parameterized.fifo_channels import received
+from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator, original_type
+from quorate.analyses.prove.parameterized.fifo_channels import encode_receive
 from quorate.analyses.prove.parameterized.loops import (
-    AllTurns,
-    Write,
-    accesses,
-    gathered,
-    is_plain,
-    refuse_order,
-    spots,
+    ParallelLoopSummary,
+    StateWrite,
+    find_key_positions,
+    is_local_expr,
+    merge_set_adds,
+    require_order_independence,
+    state_reads,
     write_keys,
 )
-from quorate.analyses.prove.parameterized.signature import World
-from quorate.analyses.prove.parameterized.symbolic_parameters import LONG
-from quorate.analyses.prove.parameterized.values import AnySequence, SentMessage, Value, for_all, merged, remembering
+from quorate.analyses.prove.parameterized.signature import ModelTheory
+from quorate.analyses.prove.parameterized.symbolic_parameters import UNBOUNDED_LENGTH
+from quorate.analyses.prove.parameterized.values import SymbolicSeq, TaggedRecord, Value, for_all, ite, memoize_last
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import nodes
+from quorate.compiler.ir_walk import walk_ir
 from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType
-from quorate.smt.terms import Truth, and_, if_, less, not_, or_
+from quorate.smt.terms import BoolTerm, and_, bool_ite, int_lt, not_, or_
 from quorate.smt.values import CannotEncode
 
 
 @dataclass(frozen=True)
-class AnyStep:
-    """What an action does: if it can be taken, `after` is the state it leads to.
+class ParameterizedStep:
+    """The symbolic transition of an action: if `enabled` holds, it leads to the state `after`. `failures` has the
+    conditions under which it may fail, by site (None if unknown), with loop variables free."""
 
-    `failures` has the conditions under which it may fail, by site (None if unknown). Loop variables are free in them.
-    """
-
-    enabled: Truth
+    enabled: BoolTerm
     after: list[Value]
-    failures: tuple[tuple[int | None, Truth], ...] = ()
+    failures: tuple[tuple[int | None, BoolTerm], ...] = ()
 
 
-class AnyExecutor(AnyEvaluator):
-    """Executes the statements of an action with a `name`; `states[0]` is the state that they change."""
+class ParameterizedExecutor(ParameterizedEvaluator):
+    """A symbolic executor for the body of the action `name`. It updates `states[0]` in place."""
 
-    def __init__(self, world: World, system: ir.System, states: Sequence[list[Value]], name: str) -> None:
-        super().__init__(world, system, states)
+    def __init__(self, theory: ModelTheory, system: ir.System, states: Sequence[list[Value]], name: str) -> None:
+        super().__init__(theory, system, states)
         self.name = name
-        self.writes: list[Write] = []
-        self.guesses = 0
-        self.failures: list[tuple[int | None, Truth]] = []
+        self.writes: list[StateWrite] = []
+        self.abstracted_count = 0
+        self.failures: list[tuple[int | None, BoolTerm]] = []
 
-    def fail_if(self, condition: Truth, site: int) -> None:
-        """Record a possible failure. A failing step has no successor; in a loop, which may end before the failure, the
-        step is kept."""
+    def fail_if(self, condition: BoolTerm, site: int) -> None:
+        """Record a possible failure, and disable the step where it fails. Inside a loop the step stays enabled, because
+        the loop may end before the failing iteration."""
         if condition is not False:
-            self.failures.append((site, and_(self.sound, self.live(), condition)))
-        if not self.turning:
-            self.sound = and_(self.sound, not_(and_(self.live(), condition)))
+            self.failures.append((site, and_(self.running, self.path_condition(), condition)))
+        if not self.loop_depth:
+            self.running = and_(self.running, not_(and_(self.path_condition(), condition)))
 
-    def statement(self, node: ir.Statement) -> None:
+    def exec_statement(self, node: ir.Statement) -> None:
         match node:
             case ir.Store(target, value):
-                kept = self.plain(value)
-                self.write(target, lambda old: kept)
+                stored = self.storable(value)
+                self.write(target, lambda old: stored)
             case ir.Update(target, operator, _):
-                arguments, kind = [self.plain(argument) for argument in node.arguments], target.type
+                arguments, kind = [self.storable(argument) for argument in node.arguments], target.type
                 item = arguments if isinstance(kind, SetType | BagType) else []
-                adds = operator == "add" and isinstance(kind, SetType)
-                self.write(target, lambda old: self.updated(node, old, arguments), item, adds=adds)
+                is_set_add = operator == "add" and isinstance(kind, SetType)
+                self.write(target, lambda old: self.apply_update(node, old, arguments), item, adds=is_set_add)
             case ir.Branch(condition, then, otherwise):
-                self.branch(self.decided(condition), then, otherwise)
+                self.exec_branch(self.abstract_condition(condition), then, otherwise)
             case ir.Guard(kind, condition, site):
-                self.guard(kind, self.decided(condition), site)
+                self.exec_guard(kind, self.abstract_condition(condition), site)
             case _:
-                super().statement(node)
+                super().exec_statement(node)
 
-    def decided(self, node: ir.Expr) -> Truth:
-        """A condition; a part of it that has no formula may be true or false."""
-        depth, outside = len(self.path), dict(self.exits)
+    def abstract_condition(self, node: ir.Expr) -> BoolTerm:
+        """Encode a condition, and replace each operand that cannot be encoded with an unconstrained Boolean."""
+        depth, saved_exits = len(self.path), dict(self.exits)
         try:
-            return self.value(node)
+            return self.evaluate(node)
         except CannotEncode:
-            if self.turning:
+            if self.loop_depth:
                 raise
             del self.path[depth:]
-            self.exits = outside
+            self.exits = saved_exits
         match node:
             case ir.Lazy(_, operator, arguments):
-                parts = []
+                operands = []
                 for argument in arguments:
-                    parts.append(self.decided(argument))
-                    self.path.append(not_(parts[-1]) if operator == "or" else parts[-1])
+                    operands.append(self.abstract_condition(argument))
+                    self.path.append(not_(operands[-1]) if operator == "or" else operands[-1])
                 del self.path[depth:]
-                return or_(*parts) if operator == "or" else and_(*parts)
+                return or_(*operands) if operator == "or" else and_(*operands)
             case ir.Operate(_, "not", (argument,)):
-                return not_(self.decided(argument))
-        # a condition without a formula may also fail
-        self.failures.append((None, and_(self.sound, self.live())))
-        self.guesses += 1
-        return z3.Bool(f"perhaps {self.name} {self.guesses}")
+                return not_(self.abstract_condition(argument))
+        # A condition that cannot be encoded may also fail at run time.
+        self.failures.append((None, and_(self.running, self.path_condition())))
+        self.abstracted_count += 1
+        return z3.Bool(f"perhaps {self.name} {self.abstracted_count}")
 
     # -- loops
 
-    def loop(self, node: ir.For) -> None:
-        turns = list(self._domain(node.domain))
-        if not any(variables for variables, *_ in turns):
-            super().loop(node)
+    def exec_loop(self, node: ir.For) -> None:
+        shapes = list(self._domain_shapes(node.domain))
+        if not any(variables for variables, *_ in shapes):
+            super().exec_loop(node)
             return
-        if len(turns) > 1 or z3.is_ast(turns[0][3]):
+        if len(shapes) > 1 or z3.is_ast(shapes[0][3]):
             raise CannotEncode("a `for` loop over things of several kinds")
-        [(variables, there, item, _)] = turns
-        refuse_order(node, self.locals)
-        given, before, sound = dict(self.locals), list(self.states[0]), self.sound
-        depth, known, earlier = len(self.path), len(self.writes), len(self.failures)
-        self.locals[node.slot], self.sound = item, True
-        self.turning += 1
-        read = [(variable, self._keys(keys)) for variable, keys in accesses(node.body)]
-        self.path.append(there)
-        self.labelled(node.label, node.body)
-        self.turning -= 1
+        [(variables, guard, item, _)] = shapes
+        require_order_independence(node, self.locals)
+        outer_locals, before, sound = dict(self.locals), list(self.states[0]), self.running
+        depth, first_write, first_failure = len(self.path), len(self.writes), len(self.failures)
+        self.locals[node.slot], self.running = item, True
+        self.loop_depth += 1
+        all_reads = [(variable, self._known_key_prefix(keys)) for variable, keys in state_reads(node.body)]
+        self.path.append(guard)
+        self.exec_labeled(node.label, node.body)
+        self.loop_depth -= 1
         del self.path[depth:]
-        self.locals = given
-        self.failures[earlier:] = [(site, and_(sound, fails)) for site, fails in self.failures[earlier:]]
-        self.sound = and_(sound, for_all(variables, self.sound))
-        written = self.writes[known:]
-        for changed in dict.fromkeys(one.variable for one in written):
-            kind, turn = self.system.variables[changed][1], self.states[0][changed]
-            reads = [keys for variable, keys in read if variable == changed]
-            writes = [one for one in written if one.variable == changed]
-            if not reads and all(one.adds for one in writes):
-                self.states[0][changed] = gathered(variables, kind, before[changed], turn)
+        self.locals = outer_locals
+        self.failures[first_failure:] = [(site, and_(sound, fails)) for site, fails in self.failures[first_failure:]]
+        self.running = and_(sound, for_all(variables, self.running))
+        written = self.writes[first_write:]
+        for changed in dict.fromkeys(write.variable for write in written):
+            kind, iterated = self.system.variables[changed][1], self.states[0][changed]
+            reads = [keys for variable, keys in all_reads if variable == changed]
+            writes = [write for write in written if write.variable == changed]
+            if not reads and all(write.is_set_add for write in writes):
+                self.states[0][changed] = merge_set_adds(variables, kind, before[changed], iterated)
                 continue
-            places = [*reads, *(one.keys for one in writes)]
-            own = [set.intersection(*(spots(keys, one) for keys in places)) for one in variables]
-            if not all(own):
+            locations = [*reads, *(write.keys for write in writes)]
+            shared = [set.intersection(*(find_key_positions(keys, var) for keys in locations)) for var in variables]
+            if not all(shared):
                 raise CannotEncode("a `for` loop whose turns read or write the same places")
-            together = AllTurns(variables, [min(found, key=str) for found in own])
-            self.states[0][changed] = together.after(kind, before[changed], turn)
+            summary = ParallelLoopSummary(variables, [min(positions, key=str) for positions in shared])
+            self.states[0][changed] = summary.final_value(kind, before[changed], iterated)
 
-    def _keys(self, keys: Sequence[ir.Expr]) -> tuple[Value, ...]:
-        """The keys that a turn of a loop reads a place with, as far as they are known when it begins."""
-        known: list[Value] = []
+    def _known_key_prefix(self, keys: Sequence[ir.Expr]) -> tuple[Value, ...]:
+        """Evaluate the leading keys of a read that depend only on locals bound at the start of the iteration."""
+        prefix: list[Value] = []
         for key in keys:
-            if not is_plain(key) or any(isinstance(n, ir.Local) and n.slot not in self.locals for n in nodes(key)):
+            if not is_local_expr(key) or any(
+                isinstance(n, ir.Local) and n.slot not in self.locals for n in walk_ir(key)
+            ):
                 break
-            known.append(self.value(key))
-        return tuple(known)
+            prefix.append(self.evaluate(key))
+        return tuple(prefix)
 
-    # -- writing
+    # -- writes
 
     def write(
-        self, target: ir.Target, new: Callable[[Value], Value], item: Sequence[Value] = (), *, adds: bool = False
+        self, target: ir.Target, update: Callable[[Value], Value], item: Sequence[Value] = (), *, adds: bool = False
     ) -> None:
         kind = self.system.variables[target.variable][1]
         path = [
-            step if isinstance(step, str) else (self.plain(step[0]), own_type(step[0]), step[1]) for step in target.path
+            step if isinstance(step, str) else (self.storable(step[0]), original_type(step[0]), step[1])
+            for step in target.path
         ]
-        self.writes.append(Write(target.variable, write_keys(kind, path, item), adds))
-        state, live = self.states[0], self.live()
-        whole = state[target.variable]
-        state[target.variable] = merged(live, self._placed(kind, whole, path, new), whole)
+        self.writes.append(StateWrite(target.variable, write_keys(kind, path, item), adds))
+        state, live = self.states[0], self.path_condition()
+        old = state[target.variable]
+        state[target.variable] = ite(live, self._replace_at_path(kind, old, path, update), old)
 
-    def _placed(self, kind: Any, whole: Value, path: Sequence[Any], new: Callable[[Value], Value]) -> Value:
-        """A value with another in a place of it."""
+    def _replace_at_path(self, kind: Any, value: Value, path: Sequence[Any], new: Callable[[Value], Value]) -> Value:
+        """Return a copy of `value` in which the part at `path` is replaced by `new(part)`."""
         if not path:
-            return new(whole)
+            return new(value)
         step, rest = path[0], path[1:]
         if isinstance(kind, RecordType):
-            place = kind.positions[step]
-            part = self._placed(kind.fields[step], whole[place], rest, new)
-            return (*whole[:place], part, *whole[place + 1 :])
-        key, index, site = step
+            index = kind.positions[step]
+            part = self._replace_at_path(kind.fields[step], value[index], rest, new)
+            return (*value[:index], part, *value[index + 1 :])
+        key, index_type, site = step
         if isinstance(kind, SeqType):
-            place = self.place(whole, key, index, site)
-            return sequences.placed(whole, place, self._placed(kind.element, whole.at(place), rest, new))
+            index = self.checked_index(value, key, index_type, site)
+            return sequences.replace_at(value, index, self._replace_at_path(kind.element, value.at(index), rest, new))
         if not isinstance(kind, MapType):
             raise CannotEncode(f"a write into a part of {kind.describe()}")
-        cell = self._placed(kind.value_type, whole(key), rest, new)
-        return lambda other: merged(self.world.of(kind.key_type).equal(other, key), cell, whole(other))
+        cell = self._replace_at_path(kind.value_type, value(key), rest, new)
+        return lambda other: ite(self.theory.encoding(kind.key_type).equal(other, key), cell, value(other))
 
-    def updated(self, node: ir.Update, old: Value, arguments: list[Value]) -> Value:
+    def apply_update(self, node: ir.Update, old: Value, arguments: list[Value]) -> Value:
         kind: Any = node.target.type
         match kind, node.operator:
             case SeqType(), "append" | "pop" | "clear":
-                return self._relength(kind, node, old, arguments)
+                return self._update_sequence(kind, node, old, arguments)
             case SetType() | BagType(), "clear":
                 return lambda item: 0 if isinstance(kind, BagType) else False
             case SetType() | BagType(), "add" | "discard":
-                return self.changed(kind, old, arguments[0], more=node.operator == "add")
+                return self.add_or_discard(kind, old, arguments[0], add=node.operator == "add")
         raise CannotEncode(f"`{node.operator}` on {kind.describe()}")
 
-    def _relength(self, kind: SeqType, node: ir.Update, old: AnySequence, arguments: list[Value]) -> AnySequence:
-        """A sequence after it was changed in place."""
+    def _update_sequence(self, kind: SeqType, node: ir.Update, old: SymbolicSeq, arguments: list[Value]) -> SymbolicSeq:
         if node.operator == "append":
-            if kind.max_len < LONG:
-                self.fail_if(not_(less(old.length, kind.max_len)), node.site)
-            return sequences.appended(old, arguments[0])
+            if kind.max_len < UNBOUNDED_LENGTH:
+                self.fail_if(not_(int_lt(old.length, kind.max_len)), node.site)
+            return sequences.append(old, arguments[0])
         if node.operator == "pop":
-            return sequences.popped(old, self.place(old, arguments[0], own_type(node.arguments[0]), node.site))
-        return AnySequence(0, old.at)
+            return sequences.remove_at(
+                old, self.checked_index(old, arguments[0], original_type(node.arguments[0]), node.site)
+            )
+        return SymbolicSeq(0, old.at)
 
-    def changed(self, kind: SetType | BagType, old: Value, item: Value, *, more: bool) -> Value:
-        """A set or bag with an element more, or without it."""
+    def add_or_discard(self, kind: SetType | BagType, old: Value, item: Value, *, add: bool) -> Value:
+        """Return the set or bag with `item` added, or with one copy of it removed."""
 
-        def held(other: Value) -> Any:
-            here, before = self.world.of(kind.element).equal(other, item), old(other)
+        def membership(other: Value) -> Any:
+            is_item, before = self.theory.encoding(kind.element).equal(other, item), old(other)
             if isinstance(kind, SetType):
-                return if_(here, more, before)
-            return merged(here, before + 1 if more else merged(less(0, before), before - 1, 0), before)
+                return bool_ite(is_item, add, before)
+            return ite(is_item, before + 1 if add else ite(int_lt(0, before), before - 1, 0), before)
 
-        return remembering(held)
+        return memoize_last(membership)
 
 
-def step(world: World, system: ir.System, number: int, before: list[Value]) -> AnyStep:
-    """A step by an action from a state. Raises CannotEncode."""
+def encode_action(theory: ModelTheory, system: ir.System, number: int, before: list[Value]) -> ParameterizedStep:
+    """Encode the transition of action `number` from the state `before`. Raises CannotEncode if it is unsupported."""
     action, name = system.actions[number], f"{system.actions[number].name} {number}"
-    steps = AnyExecutor(world, system, [list(before), before], name)
-    possible: list[Truth] = []
-    for place, choice in enumerate(action.choices):
-        value = world.of(choice.domain.type).unknown(f"{name}.{choice.name}")
-        steps.locals[choice.slot] = value
+    executor = ParameterizedExecutor(theory, system, [list(before), before], name)
+    preconditions: list[BoolTerm] = []
+    for position, choice in enumerate(action.choices):
+        value = theory.encoding(choice.domain.type).unknown(f"{name}.{choice.name}")
+        executor.locals[choice.slot] = value
         if isinstance(choice.domain, ir.Elements):
             kind: Any = choice.domain.container.type
-            whole = steps.value(choice.domain.container)
-            sent = value if choice.domain.option is None else SentMessage(choice.domain.option, value)
+            container = executor.evaluate(choice.domain.container)
+            element = value if choice.domain.option is None else TaggedRecord(choice.domain.option, value)
             if isinstance(kind, MapType) and action.receives is not None:
-                first, steps.states[0][action.receives] = received(world, kind, whole, sent)
-                possible.append(first)
+                is_head, executor.states[0][action.receives] = encode_receive(theory, kind, container, element)
+                preconditions.append(is_head)
                 continue
             if not isinstance(kind, SetType | BagType):
                 raise CannotEncode("an argument out of a sequence")
-            possible.append(less(0, whole(sent)) if isinstance(kind, BagType) else whole(sent))
-            if place == 0 and action.receives is not None and isinstance(kind, BagType):
-                steps.states[0][action.receives] = steps.changed(kind, whole, sent, more=False)
-    steps.run(action.body)
-    failures = tuple((site, and_(*possible, fails)) for site, fails in steps.failures)
-    return AnyStep(and_(*possible, steps.sound), steps.states[0], failures)
+            preconditions.append(int_lt(0, container(element)) if isinstance(kind, BagType) else container(element))
+            if position == 0 and action.receives is not None and isinstance(kind, BagType):
+                executor.states[0][action.receives] = executor.add_or_discard(kind, container, element, add=False)
+    executor.exec_block(action.body)
+    failures = tuple((site, and_(*preconditions, fails)) for site, fails in executor.failures)
+    return ParameterizedStep(and_(*preconditions, executor.running), executor.states[0], failures)

@@ -1,8 +1,7 @@
-"""Totals over any number of nodes or messages, as numbers that can be reckoned with: how many nodes have something in
-common, and the sum of what each has. *What is not free is in use. No money is lost.*
+"""Abstraction of sums and cardinalities over unboundedly many nodes or messages, for conservation invariants.
 
-z3 knows no such numbers. It is told what is true of any: what is nowhere larger has no larger total, and if two things
-that are summed up differ at one node or two, so do their totals.
+z3 has no such sums, so each becomes an integer constant with axioms: sums are monotonic in their summands, and if two
+summands differ at only one or two points, their sums differ by the same amount.
 """
 
 from __future__ import annotations
@@ -15,125 +14,124 @@ from typing import Any, TypeAlias
 
 import z3
 
-from quorate.analyses.prove.parameterized.instantiation_hints import known
-from quorate.analyses.prove.parameterized.scalar_encodings import FactsOfKinds
+from quorate.analyses.prove.parameterized.instantiation_hints import trigger_marker
+from quorate.analyses.prove.parameterized.scalar_encodings import EncodingRegistry
 from quorate.analyses.prove.parameterized.values import (
+    canonical_vars,
     equal_terms,
     exists,
     for_all,
-    for_all_in,
-    fresh,
-    merged,
-    numbered,
-    open_variables,
-    parts,
-    term,
-    under,
+    for_all_triggered,
+    free_variables,
+    fresh_var,
+    implies,
+    ite,
+    subterms,
+    to_term,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import Number, Truth, and_, not_, or_, truth
+from quorate.smt.terms import BoolTerm, IntTerm, and_, not_, or_, to_z3_bool
 
-Share: TypeAlias = Any
-"""What a thing adds to a total: a number, or whether it counts."""
+Summand: TypeAlias = Any
+"""The contribution of one element to a sum: an integer term, or a Boolean for a cardinality."""
 
 
 @dataclass(frozen=True)
-class Total:
-    """A total over all things that are told by values of some sorts: a constant, and the share of a thing."""
+class AbstractSum:
+    """A sum over all tuples of `sorts`: the z3 constant that represents it, and its summand function."""
 
-    number: Any
+    constant: Any
     sorts: tuple[Any, ...]
-    share: Callable[..., Share]
-    counts: bool
+    summand: Callable[..., Summand]
+    is_count: bool
 
 
-class Totals:
-    """The totals that a model's formulas speak of."""
+class SumAbstraction:
+    """The abstract sums that occur in a model's formulas, and their axioms."""
 
-    def __init__(self, world: FactsOfKinds) -> None:
-        self.world = world
-        self.known: dict[str, Total] = {}
+    def __init__(self, theory: EncodingRegistry) -> None:
+        self.theory = theory
+        self.by_name: dict[str, AbstractSum] = {}
 
-    def how_many(self, node: NodeType, inside: Callable[[Any], Truth]) -> Any | None:
-        """The number of nodes of which something is true; None if it depends on what a formula goes through."""
-        one, size = fresh("one", self.world.of(node).sort()), term(self.world.sizes.size(node))
-        any_one = truth(self.world.of(node).inside(one))
-        those = truth(and_(any_one, inside(one)))
-        total = self._total([one], those)
+    def count_nodes(self, node: NodeType, predicate: Callable[[Any], BoolTerm]) -> Any | None:
+        """Return the number of nodes that satisfy `predicate`, or None if it depends on an outer bound variable."""
+        n, size = fresh_var("one", self.theory.encoding(node).sort()), to_term(self.theory.params.node_count(node))
+        is_node = to_z3_bool(self.theory.encoding(node).in_range(n))
+        is_counted = to_z3_bool(and_(is_node, predicate(n)))
+        total = self._constant_for([n], is_counted)
         if total is not None:
-            everybody = truth(for_all([one], under(any_one, those)))
-            self.world.note(and_(total <= size, truth(total == size) == everybody), total.decl())
+            all_counted = to_z3_bool(for_all([n], implies(is_node, is_counted)))
+            self.theory.add_axiom(and_(total <= size, to_z3_bool(total == size) == all_counted), total.decl())
         return total
 
-    def sum_of(self, things: Sequence[Any], there: Truth, share: Number) -> Any | None:
-        """The sum of what each thing has that is there, told by some variables; None as above."""
-        return self._total(things, term(merged(there, share, 0)))
+    def sum_of(self, variables: Sequence[Any], guard: BoolTerm, summand: IntTerm) -> Any | None:
+        """Return the sum of `summand` over the `variables` that satisfy `guard`, or None as in `count_nodes`."""
+        return self._constant_for(variables, to_term(ite(guard, summand, 0)))
 
-    def _total(self, things: Sequence[Any], share: Share) -> Any | None:
-        if any(not any(other.eq(one) for one in things) for other in open_variables(share)):
+    def _constant_for(self, variables: Sequence[Any], summand: Summand) -> Any | None:
+        if any(not any(other.eq(var) for var in variables) for other in free_variables(summand)):
             return None
-        same = z3.substitute(share, *zip(things, numbered(things), strict=True))
-        sorts = tuple(one.sort() for one in things)
-        text = f"{sorts} {same.sexpr()}"
-        name = f"total {hashlib.sha256(text.encode()).hexdigest()[:16]}"
-        if name not in self.known:
-            total = Total(
-                z3.Int(name), sorts, lambda *others: z3.substitute(share, *zip(things, others, strict=True)),
-                z3.is_bool(share),
+        canonical = z3.substitute(summand, *zip(variables, canonical_vars(variables), strict=True))
+        sorts = tuple(var.sort() for var in variables)
+        key = f"{sorts} {canonical.sexpr()}"
+        name = f"total {hashlib.sha256(key.encode()).hexdigest()[:16]}"
+        if name not in self.by_name:
+            total = AbstractSum(
+                z3.Int(name), sorts, lambda *terms: z3.substitute(summand, *zip(variables, terms, strict=True)),
+                z3.is_bool(summand),
             )  # fmt: skip
-            self._describe(total)
-            for other in self.known.values():
-                if other.sorts == sorts and other.counts == total.counts:
-                    self._compare(*sorted((total, other), key=lambda one: str(one.number)))
-            self.known[name] = total
-        return self.known[name].number
+            self._add_bound_axioms(total)
+            for other in self.by_name.values():
+                if other.sorts == sorts and other.is_count == total.is_count:
+                    self._add_comparison_axioms(*sorted((total, other), key=lambda each: str(each.constant)))
+            self.by_name[name] = total
+        return self.by_name[name].constant
 
-    # -- what is true of any total
+    # -- axioms
 
-    def _describe(self, total: Total) -> None:
-        """Note what is true of one total."""
-        number, share, note = total.number, total.share, self.world.note
-        one, other = _things("one", total), _things("other", total)
-        if total.counts:
-            both = and_(share(*one), share(*other))
-            note(number >= 0, number.decl())
-            note(truth(number > 0) == truth(exists(one, share(*one))), number.decl())
-            note(truth(number < 2) == truth(for_all([*one, *other], under(both, _same(one, other)))), number.decl())
+    def _add_bound_axioms(self, total: AbstractSum) -> None:
+        """Add the axioms that relate a single sum to its summands."""
+        n, summand, add = total.constant, total.summand, self.theory.add_axiom
+        xs, ys = _fresh_variables("one", total), _fresh_variables("other", total)
+        if total.is_count:
+            both = and_(summand(*xs), summand(*ys))
+            add(n >= 0, n.decl())
+            add(to_z3_bool(n > 0) == to_z3_bool(exists(xs, summand(*xs))), n.decl())
+            add(to_z3_bool(n < 2) == to_z3_bool(for_all([*xs, *ys], implies(both, _all_equal(xs, ys)))), n.decl())
         else:
-            no_more = for_all_in([known(part) for part in one], one, share(*one) <= number)
-            note(under(for_all(one, share(*one) >= 0), no_more), number.decl())
-            note(under(for_all(one, equal_terms(share(*one), 0)), equal_terms(number, 0)), number.decl())
-        if len(one) > 1:
-            # a message may be sent with a plain number
-            for written in filter(z3.is_int_value, parts(share(*one))):
-                note(known(written), number.decl())
+            bounded = for_all_triggered([trigger_marker(x) for x in xs], xs, summand(*xs) <= n)
+            add(implies(for_all(xs, summand(*xs) >= 0), bounded), n.decl())
+            add(implies(for_all(xs, equal_terms(summand(*xs), 0)), equal_terms(n, 0)), n.decl())
+        if len(xs) > 1:
+            # A message may contain an integer literal, so mark literals as instantiation candidates.
+            for literal in filter(z3.is_int_value, subterms(summand(*xs))):
+                add(trigger_marker(literal), n.decl())
 
-    def _compare(self, a: Total, b: Total) -> None:
-        """Note how two totals compare, if what is summed up does."""
-        about, one = (a.number.decl(), b.number.decl()), _things("one", a)
-        for few, many in itertools.permutations((a, b)):
-            smaller = under(few.share(*one), many.share(*one)) if a.counts else few.share(*one) <= many.share(*one)
-            self.world.note(under(for_all(one, smaller), few.number <= many.number), *about)
-        same = truth(a.share(*one) == b.share(*one))
-        # only where a question speaks of the things: each other one would bring up another
-        for at_once in (1, 2) if len(one) == 1 else (1,):
-            here = [_things("here", a) for _ in range(at_once)]
-            elsewhere = for_all(one, or_(*(_same(one, place) for place in here), same))
-            more = sum(_number(a.share(*place)) - _number(b.share(*place)) for place in here)
-            apart = not_(_same(*here)) if at_once == 2 else True
-            differ = under(and_(apart, elsewhere), a.number - b.number == more)
-            places = list(itertools.chain(*here))
-            self.world.note(for_all_in([known(part) for part in places], places, differ), *about)
-
-
-def _things(name: str, total: Total) -> list[Any]:
-    return [fresh(name, sort) for sort in total.sorts]
+    def _add_comparison_axioms(self, a: AbstractSum, b: AbstractSum) -> None:
+        """Add the axioms that relate two sums: monotonicity, and their difference if the summands nearly agree."""
+        decls, xs = (a.constant.decl(), b.constant.decl()), _fresh_variables("one", a)
+        for lo, hi in itertools.permutations((a, b)):
+            smaller = implies(lo.summand(*xs), hi.summand(*xs)) if a.is_count else lo.summand(*xs) <= hi.summand(*xs)
+            self.theory.add_axiom(implies(for_all(xs, smaller), lo.constant <= hi.constant), *decls)
+        same = to_z3_bool(a.summand(*xs) == b.summand(*xs))
+        # Instantiate only with the query's own terms, because any other term would create more (a matching loop).
+        for arity in (1, 2) if len(xs) == 1 else (1,):
+            points = [_fresh_variables("here", a) for _ in range(arity)]
+            elsewhere = for_all(xs, or_(*(_all_equal(xs, point) for point in points), same))
+            delta = sum(_as_integer(a.summand(*point)) - _as_integer(b.summand(*point)) for point in points)
+            distinct = not_(_all_equal(*points)) if arity == 2 else True
+            differ = implies(and_(distinct, elsewhere), a.constant - b.constant == delta)
+            variables = list(itertools.chain(*points))
+            self.theory.add_axiom(for_all_triggered([trigger_marker(x) for x in variables], variables, differ), *decls)
 
 
-def _same(one: Sequence[Any], other: Sequence[Any]) -> Truth:
-    return and_(*map(equal_terms, one, other))
+def _fresh_variables(name: str, total: AbstractSum) -> list[Any]:
+    return [fresh_var(name, sort) for sort in total.sorts]
 
 
-def _number(share: Share) -> Number:
-    """What a share adds to a total."""
-    return term(merged(share, 1, 0)) if z3.is_bool(share) else share
+def _all_equal(xs: Sequence[Any], ys: Sequence[Any]) -> BoolTerm:
+    return and_(*map(equal_terms, xs, ys))
+
+
+def _as_integer(summand: Summand) -> IntTerm:
+    return to_term(ite(summand, 1, 0)) if z3.is_bool(summand) else summand

@@ -1,7 +1,7 @@
-"""A model without the values of its parameters: neither how many nodes there are nor where numbers end is known.
+"""Compilation of a model with symbolic parameters, so that node counts and integer bounds are unknown.
 
-The model is compiled anew. A constant keeps the expression that it came from, and becomes a term over the unknown
-values. No size and no bound is ever recognised by its number.
+The model is recompiled, and each constant becomes a z3 term built from its source expression. Sizes and bounds are
+never identified by their numeric values.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from typing import Any
 
 import z3
 
-from quorate.compiler.build import Build
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.ops import OPERATORS
 from quorate.data.errors import Diagnostic, LoadError, ParameterError
 from quorate.language.actions import ActionDeclaration
 from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Declaration, Int, Node, Resolver
 from quorate.language.model import Model
-from quorate.language.networks import Network, queues_for
-from quorate.language.params import Computed, Constant, Expression, Param, unknown_parameter
-from quorate.language.source.locations import declaration
+from quorate.language.networks import Network, _fifo_type
+from quorate.language.params import BinaryExpression, Constant, Expression, Param, unknown_parameter
+from quorate.language.source.locations import find_declaration
 from quorate.language.types import (
-    WIDE,
+    WIDE_INT,
     BagType,
     IntType,
     MapType,
@@ -34,45 +34,45 @@ from quorate.language.types import (
     Type,
     UnionType,
 )
-from quorate.smt.terms import Number, Truth, less, not_, operate, or_, truth
-from quorate.smt.type_encodings import ends, refuse_versions
+from quorate.smt.terms import BoolTerm, IntTerm, apply_operator, int_lt, not_, or_, to_z3_bool
+from quorate.smt.type_encodings import int_bounds, reject_version_types
 from quorate.smt.values import CannotEncode
 
-MANY = 4096
-"""More nodes than a model may have. The ranges of what counts nodes are computed with it, and nothing else."""
-LONG = 1024
-"""A sequence of at most so many elements, or of more, has any length. The compiler needs a number."""
-ARITHMETIC_STEPS = 2_000_000
-"""How many steps of its own z3 may take for a claim about parameters: about two seconds."""
+PLACEHOLDER_SIZE = 4096
+"""A size above any real node count. It is used only to compute the ranges of expressions that count nodes."""
+UNBOUNDED_LENGTH = 1024
+"""A `max_len` of this value or more marks a sequence as unbounded. The compiler needs a concrete number."""
+ARITHMETIC_RLIMIT = 2_000_000
+"""The z3 resource limit for a claim about parameters, about two seconds."""
 
-_ROWS = {row.python: row for row in OPERATORS.values()}
+_OPERATOR_BY_FUNCTION = {row.python: row for row in OPERATORS.values()}
 
 
 class OpenInt(IntType):
-    """Integers with an end that is computed from an unknown value; `lo` and `hi` are the farthest it can be."""
+    """An integer type with a bound that depends on a symbolic parameter. `lo` and `hi` are its widest bounds."""
 
     def __init__(self, declared: Int, lo: int, hi: int) -> None:
         super().__init__(lo, hi)
         self._declared = declared.lo, declared.hi
 
     @property
-    def ends(self) -> tuple[int | Expression, int | Expression]:
+    def bounds(self) -> tuple[int | Expression, int | Expression]:
         return self._declared
 
     def key(self) -> tuple[Any, ...]:
-        # of two constants with the same text each is as good as the other
+        # Bounds with the same source text are interchangeable.
         return tuple(map(str, self._declared))
 
     def describe(self) -> str:
-        least, most = self._declared
-        return f"{least}..{most}"
+        lo, hi = self._declared
+        return f"{lo}..{hi}"
 
 
 class OpenNode(NodeType):
-    """Nodes without number. `size` is the expression that says how many there are."""
+    """A node type whose `size` is an expression over symbolic parameters."""
 
     def __init__(self, declared: Node) -> None:
-        super().__init__(MANY, symmetric=declared.symmetric, prefix=declared.prefix or "n")
+        super().__init__(PLACEHOLDER_SIZE, symmetric=declared.symmetric, prefix=declared.prefix or "n")
         self._size = declared.n
 
     @property
@@ -83,186 +83,188 @@ class OpenNode(NodeType):
         return (str(self._size), self.name, self.symmetric)
 
 
-class Sizes(Resolver):
-    """The types of a model whose `free` parameters have no value, and what arithmetic says of those parameters.
+class SymbolicParameters(Resolver):
+    """A type resolver that keeps the `free` parameters symbolic and decides arithmetic claims about them.
 
-    `symbols` are their unknown values by name, `assumptions` what makes the model one that loads.
+    `symbols` maps their names to z3 constants. `assumptions` are the conditions under which the model loads.
     """
 
-    has_values = False
+    is_concrete = False
 
     def __init__(self, values: dict[str, Constant], free: dict[str, Param]) -> None:
         super().__init__(values)
-        self._least = {name: WIDE.lo if one.minimum is None else one.minimum for name, one in free.items()}
+        self._minimums = {name: WIDE_INT.lo if param.minimum is None else param.minimum for name, param in free.items()}
         self.symbols = {name: z3.Int(f"{name}!") for name in free}
-        self.assumptions: list[Truth] = []
+        self.assumptions: list[BoolTerm] = []
         for name, symbol in self.symbols.items():
-            self.assumptions += [symbol >= self._least[name], symbol <= WIDE.hi]
-        self._known: dict[str, bool] = {}
+            self.assumptions += [symbol >= self._minimums[name], symbol <= WIDE_INT.hi]
+        self._validity_cache: dict[str, bool] = {}
 
-    # -- constants of the model
+    # -- constants
 
-    def depends(self, constant: int | Expression) -> bool:
-        """Whether a constant is computed from a parameter without a value."""
-        if isinstance(constant, Computed):
-            return self.depends(constant.left) or self.depends(constant.right)
+    def is_symbolic(self, constant: int | Expression) -> bool:
+        """Return True if the constant depends on a free parameter."""
+        if isinstance(constant, BinaryExpression):
+            return self.is_symbolic(constant.left) or self.is_symbolic(constant.right)
         return isinstance(constant, Param) and constant.name in self.symbols
 
-    def ends(self, value: int | Expression) -> tuple[int, int]:
-        if not self.depends(value):
-            return super().ends(value)
-        if isinstance(value, Computed):
-            interval = _ROWS[value.function].interval
+    def constant_bounds(self, value: int | Expression) -> tuple[int, int]:
+        if not self.is_symbolic(value):
+            return super().constant_bounds(value)
+        if isinstance(value, BinaryExpression):
+            interval = _OPERATOR_BY_FUNCTION[value.function].interval
             assert interval is not None
-            return interval(self.ends(value.left), self.ends(value.right))
+            return interval(self.constant_bounds(value.left), self.constant_bounds(value.right))
         assert isinstance(value, Param)
-        return self._least[str(value.name)], WIDE.hi
+        return self._minimums[str(value.name)], WIDE_INT.hi
 
-    def fixed(self, constant: Any) -> Any:
+    def concrete_value(self, constant: Any) -> Any:
         """Return the value of a constant. Raises CannotEncode if it depends on a free parameter."""
-        if self.depends(constant):
+        if self.is_symbolic(constant):
             raise CannotEncode(f"{constant} is used where the value must not depend on a free parameter")
         return constant.resolve(self.values) if isinstance(constant, Expression) else constant
 
-    def term(self, constant: int | Expression) -> Number:
-        """A constant of the model as a number of z3."""
-        if not self.depends(constant):
-            return self.number(constant, "a constant")
+    def term(self, constant: int | Expression) -> IntTerm:
+        """Translate a constant expression to a z3 term, or to an int if it is concrete."""
+        if not self.is_symbolic(constant):
+            return self.resolve_int(constant, "a constant")
         if isinstance(constant, Param):
             return self.symbols[str(constant.name)]
-        assert isinstance(constant, Computed)
-        row = _ROWS[constant.function]
-        sides = [self.term(constant.left), self.term(constant.right)]
-        if row.partial is not None and self.ends(constant.right)[0] <= 0 <= self.ends(constant.right)[1]:
+        assert isinstance(constant, BinaryExpression)
+        operator = _OPERATOR_BY_FUNCTION[constant.function]
+        operands = [self.term(constant.left), self.term(constant.right)]
+        if (
+            operator.fault_kind is not None
+            and self.constant_bounds(constant.right)[0] <= 0 <= self.constant_bounds(constant.right)[1]
+        ):
             raise CannotEncode(f"{constant} divides by what may be 0")
-        return operate(row.name, sides, *self.ends(constant))
+        return apply_operator(operator.name, operands, *self.constant_bounds(constant))
 
-    def sure(self, claim: Truth) -> bool:
-        """Whether arithmetic alone shows a claim about parameters, whatever their values."""
+    def is_valid(self, claim: BoolTerm) -> bool:
+        """Return True if z3 proves the arithmetic claim for all values of the parameters."""
         if isinstance(claim, bool):
             return claim
         key = claim.sexpr()
-        if key not in self._known:
-            own = z3.Context()
-            solver = z3.Solver(ctx=own)
-            solver.set("rlimit", ARITHMETIC_STEPS)
-            solver.add(*(truth(one).translate(own) for one in (*self.assumptions, z3.Not(claim))))
-            self._known[key] = solver.check() == z3.unsat
-        return self._known[key]
+        if key not in self._validity_cache:
+            context = z3.Context()
+            solver = z3.Solver(ctx=context)
+            solver.set("rlimit", ARITHMETIC_RLIMIT)
+            solver.add(*(to_z3_bool(formula).translate(context) for formula in (*self.assumptions, z3.Not(claim))))
+            self._validity_cache[key] = solver.check() == z3.unsat
+        return self._validity_cache[key]
 
-    def size(self, kind: NodeType) -> Number:
-        """How many nodes there are, as a number of z3."""
+    def node_count(self, kind: NodeType) -> IntTerm:
         return self.term(kind.size)
 
-    # -- types: a place for each possible value is needed nowhere, so that nothing is too many
+    # -- types, which have no size limits here because their values are never enumerated
 
-    def number(self, value: Any, what: str) -> int:
-        if self.depends(value):
-            raise CannotEncode(f"{what} is {value}, which has no value")
-        return super().number(value, what)
+    def resolve_int(self, value: Any, role: str) -> int:
+        if self.is_symbolic(value):
+            raise CannotEncode(f"{role} is {value}, which has no value")
+        return super().resolve_int(value, role)
 
     def type(self, declaration: Declaration) -> Type:
-        known = self._done.get(id(declaration))
-        if known is None:
-            made = self._made(declaration)
-            known = self._done[id(declaration)] = declaration, made.named(made.name or declaration.name)
-        return known[1]
+        entry = self._cache.get(id(declaration))
+        if entry is None:
+            kind = self._build_type(declaration)
+            entry = self._cache[id(declaration)] = declaration, kind.with_name(kind.name or declaration.name)
+        return entry[1]
 
-    def _made(self, declaration: Declaration) -> Type:
+    def _build_type(self, declaration: Declaration) -> Type:
         match declaration:
-            case Node() if self.depends(declaration.n):
-                made = OpenNode(declaration)
-                self.assumptions.append(not_(less(self.size(made), 1)))
-                return made
+            case Node() if self.is_symbolic(declaration.n):
+                node_type = OpenNode(declaration)
+                self.assumptions.append(not_(int_lt(self.node_count(node_type), 1)))
+                return node_type
             case Map():
                 return MapType(self.type(declaration.key_type), self.type(declaration.value_type))
             case Set():
                 return SetType(self.type(declaration.element))
             case Bag():
-                return BagType(self.type(declaration.element), MANY)
+                return BagType(self.type(declaration.element), PLACEHOLDER_SIZE)
             case Seq():
-                length = LONG if self.depends(declaration.max_len) else self.number(declaration.max_len, "a length")
+                length = (
+                    UNBOUNDED_LENGTH
+                    if self.is_symbolic(declaration.max_len)
+                    else self.resolve_int(declaration.max_len, "a length")
+                )
                 return SeqType(self.type(declaration.element), length)
             case Network():
-                return self._network(declaration)
+                return self._build_network_type(declaration)
         return declaration.resolve(self)
 
-    def _network(self, declaration: Network) -> NetworkType:
+    def _build_network_type(self, declaration: Network) -> NetworkType:
         messages: Any = tuple(self.type(message) for message in declaration.messages)
         union, form = UnionType(messages), declaration.form
-        contents: Type = SetType(union) if form == "set" else BagType(union, MANY)
+        contents: Type = SetType(union) if form == "set" else BagType(union, PLACEHOLDER_SIZE)
         if declaration.chosen_order(self) == "fifo":
-            form, contents = "fifo", queues_for(messages, union, LONG)
+            form, contents = "fifo", _fifo_type(messages, union, UNBOUNDED_LENGTH)
         return NetworkType(messages, form, contents, loss=declaration.loss and form != "set")
 
-    def integers(self, declaration: Int) -> IntType:
-        given = declaration.lo, declaration.hi
-        if not any(map(self.depends, given)):
-            return super().integers(declaration)
-        least, most = map(self.term, given)
-        self.assumptions += [not_(less(most, least)), not_(less(least, WIDE.lo)), not_(less(WIDE.hi, most))]
-        (lo, _), (_, hi) = map(self.ends, given)
-        return OpenInt(declaration, max(lo, WIDE.lo), min(hi, WIDE.hi))
+    def int_type(self, declaration: Int) -> IntType:
+        bounds = declaration.lo, declaration.hi
+        if not any(map(self.is_symbolic, bounds)):
+            return super().int_type(declaration)
+        low, high = map(self.term, bounds)
+        self.assumptions += [not_(int_lt(high, low)), not_(int_lt(low, WIDE_INT.lo)), not_(int_lt(WIDE_INT.hi, high))]
+        (lo, _), (_, hi) = map(self.constant_bounds, bounds)
+        return OpenInt(declaration, max(lo, WIDE_INT.lo), min(hi, WIDE_INT.hi))
 
-    def includes(self, target: IntType, source: Type) -> bool:
-        """Return whether every number of `source` is in `target`, for all values of the parameters."""
-        (low, high), (least, most) = ends(source), target.ends
-        return source == target or (self.ends(least)[1] <= low and high <= self.ends(most)[0])
+    def is_subrange(self, target: IntType, source: Type) -> bool:
+        """Return True if every integer of `source` is in `target`, for all values of the parameters."""
+        (low, high), (lower, upper) = int_bounds(source), target.bounds
+        return source == target or (self.constant_bounds(lower)[1] <= low and high <= self.constant_bounds(upper)[0])
 
-    def outside(self, number: Number, source: Type, target: Type) -> Truth:
-        """Whether a number of one type is not of another."""
+    def out_of_range(self, number: IntTerm, source: Type, target: Type) -> BoolTerm:
+        """Return the condition that `number`, of type `source`, is outside the range of `target`."""
         assert isinstance(target, IntType)
-        (low, high), (least, most) = ends(source), target.ends
-        below = False if low >= self.ends(least)[1] else less(number, self.term(least))
-        return or_(below, False if high <= self.ends(most)[0] else less(self.term(most), number))
+        (low, high), (lower, upper) = int_bounds(source), target.bounds
+        below = False if low >= self.constant_bounds(lower)[1] else int_lt(number, self.term(lower))
+        return or_(below, False if high <= self.constant_bounds(upper)[0] else int_lt(self.term(upper), number))
 
 
-def without_sizes(model: Model, names: Sequence[str]) -> tuple[Model, Sizes]:
-    """The model without the values of some integer parameters: it can be compiled, not run.
-
-    Raises LoadError, with the places, for declarations that have no formula then, and ParameterError for a name that is
-    no number.
-    """
+def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, SymbolicParameters]:
+    """Return a copy of the model with the integer parameters `names` symbolic. It can be compiled but not run. Raises
+    LoadError if a declaration cannot be encoded, and ParameterError if a name is not an integer parameter."""
     declared = {**model.parameters(), **model._node_counts()}
     for name in names:
         if name not in declared:
             raise unknown_parameter(type(model).__name__, name, declared)
         if declared[name].choices is not None:
             raise ParameterError(f"the parameter {name} is no number: it is {declared[name].allowed()}")
-    sizes = Sizes(dict(model.parameters_in_use), {name: declared[name] for name in names})
-    found = tuple(_without_formula(model, sizes))
-    if found:
-        raise LoadError(f"{type(model).__name__} is not proved for any number", diagnostics=found)
-    made = copy.copy(model)
-    made._resolve(sizes)
-    return made, sizes
+    params = SymbolicParameters(dict(model.parameters_in_use), {name: declared[name] for name in names})
+    diagnostics = tuple(_declaration_errors(model, params))
+    if diagnostics:
+        raise LoadError(f"{type(model).__name__} is not proved for any number", diagnostics=diagnostics)
+    clone = copy.copy(model)
+    clone._resolve(params)
+    return clone, params
 
 
-def opened(build: Build, names: tuple[str, ...]) -> tuple[Build, Sizes]:
-    """The build of the model without the values of some parameters. Raises what `without_sizes` does."""
-    made, sizes = without_sizes(build.model, names)
-    return Build(made, build.cache_dir), sizes
+def parameterize_build(build: ModelBuild, names: tuple[str, ...]) -> tuple[ModelBuild, SymbolicParameters]:
+    """Return a build of the result of `parameterize_model`, which may raise."""
+    model, params = parameterize_model(build.model, names)
+    return ModelBuild(model, build.cache_dir), params
 
 
-def _without_formula(model: Model, sizes: Sizes) -> Iterator[Diagnostic]:
-    """The declarations that have no formula, with their places."""
+def _declaration_errors(model: Model, params: SymbolicParameters) -> Iterator[Diagnostic]:
+    """Yield a diagnostic for each variable or action whose declared types cannot be encoded."""
     kinds = {name: [kind] for name, kind in model._declared.items()}
     kinds |= {name: list(action.arguments.values()) for name, action in model._declarations(ActionDeclaration).items()}
     for name, parts in kinds.items():
         try:
             for part in parts:
-                refuse_versions(sizes.type(part))
-        except (CannotEncode, ParameterError) as refusal:
-            place = declaration(type(model), name)
-            yield Diagnostic("Q801", f"{name} has no formula: {refusal}", None if place is None else place.span())
+                reject_version_types(params.type(part))
+        except (CannotEncode, ParameterError) as error:
+            location = find_declaration(type(model), name)
+            yield Diagnostic("Q801", f"{name} has no formula: {error}", None if location is None else location.span())
 
 
-def numbers_of_nodes(model: Model) -> tuple[str, ...]:
-    """The parameters that say how many nodes of some type there are."""
-    counts = [one.n for one in model._declared.values() if isinstance(one, Node)]
+def node_count_parameters(model: Model) -> tuple[str, ...]:
+    counts = [declared.n for declared in model._declared.values() if isinstance(declared, Node)]
     return tuple(str(count) for count in counts if isinstance(count, Param))
 
 
-def numbers_without_bound(model: Model) -> tuple[str, ...]:
-    """The numbers among the parameters that do more than to limit a search."""
-    return tuple(name for name, one in model.parameters().items() if one.choices is None and not one.is_bound)
+def generalizable_parameters(model: Model) -> tuple[str, ...]:
+    """Return the names of the integer parameters that are not merely search bounds."""
+    return tuple(name for name, param in model.parameters().items() if param.choices is None and not param.is_bound)

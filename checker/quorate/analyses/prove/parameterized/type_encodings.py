@@ -1,8 +1,8 @@
-"""How the values of each kind are told over any number of nodes: a class for each kind, which `of` finds.
+"""The table of first-order encoding classes, by type.
 
-A scalar is a z3 term or a constant, a record the tuple of its fields, an option a `Maybe`, a message in a network a
-`SentMessage`, a sequence an `AnySequence`. Maps, sets and bags are Python functions: from a key to its value, from an
-element to whether it is there, or to how often.
+A scalar is a z3 term or a constant, a record a tuple of its fields, an option a `Maybe`, a network message a
+`TaggedRecord`, and a sequence an `SymbolicSeq`. Maps, sets and bags are Python functions from a key to its value,
+membership or multiplicity.
 """
 
 from __future__ import annotations
@@ -10,18 +10,23 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from quorate.analyses.prove.parameterized.collection_encodings import AnyBag, AnyMap, AnySeq, AnySet
+from quorate.analyses.prove.parameterized.collection_encodings import (
+    FirstOrderBag,
+    FirstOrderMap,
+    FirstOrderSeq,
+    FirstOrderSet,
+)
 from quorate.analyses.prove.parameterized.scalar_encodings import (
-    AnyBool,
-    AnyEnum,
-    AnyInt,
-    AnyKind,
-    AnyNode,
-    AnyOption,
-    AnyOrderedNode,
-    AnyRecord,
-    AnyUnion,
-    FactsOfKinds,
+    EncodingRegistry,
+    FirstOrderBool,
+    FirstOrderEncoding,
+    FirstOrderEnum,
+    FirstOrderInt,
+    FirstOrderOption,
+    FirstOrderRecord,
+    FirstOrderUnion,
+    OrderedNodeEncoding,
+    SymmetricNodeEncoding,
 )
 from quorate.language.types import (
     BagType,
@@ -40,18 +45,18 @@ from quorate.language.types import (
     UnionType,
 )
 
-OF_KIND: dict[type[Type], Callable[[FactsOfKinds, Any], AnyKind]] = {
-    BoolType: AnyBool,
-    IntType: AnyInt,
-    EndlessType: AnyInt,
-    EnumType: AnyEnum,
-    NodeType: lambda world, kind: (AnyNode if kind.symmetric else AnyOrderedNode)(world, kind),
-    OptionType: AnyOption,
-    RecordType: AnyRecord,
-    MessageType: AnyRecord,
-    UnionType: AnyUnion,
-    MapType: AnyMap,
-    SetType: AnySet,
-    BagType: AnyBag,
-    SeqType: AnySeq,
+ENCODING_BY_TYPE: dict[type[Type], Callable[[EncodingRegistry, Any], FirstOrderEncoding]] = {
+    BoolType: FirstOrderBool,
+    IntType: FirstOrderInt,
+    EndlessType: FirstOrderInt,
+    EnumType: FirstOrderEnum,
+    NodeType: lambda theory, kind: (SymmetricNodeEncoding if kind.symmetric else OrderedNodeEncoding)(theory, kind),
+    OptionType: FirstOrderOption,
+    RecordType: FirstOrderRecord,
+    MessageType: FirstOrderRecord,
+    UnionType: FirstOrderUnion,
+    MapType: FirstOrderMap,
+    SetType: FirstOrderSet,
+    BagType: FirstOrderBag,
+    SeqType: FirstOrderSeq,
 }

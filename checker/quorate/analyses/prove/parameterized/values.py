@@ -1,4 +1,4 @@
-"""Values over any number of nodes, and formulas with quantifiers. `kinds` says what the values of each type are."""
+"""Symbolic values of the parameterized encoding, and helpers for quantifiers and substitution."""
 
 from __future__ import annotations
 
@@ -10,103 +10,103 @@ from typing import Any, TypeAlias
 
 import z3
 
-from quorate.smt.terms import Truth, and_, if_, not_, or_, truth
+from quorate.smt.terms import BoolTerm, and_, bool_ite, not_, or_, to_z3_bool
 from quorate.smt.values import Maybe
 
 Value: TypeAlias = Any
 
 
 @dataclass(frozen=True)
-class SentMessage:
-    """A message of a known kind, by its position among those of a network."""
+class TaggedRecord:
+    """A union value, such as a network message, whose variant is known. `kind` is its tag, the index of the variant."""
 
     kind: int
     fields: Value
 
 
 @dataclass(frozen=True)
-class OneOf:
-    """A record of a type that is not known: the position of its type, and what its fields are if it has each."""
+class SymbolicUnion:
+    """A union value with a symbolic tag `kind`. `options` has the fields of each variant, or None if impossible."""
 
     kind: Any
     options: tuple[Value, ...]
 
 
-def each_kind(value: SentMessage | OneOf) -> Iterator[tuple[Truth, int, Value]]:
-    """The types that a record may have: when it has one, the position, and its fields then."""
-    if isinstance(value, SentMessage):
+def variants(value: TaggedRecord | SymbolicUnion) -> Iterator[tuple[BoolTerm, int, Value]]:
+    """Yield the guard, tag and fields of each variant that a union value may have."""
+    if isinstance(value, TaggedRecord):
         yield True, value.kind, value.fields
         return
-    for place, fields in enumerate(value.options):
+    for tag, fields in enumerate(value.options):
         if fields is not None:
-            yield equal_terms(value.kind, place), place, fields
+            yield equal_terms(value.kind, tag), tag, fields
 
 
-def _told_apart(value: SentMessage | OneOf) -> OneOf:
-    if isinstance(value, OneOf):
+def _to_symbolic_union(value: TaggedRecord | SymbolicUnion) -> SymbolicUnion:
+    if isinstance(value, SymbolicUnion):
         return value
-    return OneOf(value.kind, tuple(value.fields if place == value.kind else None for place in range(value.kind + 1)))
+    return SymbolicUnion(
+        value.kind, tuple(value.fields if tag == value.kind else None for tag in range(value.kind + 1))
+    )
 
 
 @dataclass(frozen=True)
-class AnySequence:
-    """A sequence: how long it is, and what is at a place, from 0."""
+class SymbolicSeq:
+    """A symbolic sequence: its length, and a function from a zero-based index to the element."""
 
     length: Any
     at: Callable[[Any], Value]
 
 
-OPEN = "?"
-"""What the names of variables begin with. No name of a model does, or a quantifier could bind a state variable."""
-ELEMENT = "[]"
-"""What the names of functions end in that say what is at a place in a sequence."""
-_NUMBERS = itertools.count()
+VARIABLE_PREFIX = "?"
+"""The name prefix of quantified variables. No model name has it, so a quantifier cannot capture a state variable."""
+ELEMENT_SUFFIX = "[]"
+"""The name suffix of the functions that map an index to a sequence element."""
+_VARIABLE_IDS = itertools.count()
 
 
-def fresh(name: str, sort: Any) -> Any:
-    """A variable that some quantifier will bind. `open_variables` knows it by its name.
-
-    z3 could number it, too, but then goes on counting when it answers a question, whose steps depend on such numbers.
-    """
-    return z3.Const(f"{OPEN}{name}!{next(_NUMBERS)}", sort)
+def fresh_var(name: str, sort: Any) -> Any:
+    """Return a new variable for a quantifier to bind, which `free_variables` recognizes by its prefix. z3's own fresh
+    names share a counter with the solver, so they would make its search depend on earlier queries."""
+    return z3.Const(f"{VARIABLE_PREFIX}{name}!{next(_VARIABLE_IDS)}", sort)
 
 
-def numbered(variables: Sequence[Any]) -> list[Any]:
-    """Variables of the same sorts that are named by their positions."""
-    return [z3.Const(f"{OPEN}{place}", one.sort()) for place, one in enumerate(variables)]
+def canonical_vars(variables: Sequence[Any]) -> list[Any]:
+    """Return variables of the same sorts that are named by position."""
+    return [z3.Const(f"{VARIABLE_PREFIX}{i}", var.sort()) for i, var in enumerate(variables)]
 
 
-def parts(*formulas: Any) -> Iterator[Any]:
-    """All that some formulas consist of, equal parts once."""
+def subterms(*formulas: Any) -> Iterator[Any]:
+    """Yield each distinct subterm of the formulas, including those under quantifiers."""
     seen: set[int] = set()
-    todo = [formula for formula in formulas if z3.is_ast(formula)]
-    while todo:
-        one = todo.pop()
-        if one.get_id() in seen:
+    stack = [formula for formula in formulas if z3.is_ast(formula)]
+    while stack:
+        node = stack.pop()
+        if node.get_id() in seen:
             continue
-        seen.add(one.get_id())
-        yield one
-        todo += [one.body()] if z3.is_quantifier(one) else one.children()
+        seen.add(node.get_id())
+        yield node
+        stack += [node.body()] if z3.is_quantifier(node) else node.children()
 
 
-def symbols(*formulas: Any) -> dict[str, Any]:
+def find_symbols(*formulas: Any) -> dict[str, Any]:
     """Return an application of each uninterpreted function and constant in some formulas, by name.
 
     This is the encoder's hottest loop. z3's C functions are several times faster here than its Python wrappers.
     """
     context = z3.main_ctx()
     ref, seen, applications = context.ref(), set[int](), dict[int, Any]()
-    todo = [formula.as_ast() for formula in formulas if z3.is_ast(formula)]
-    while todo:
-        ast = todo.pop()
+    stack = [formula.as_ast() for formula in formulas if z3.is_ast(formula)]
+    while stack:
+        ast = stack.pop()
         if ast.value in seen:
             continue
         seen.add(ast.value)
         kind = z3.Z3_get_ast_kind(ref, ast)
         if kind == z3.Z3_QUANTIFIER_AST:
-            todo.append(z3.Z3_get_quantifier_body(ref, ast))
+            stack.append(z3.Z3_get_quantifier_body(ref, ast))
         elif kind == z3.Z3_APP_AST:
-            todo += [z3.Z3_get_app_arg(ref, ast, i) for i in range(z3.Z3_get_app_num_args(ref, ast))]
+            stack += [z3.Z3_get_app_arg(ref, ast, i) for i in range(z3.Z3_get_app_num_args(ref, ast))]
             function = z3.Z3_get_app_decl(ref, ast)
             if z3.Z3_get_decl_kind(ref, function) == z3.Z3_OP_UNINTERPRETED:
                 applications[function.value] = function, ast
@@ -116,94 +116,88 @@ def symbols(*formulas: Any) -> dict[str, Any]:
     }
 
 
-class Mentioned:
-    """What a formula mentions: the names of its unknown functions and constants, and of the sorts of its parts."""
+class FormulaSymbols:
+    """The lazily computed names of the uninterpreted symbols and the sorts in a formula."""
 
     def __init__(self, formula: Any) -> None:
-        # kept, so that no other formula gets its number
+        # Keep the formula alive, so that z3 does not reuse its id.
         self.formula = formula
 
     @functools.cached_property
     def names(self) -> frozenset[str]:
-        """The names that `symbols` finds."""
-        return frozenset(symbols(self.formula))
+        return frozenset(find_symbols(self.formula))
 
     @functools.cached_property
     def sorts(self) -> frozenset[str]:
-        """The names of the sorts of all its parts."""
-        return frozenset(part.sort().name() for part in parts(self.formula))
+        return frozenset(part.sort().name() for part in subterms(self.formula))
 
 
-def open_variables(*formulas: Any) -> list[Any]:
-    """The variables in some formulas that no quantifier binds yet."""
-    found = [one for name, one in symbols(*formulas).items() if name.startswith(OPEN)]
-    return sorted(found, key=lambda one: int(one.decl().name().rpartition("!")[2]))
+def free_variables(*formulas: Any) -> list[Any]:
+    """Return the variables from `fresh_var` that no quantifier binds, in order of creation."""
+    variables = [var for name, var in find_symbols(*formulas).items() if name.startswith(VARIABLE_PREFIX)]
+    return sorted(variables, key=lambda var: int(var.decl().name().rpartition("!")[2]))
 
 
-def _bound(quantifier: Callable[..., Any], variables: Sequence[Any], body: Truth) -> Truth:
-    """Bind variables. Equal formulas get equal names, so that z3 sees at once what a step leaves as it was."""
+def _quantify(quantifier: Callable[..., Any], variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
+    """Bind `variables` under canonical names, so that z3 sees formulas that a step leaves unchanged as identical."""
     if isinstance(body, bool) or not variables:
         return body
-    named = numbered(variables)
+    named = canonical_vars(variables)
     return quantifier(named, z3.substitute(body, *zip(variables, named, strict=True)))
 
 
-def exists(variables: Sequence[Any], body: Truth) -> Truth:
-    """That some values of the variables make the body true."""
-    return _bound(z3.Exists, variables, body)
+def exists(variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
+    return _quantify(z3.Exists, variables, body)
 
 
-def for_all(variables: Sequence[Any], body: Truth) -> Truth:
-    """That all values of the variables make the body true."""
-    return _bound(z3.ForAll, variables, body)
+def for_all(variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
+    return _quantify(z3.ForAll, variables, body)
 
 
-def for_all_in(members: Sequence[Any], variables: Sequence[Any], body: Truth) -> Truth:
-    """That the body is true of all that are members. z3 looks at those alone of which it is known that they are."""
-    names = numbered(variables)
-    places = list(zip(variables, names, strict=True))
-    claim = truth(under(and_(*members), body))
-    told = [z3.substitute(member, *places) for member in members]
+def for_all_triggered(triggers: Sequence[Any], variables: Sequence[Any], body: BoolTerm) -> BoolTerm:
+    """Return "for all `variables`, `triggers` imply `body`", with the trigger atoms as the E-matching pattern."""
+    names = canonical_vars(variables)
+    pairs = list(zip(variables, names, strict=True))
+    claim = to_z3_bool(implies(and_(*triggers), body))
+    terms = [z3.substitute(trigger, *pairs) for trigger in triggers]
     return z3.ForAll(
-        names, z3.substitute(claim, *places), patterns=[told[0] if len(told) == 1 else z3.MultiPattern(*told)]
+        names, z3.substitute(claim, *pairs), patterns=[terms[0] if len(terms) == 1 else z3.MultiPattern(*terms)]
     )
 
 
-def renamed(variables: Iterable[Any]) -> tuple[list[Any], list[tuple[Any, Any]]]:
-    """New variables for old ones, and the pairs to substitute."""
-    pairs = [(one, fresh("copy", one.sort())) for one in variables]
+def fresh_copies(variables: Iterable[Any]) -> tuple[list[Any], list[tuple[Any, Any]]]:
+    """Return fresh copies of `variables`, and the (old, new) pairs to substitute."""
+    pairs = [(var, fresh_var("copy", var.sort())) for var in variables]
     return [new for _, new in pairs], pairs
 
 
-def replaced(value: Value, pairs: Sequence[tuple[Any, Any]]) -> Value:
-    """A value with terms in the place of others."""
+def substitute(value: Value, pairs: Sequence[tuple[Any, Any]]) -> Value:
+    """Apply the (old, new) term `pairs` throughout a symbolic value of any type."""
     if not pairs:
         return value
     match value:
         case Maybe(present, inner):
-            return Maybe(replaced(present, pairs), replaced(inner, pairs))
-        case SentMessage(kind, fields):
-            return SentMessage(kind, replaced(fields, pairs))
-        case OneOf(kind, options):
-            return OneOf(replaced(kind, pairs), replaced(options, pairs))
-        case AnySequence(length, at):
-            return AnySequence(replaced(length, pairs), lambda place: replaced(at(place), pairs))
+            return Maybe(substitute(present, pairs), substitute(inner, pairs))
+        case TaggedRecord(tag, fields):
+            return TaggedRecord(tag, substitute(fields, pairs))
+        case SymbolicUnion(tag, options):
+            return SymbolicUnion(substitute(tag, pairs), substitute(options, pairs))
+        case SymbolicSeq(length, at):
+            return SymbolicSeq(substitute(length, pairs), lambda i: substitute(at(i), pairs))
         case tuple():
-            return tuple(replaced(part, pairs) for part in value)
+            return tuple(substitute(part, pairs) for part in value)
     if z3.is_ast(value):
         return z3.substitute(value, *pairs)
     if callable(value):
-        return lambda item: replaced(value(item), pairs)
+        return lambda item: substitute(value(item), pairs)
     if value is None or isinstance(value, int):
         return value
     raise TypeError(f"cannot substitute in a {type(value).__name__}")
 
 
-def remembering(function: Callable[[Value], Value]) -> Callable[[Value], Value]:
-    """Cache a collection's value for the latest key.
-
-    Both branches of a conditional write read the old collection, so n writes would otherwise take 2**n reads.
-    """
+def memoize_last(function: Callable[[Value], Value]) -> Callable[[Value], Value]:
+    """Cache a collection's value for the most recent key. Both branches of a conditional write read the old collection,
+    so n writes would otherwise take 2**n reads."""
     latest: list[Value] = []
 
     def cached(key: Value) -> Value:
@@ -214,50 +208,48 @@ def remembering(function: Callable[[Value], Value]) -> Callable[[Value], Value]:
     return cached
 
 
-def merged(when: Truth, a: Value, b: Value) -> Value:
-    """One value or another. Numbers are integers of z3 here, never bits: sums of those would wrap."""
-    if when is True or a is b or b is None:
+def ite(test: BoolTerm, a: Value, b: Value) -> Value:
+    """Return `a` if `test` else `b`, for symbolic values of any type. Numbers use `Int`, because bit-vectors wrap."""
+    if test is True or a is b or b is None:
         return a
-    if when is False or a is None:
+    if test is False or a is None:
         return b
     if isinstance(a, Maybe):
-        return Maybe(if_(when, a.present, b.present), merged(when, a.value, b.value))
-    if isinstance(a, SentMessage) and isinstance(b, SentMessage) and a.kind == b.kind:
-        return SentMessage(a.kind, merged(when, a.fields, b.fields))
-    if isinstance(a, SentMessage | OneOf):
-        a, b = _told_apart(a), _told_apart(b)
+        return Maybe(bool_ite(test, a.present, b.present), ite(test, a.value, b.value))
+    if isinstance(a, TaggedRecord) and isinstance(b, TaggedRecord) and a.kind == b.kind:
+        return TaggedRecord(a.kind, ite(test, a.fields, b.fields))
+    if isinstance(a, TaggedRecord | SymbolicUnion):
+        a, b = _to_symbolic_union(a), _to_symbolic_union(b)
         pairs = itertools.zip_longest(a.options, b.options)
-        return OneOf(merged(when, a.kind, b.kind), tuple(merged(when, x, y) for x, y in pairs))
-    if isinstance(a, AnySequence):
-        return AnySequence(merged(when, a.length, b.length), lambda place: merged(when, a.at(place), b.at(place)))
+        return SymbolicUnion(ite(test, a.kind, b.kind), tuple(ite(test, x, y) for x, y in pairs))
+    if isinstance(a, SymbolicSeq):
+        return SymbolicSeq(ite(test, a.length, b.length), lambda i: ite(test, a.at(i), b.at(i)))
     if isinstance(a, tuple):
-        return tuple(merged(when, x, y) for x, y in zip(a, b, strict=True))
+        return tuple(ite(test, x, y) for x, y in zip(a, b, strict=True))
     if callable(a) and not z3.is_ast(a):
-        return remembering(lambda item: merged(when, a(item), b(item)))
+        return memoize_last(lambda item: ite(test, a(item), b(item)))
     if isinstance(a, bool) or isinstance(b, bool) or z3.is_bool(a):
-        return if_(when, a, b)
+        return bool_ite(test, a, b)
     if isinstance(a, int) and isinstance(b, int) and a == b:
         return a
-    return z3.If(when, term(a), term(b))
+    return z3.If(test, to_term(a), to_term(b))
 
 
-def term(value: Any) -> Any:
-    """A scalar as a z3 term."""
+def to_term(value: Any) -> Any:
     if isinstance(value, bool):
-        return truth(value)
+        return to_z3_bool(value)
     return z3.IntVal(value) if isinstance(value, int) else value
 
 
-def equal_terms(a: Any, b: Any) -> Truth:
-    """Whether two scalars are equal."""
+def equal_terms(a: Any, b: Any) -> BoolTerm:
+    """Return the equality of two scalars, folded to a bool if they are constants or identical terms."""
     if isinstance(a, int) and isinstance(b, int):
         return a == b
-    a, b = term(a), term(b)
+    a, b = to_term(a), to_term(b)
     if a.eq(b):
         return True
     return a == b
 
 
-def under(condition: Truth, other: Truth) -> Truth:
-    """That one thing is true wherever another is."""
-    return or_(not_(condition), other)
+def implies(condition: BoolTerm, consequence: BoolTerm) -> BoolTerm:
+    return or_(not_(condition), consequence)

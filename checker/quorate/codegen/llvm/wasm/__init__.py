@@ -1,1 +1,4 @@
-"""WebAssembly of the kernel's LLVM text, where there is no LLVM: in a browser."""
+"""The WebAssembly back end, which translates the kernel's LLVM IR in browsers, where LLVM is unavailable.
+
+Start with `shared_library`, which parses a module, translates each function and assembles the binary.
+"""

@@ -1,4 +1,4 @@
-"""The binary form of WebAssembly: numbers, lists, and the opcodes that the kernel needs (Core Specification 2.0, 5)."""
+"""The WebAssembly binary format: LEB128 integers, vectors, sections and opcodes (Core Specification 2.0, ch. 5)."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from enum import IntEnum
 
 from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER
 
-BITS = {I1: 1, I8: 8, I16: 16, I32: 32, I64: 64, POINTER: 32}
+TYPE_BITS = {I1: 1, I8: 8, I16: 16, I32: 32, I64: 64, POINTER: 32}
 
 
-class Op(IntEnum):
-    """Instructions that are the same for each type, and the types of values."""
+class WasmOp(IntEnum):
+    """Opcodes that do not come in 32-bit and 64-bit pairs, and the encodings of value types."""
 
     UNREACHABLE = 0x00
     BLOCK = 0x02
@@ -24,18 +24,18 @@ class Op(IntEnum):
     RETURN = 0x0F
     CALL = 0x10
     SELECT = 0x1B
-    GET = 0x20
-    SET = 0x21
-    GLOBAL = 0x23
+    LOCAL_GET = 0x20
+    LOCAL_SET = 0x21
+    GLOBAL_GET = 0x23
     WRAP = 0xA7  # i64 to i32
-    EXTEND = 0xAD  # i32 to i64, without a sign
-    EMPTY = 0x40  # the type of a block that leaves nothing
+    EXTEND = 0xAD  # i32 to i64, zero-extended
+    EMPTY = 0x40  # the type of a block without a result
     I64 = 0x7E
     I32 = 0x7F
 
 
 CONST = (0x41, 0x42)
-"""Here and below: the opcode for 32 bits, then that for 64."""
+"""An (i32, i64) pair of opcodes, as are `IS_ZERO` and the values of `ARITHMETIC` and `COMPARISONS`."""
 IS_ZERO = (0x45, 0x50)
 ARITHMETIC = {
     "add": (0x6A, 0x7C),
@@ -64,15 +64,15 @@ COMPARISONS = {
     "sge": (0x4E, 0x59),
     "uge": (0x4F, 0x5A),
 }
-COUNTS = {"@llvm.ctlz.i64": 0x79, "@llvm.cttz.i64": 0x7A, "@llvm.ctpop.i64": 0x7B}
-"""What counts bits; 64 of them."""
+BIT_COUNTS = {"@llvm.ctlz.i64": 0x79, "@llvm.cttz.i64": 0x7A, "@llvm.ctpop.i64": 0x7B}
+"""The i64 opcode for each of LLVM's bit-counting intrinsics."""
 LOAD = {1: (0x2D, 0), 8: (0x2D, 0), 16: (0x2F, 1), 32: (0x28, 2), 64: (0x29, 3)}
-"""By bits: the opcode, and the power of two that the address is a multiple of."""
+"""The opcode and log2 of the alignment for each access width in bits."""
 STORE = {1: (0x3A, 0), 8: (0x3A, 0), 16: (0x3B, 1), 32: (0x36, 2), 64: (0x37, 3)}
 
 
-def unsigned(value: int) -> bytes:
-    """A number that is not negative, 7 bits in a byte (LEB128)."""
+def uleb128(value: int) -> bytes:
+    """Encode a non-negative integer as unsigned LEB128."""
     out = bytearray()
     while value > 0x7F:
         out.append(value & 0x7F | 0x80)
@@ -81,8 +81,8 @@ def unsigned(value: int) -> bytes:
     return bytes(out)
 
 
-def signed(value: int) -> bytes:
-    """A number with a sign, 7 bits in a byte."""
+def sleb128(value: int) -> bytes:
+    """Encode an integer as signed LEB128."""
     out = bytearray()
     while not -64 <= value < 64:
         out.append(value & 0x7F | 0x80)
@@ -91,27 +91,25 @@ def signed(value: int) -> bytes:
     return bytes(out)
 
 
-def vector(items: Iterable[bytes]) -> bytes:
-    """A list: how many, then each."""
+def encode_vector(items: Iterable[bytes]) -> bytes:
+    """Concatenate `items`, prefixed with their count."""
     items = list(items)
-    return unsigned(len(items)) + b"".join(items)
+    return uleb128(len(items)) + b"".join(items)
 
 
-def sized(content: bytes) -> bytes:
-    """Bytes, with their number before them."""
-    return unsigned(len(content)) + content
+def length_prefixed(content: bytes) -> bytes:
+    return uleb128(len(content)) + content
 
 
-def section(number: int, content: bytes) -> bytes:
-    """A section of a module."""
-    return bytes([number]) + sized(content)
+def encode_section(section_id: int, content: bytes) -> bytes:
+    return bytes([section_id]) + length_prefixed(content)
 
 
-def is_wide(kind: str) -> bool:
-    """True for a type of 64 bits; all others are 32 bits wide in a register."""
-    return BITS[kind] == 64
+def is_64_bit(kind: str) -> bool:
+    """Return True if an LLVM type maps to WebAssembly's i64. All other types map to i32."""
+    return TYPE_BITS[kind] == 64
 
 
-def register(kind: str) -> bytes:
-    """The type that a value has in WebAssembly."""
-    return bytes([Op.I64 if is_wide(kind) else Op.I32])
+def value_type(kind: str) -> bytes:
+    """Return the encoded WebAssembly value type that holds the LLVM type `kind`."""
+    return bytes([WasmOp.I64 if is_64_bit(kind) else WasmOp.I32])

@@ -1,4 +1,4 @@
-"""The WebAssembly of one function."""
+"""Translation of one parsed LLVM function to WebAssembly bytecode."""
 
 from __future__ import annotations
 
@@ -9,336 +9,335 @@ from functools import partial
 from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Value
 from quorate.codegen.llvm.wasm.binary import (
     ARITHMETIC,
-    BITS,
+    BIT_COUNTS,
     COMPARISONS,
     CONST,
-    COUNTS,
     IS_ZERO,
     LOAD,
     STORE,
-    Op,
-    is_wide,
-    register,
-    signed,
-    sized,
-    unsigned,
-    vector,
+    TYPE_BITS,
+    WasmOp,
+    encode_vector,
+    is_64_bit,
+    length_prefixed,
+    sleb128,
+    uleb128,
+    value_type,
 )
-from quorate.codegen.llvm.wasm.intrinsics import DEFINED
+from quorate.codegen.llvm.wasm.intrinsics import INTRINSICS
 from quorate.codegen.llvm.wasm.llvm_parser import Instruction, ParsedBlock, ParsedFunction
-from quorate.codegen.llvm.wasm.structured_control_flow import Flow
+from quorate.codegen.llvm.wasm.structured_control_flow import ControlFlowGraph
 from quorate.data.errors import InternalError
 
 PURE = {*ARITHMETIC, "icmp", "select", "zext", "trunc", "ptrtoint", "at", "count"} - {"sdiv", "udiv", "srem", "urem"}
-"""What neither reads memory nor may trap, and so can be computed later."""
-DEEPEST = 64
-"""How many instructions are written inside one another."""
-FAR = 1 << 20
-"""An offset within a load is smaller than this."""
+"""Operations that neither read memory nor trap, and can therefore be deferred to their use."""
+MAX_NESTING = 64
+"""The depth limit for expression trees built from deferred instructions."""
+MAX_STATIC_OFFSET = 1 << 20
+"""The exclusive upper bound on a constant offset that is folded into a load or store."""
 
 
 def stride(kind: str) -> int:
-    """Bytes from one element of an array to the next. Addresses take 64 bits there, as everywhere."""
-    return 8 if kind == POINTER else max(1, BITS[kind] // 8)
+    """Return the size in bytes of an array element. Pointers take 8 bytes in memory, as on native targets."""
+    return 8 if kind == POINTER else max(1, TYPE_BITS[kind] // 8)
 
 
-class FunctionCode:
-    """Writes a function. WebAssembly has a stack of values, so an instruction that is used once is written where it is
-    used; other results are in locals, and so are the variables of the function.
+class FunctionTranslator:
+    """Translator of one function to WebAssembly's stack machine. A pure instruction with a single use is emitted at
+    that use; other results, and the function's scalar variables, are kept in locals.
 
-    `memory` has the places of arrays, `functions` the numbers of those that may be called.
+    `memory` maps arrays to their byte offsets, and `functions` maps callable functions to their indices.
     """
 
     def __init__(self, function: ParsedFunction, functions: Mapping[str, int], memory: Mapping[str, int]) -> None:
         self.function, self.functions = function, functions
         self.memory = memory
-        self.flow = Flow(function)
+        self.flow = ControlFlowGraph(function)
         self.code, self.locals = bytearray(), bytearray()
         self.labels: list[int | None] = []
-        self.place = {argument.name: number for number, argument in enumerate(function.arguments)}
-        self.variables = self._variables()
-        self.later: dict[str, Instruction] = {}
+        self.local_index = {argument.name: index for index, argument in enumerate(function.arguments)}
+        self.variables = self._promote_allocas()
+        self.deferred: dict[str, Instruction] = {}
         self.depth: dict[str, int] = {}
-        self.uses = self._uses()
-        # what is still to be written, the next last; a function may nest deeper than Python
-        self.todo: list[Callable[[], None]] = [partial(self._with_inside, 0)]
+        self.uses = self._count_uses()
+        # An explicit stack of pending work, because blocks can nest deeper than Python's recursion limit.
+        self.todo: list[Callable[[], None]] = [partial(self._emit_subtree, 0)]
         while self.todo:
             self.todo.pop()()
-        self.put(Op.UNREACHABLE)  # every way has returned
+        self.emit(WasmOp.UNREACHABLE)  # every path has already returned
 
-    def body(self) -> bytes:
-        """The function in the code section."""
-        kinds = vector(unsigned(1) + bytes([kind]) for kind in self.locals)
-        return sized(kinds + bytes(self.code) + bytes([Op.END]))
+    def encode_body(self) -> bytes:
+        """Return the function's entry in the code section."""
+        declarations = encode_vector(uleb128(1) + bytes([kind]) for kind in self.locals)
+        return length_prefixed(declarations + bytes(self.code) + bytes([WasmOp.END]))
 
-    def put(self, opcode: int, *arguments: bytes) -> None:
-        """Write an instruction."""
+    def emit(self, opcode: int, *immediates: bytes) -> None:
         self.code.append(opcode)
-        for argument in arguments:
-            self.code += argument
+        for immediate in immediates:
+            self.code += immediate
 
-    def local(self, kind: str) -> int:
-        """A new local."""
-        self.locals += register(kind)
+    def new_local(self, kind: str) -> int:
+        """Allocate a local for the LLVM type `kind` and return its index."""
+        self.locals += value_type(kind)
         return len(self.function.arguments) + len(self.locals) - 1
 
-    def _variables(self) -> dict[str, int]:
-        """The locals in place of memory on the stack that is only read and written, and always as a whole."""
-        places = {name: slot.type for name, slot in self.function.stack.items() if slot.length == 1}
+    def _promote_allocas(self) -> dict[str, int]:
+        """Allocate a local for each scalar stack slot that is only ever loaded and stored as a whole."""
+        candidates = {name: slot.type for name, slot in self.function.stack.items() if slot.length == 1}
         for block in self.flow.blocks:
-            for one in block.instructions:
-                for position, operand in enumerate(one.operands):
-                    as_place = (one.operation, position) in (("load", 0), ("store", 1))
-                    if operand.name in places and not (as_place and one.type == places[operand.name]):
-                        del places[operand.name]
-        return {name: self.local(kind) for name, kind in places.items()}
+            for inst in block.instructions:
+                for position, operand in enumerate(inst.operands):
+                    is_address = (inst.operation, position) in (("load", 0), ("store", 1))
+                    if operand.name in candidates and not (is_address and inst.type == candidates[operand.name]):
+                        del candidates[operand.name]
+        return {name: self.new_local(kind) for name, kind in candidates.items()}
 
-    def _uses(self) -> Counter[str]:
-        """How often each result is used; in another block than its own counts twice."""
+    def _count_uses(self) -> Counter[str]:
+        """Count the uses of each result. A use outside the defining block counts twice, which prevents deferral."""
         uses: Counter[str] = Counter()
         for block in self.flow.blocks:
-            own = set()
-            used = [operand.name for one in block.instructions for operand in one.operands]
+            defined = set()
+            used = [operand.name for inst in block.instructions for operand in inst.operands]
             used += [block.value.name] if block.value is not None else []
-            own = {one.result for one in block.instructions}
+            defined = {inst.result for inst in block.instructions}
             for name in used:
-                uses[name] += 1 if name in own else 2
+                uses[name] += 1 if name in defined else 2
         return uses
 
     # -- control flow
 
-    def _with_inside(self, number: int) -> None:
-        """Write a block, and all that it dominates."""
-        if number in self.flow.loops:
-            self._begin(Op.LOOP, number)
-            self.todo.append(self._end)
-        for merge in self.flow.inside[number]:
-            self._begin(Op.BLOCK, merge)
-            self.todo.append(partial(self._behind, merge))
+    def _emit_subtree(self, number: int) -> None:
+        """Emit a basic block and all blocks that it dominates."""
+        if number in self.flow.loop_headers:
+            self._open_scope(WasmOp.LOOP, number)
+            self.todo.append(self._close_scope)
+        for merge in self.flow.merge_children[number]:
+            self._open_scope(WasmOp.BLOCK, merge)
+            self.todo.append(partial(self._emit_merge, merge))
         block = self.flow.blocks[number]
         for instruction in block.instructions:
-            self._write(instruction)
-        self._leave(number, block)
+            self._emit_or_defer(instruction)
+        self._emit_terminator(number, block)
 
-    def _begin(self, opcode: Op, label: int | None) -> None:
-        self.put(opcode, bytes([Op.EMPTY]))
+    def _open_scope(self, opcode: WasmOp, label: int | None) -> None:
+        self.emit(opcode, bytes([WasmOp.EMPTY]))
         self.labels.append(label)
 
-    def _end(self) -> None:
+    def _close_scope(self) -> None:
         self.labels.pop()
-        self.put(Op.END)
+        self.emit(WasmOp.END)
 
-    def _behind(self, merge: int) -> None:
-        self._end()
-        self._with_inside(merge)
+    def _emit_merge(self, merge: int) -> None:
+        self._close_scope()
+        self._emit_subtree(merge)
 
-    def _is_jump(self, source: int, target: str) -> bool:
-        """True if a block is not written right behind the one before it."""
-        number = self.flow.number[target]
+    def _needs_branch(self, source: int, target: str) -> bool:
+        """Return True if `target` is a loop header or merge block, and so cannot be emitted inline after `source`."""
+        number = self.flow.block_index[target]
         return number <= source or number in self.flow.merges
 
-    def _jump(self, opcode: Op, target: str) -> None:
-        number = self.flow.number[target]
-        self.put(opcode, unsigned(self.labels[::-1].index(number)))
+    def _emit_branch(self, opcode: WasmOp, target: str) -> None:
+        number = self.flow.block_index[target]
+        self.emit(opcode, uleb128(self.labels[::-1].index(number)))
 
-    def _go(self, source: int, target: str) -> None:
-        if self._is_jump(source, target):
-            self._jump(Op.BR, target)
+    def _emit_edge(self, source: int, target: str) -> None:
+        if self._needs_branch(source, target):
+            self._emit_branch(WasmOp.BR, target)
         else:
-            self.todo.append(partial(self._with_inside, self.flow.number[target]))
+            self.todo.append(partial(self._emit_subtree, self.flow.block_index[target]))
 
-    def _leave(self, number: int, block: ParsedBlock) -> None:
+    def _emit_terminator(self, number: int, block: ParsedBlock) -> None:
         if block.value is not None:
-            self.value(block.value)
-        if block.operation == "ret":
-            self.put(Op.RETURN)
-        elif block.operation == "unreachable":
-            self.put(Op.UNREACHABLE)
+            self.push(block.value)
+        if block.terminator == "ret":
+            self.emit(WasmOp.RETURN)
+        elif block.terminator == "unreachable":
+            self.emit(WasmOp.UNREACHABLE)
         elif not block.otherwise:
-            self._go(number, block.then)
-        elif self._is_jump(number, block.then):
-            self._jump(Op.BR_IF, block.then)
-            self._go(number, block.otherwise)
-        elif self._is_jump(number, block.otherwise):
-            self.put(IS_ZERO[0])
-            self._jump(Op.BR_IF, block.otherwise)
-            self._go(number, block.then)
+            self._emit_edge(number, block.then)
+        elif self._needs_branch(number, block.then):
+            self._emit_branch(WasmOp.BR_IF, block.then)
+            self._emit_edge(number, block.otherwise)
+        elif self._needs_branch(number, block.otherwise):
+            self.emit(IS_ZERO[0])
+            self._emit_branch(WasmOp.BR_IF, block.otherwise)
+            self._emit_edge(number, block.then)
         else:
-            self._begin(Op.IF, None)
+            self._open_scope(WasmOp.IF, None)
             self.todo += [
-                self._end,
-                partial(self._go, number, block.otherwise),
-                partial(self.put, Op.ELSE),
-                partial(self._go, number, block.then),
+                self._close_scope,
+                partial(self._emit_edge, number, block.otherwise),
+                partial(self.emit, WasmOp.ELSE),
+                partial(self._emit_edge, number, block.then),
             ]
 
     # -- instructions
 
-    def _write(self, one: Instruction) -> None:
-        """Write an instruction where it stands, or note it for later."""
-        if one.operation in PURE and self.uses[one.result] <= 1:
-            if not self.uses[one.result]:
+    def _emit_or_defer(self, inst: Instruction) -> None:
+        """Emit an instruction now, or defer it to its only use if it is pure. Unused pure instructions are dropped."""
+        if inst.operation in PURE and self.uses[inst.result] <= 1:
+            if not self.uses[inst.result]:
                 return
-            self.later[one.result] = one
-            self.depth[one.result] = depth = 1 + max(self.depth.get(operand.name, 0) for operand in one.operands)
-            if depth < DEEPEST:
+            self.deferred[inst.result] = inst
+            self.depth[inst.result] = depth = 1 + max(self.depth.get(operand.name, 0) for operand in inst.operands)
+            if depth < MAX_NESTING:
                 return
-            del self.later[one.result], self.depth[one.result]
-        if one.operation == "store":
-            self._store(*one.operands)
-        elif one.operation == "multiply":
-            self._multiply(one)
-        elif one.operation == "part":
-            self.place[one.result] = self.place[one.operands[0].name] + int(one.detail)
-        elif one.operation != "nothing":
-            self._compute(one)
-            if one.type != VOID:
-                self.place[one.result] = self.local(one.type)
-                self.put(Op.SET, unsigned(self.place[one.result]))
+            del self.deferred[inst.result], self.depth[inst.result]
+        if inst.operation == "store":
+            self._emit_store(*inst.operands)
+        elif inst.operation == "multiply":
+            self._emit_checked_multiply(inst)
+        elif inst.operation == "part":
+            self.local_index[inst.result] = self.local_index[inst.operands[0].name] + int(inst.detail)
+        elif inst.operation != "nothing":
+            self._emit_operation(inst)
+            if inst.type != VOID:
+                self.local_index[inst.result] = self.new_local(inst.type)
+                self.emit(WasmOp.LOCAL_SET, uleb128(self.local_index[inst.result]))
 
-    def _store(self, value: Value, address: Value) -> None:
+    def _emit_store(self, value: Value, address: Value) -> None:
         if address.name in self.variables:
-            self.value(value)
-            self.put(Op.SET, unsigned(self.variables[address.name]))
+            self.push(value)
+            self.emit(WasmOp.LOCAL_SET, uleb128(self.variables[address.name]))
             return
-        offset = self._address(address)
-        self.value(value)
-        opcode, align = STORE[BITS[value.type]]
-        self.put(opcode, unsigned(align), unsigned(offset))
+        offset = self._push_address(address)
+        self.push(value)
+        opcode, align = STORE[TYPE_BITS[value.type]]
+        self.emit(opcode, uleb128(align), uleb128(offset))
 
-    def _multiply(self, one: Instruction) -> None:
-        """A product, and whether it overflowed: it did unless the quotient gives the factor back."""
-        left, right = one.operands
-        product, over = self.local(I64), self.local(I1)
-        self.place[one.result] = product
-        self.value(left)
-        self.value(right)
-        self.put(ARITHMETIC["mul"][1])
-        self.put(Op.SET, unsigned(product))
-        # left == 0 ? false : left == -1 ? right is the least number : product / left != right
-        self.value(left)
-        self.put(IS_ZERO[1])
-        self.put(Op.IF, bytes([Op.I32]))
-        self.value(Value(I1, "false"))
-        self.put(Op.ELSE)
-        self.value(left)
-        self.value(Value(I64, "-1"))
-        self.put(COMPARISONS["eq"][1])
-        self.put(Op.IF, bytes([Op.I32]))
-        self.value(right)
-        self.value(Value(I64, str(-(2**63))))
-        self.put(COMPARISONS["eq"][1])
-        self.put(Op.ELSE)
-        self.put(Op.GET, unsigned(product))
-        self.value(left)
-        self.put(ARITHMETIC["sdiv"][1])
-        self.value(right)
-        self.put(COMPARISONS["ne"][1])
-        self.put(Op.END)
-        self.put(Op.END)
-        self.put(Op.SET, unsigned(over))
+    def _emit_checked_multiply(self, inst: Instruction) -> None:
+        """Emit a product and its overflow flag, which is set unless dividing by one factor yields the other."""
+        left, right = inst.operands
+        product, overflow = self.new_local(I64), self.new_local(I1)
+        self.local_index[inst.result] = product
+        self.push(left)
+        self.push(right)
+        self.emit(ARITHMETIC["mul"][1])
+        self.emit(WasmOp.LOCAL_SET, uleb128(product))
+        # left == 0 ? false : left == -1 ? right == INT64_MIN : product / left != right
+        self.push(left)
+        self.emit(IS_ZERO[1])
+        self.emit(WasmOp.IF, bytes([WasmOp.I32]))
+        self.push(Value(I1, "false"))
+        self.emit(WasmOp.ELSE)
+        self.push(left)
+        self.push(Value(I64, "-1"))
+        self.emit(COMPARISONS["eq"][1])
+        self.emit(WasmOp.IF, bytes([WasmOp.I32]))
+        self.push(right)
+        self.push(Value(I64, str(-(2**63))))
+        self.emit(COMPARISONS["eq"][1])
+        self.emit(WasmOp.ELSE)
+        self.emit(WasmOp.LOCAL_GET, uleb128(product))
+        self.push(left)
+        self.emit(ARITHMETIC["sdiv"][1])
+        self.push(right)
+        self.emit(COMPARISONS["ne"][1])
+        self.emit(WasmOp.END)
+        self.emit(WasmOp.END)
+        self.emit(WasmOp.LOCAL_SET, uleb128(overflow))
 
-    def value(self, value: Value) -> None:
-        """Write what puts a value on the stack."""
+    def push(self, value: Value) -> None:
+        """Emit code that pushes `value` onto the operand stack."""
         name = value.name
-        if name in self.place:
-            self.put(Op.GET, unsigned(self.place[name]))
+        if name in self.local_index:
+            self.emit(WasmOp.LOCAL_GET, uleb128(self.local_index[name]))
         elif name in self.memory:
-            self.put(Op.GLOBAL, unsigned(0))
-            self.put(CONST[0], signed(self.memory[name]))
-            self.put(ARITHMETIC["add"][0])
-        elif name in self.later:
-            self._compute(self.later[name])
+            self.emit(WasmOp.GLOBAL_GET, uleb128(0))
+            self.emit(CONST[0], sleb128(self.memory[name]))
+            self.emit(ARITHMETIC["add"][0])
+        elif name in self.deferred:
+            self._emit_operation(self.deferred[name])
         else:
-            self.put(CONST[is_wide(value.type)], signed(_number(value)))
+            self.emit(CONST[is_64_bit(value.type)], sleb128(_parse_constant(value)))
 
-    def _address(self, address: Value) -> int:
-        """Put an address on the stack; what is to be added to it is returned."""
-        one = self.later.get(address.name)
-        if one is not None and one.operation == "at" and one.operands[1].name.isdigit():
-            offset = int(one.operands[1].name) * stride(one.detail)
-            if offset < FAR:
-                return self._address(one.operands[0]) + offset
-        self.value(address)
+    def _push_address(self, address: Value) -> int:
+        """Push the base of an address, and return the constant offset to fold into the load or store."""
+        inst = self.deferred.get(address.name)
+        if inst is not None and inst.operation == "at" and inst.operands[1].name.isdigit():
+            offset = int(inst.operands[1].name) * stride(inst.detail)
+            if offset < MAX_STATIC_OFFSET:
+                return self._push_address(inst.operands[0]) + offset
+        self.push(address)
         return 0
 
-    def _compute(self, one: Instruction) -> None:
-        operation, operands = one.operation, one.operands
+    def _emit_operation(self, inst: Instruction) -> None:
+        operation, operands = inst.operation, inst.operands
         if operation == "load":
-            self._load(one)
+            self._emit_load(inst)
             return
         for operand in operands:
-            self.value(operand)
+            self.push(operand)
         if operation in ARITHMETIC:
-            self.put(_for(ARITHMETIC[operation], one.type, signed=operation in ("sdiv", "srem", "ashr")))
+            self.emit(_select_opcode(ARITHMETIC[operation], inst.type, signed=operation in ("sdiv", "srem", "ashr")))
             if operation in ("add", "sub", "mul", "shl"):
-                self._cut(one.type)
+                self._mask_to_width(inst.type)
         elif operation == "icmp":
-            self.put(_for(COMPARISONS[one.detail], operands[0].type, signed=one.detail[0] == "s"))
+            self.emit(_select_opcode(COMPARISONS[inst.detail], operands[0].type, signed=inst.detail[0] == "s"))
         elif operation == "select":
-            self.put(Op.SELECT)
+            self.emit(WasmOp.SELECT)
         elif operation == "at":
-            self.put(Op.WRAP)
-            self.put(CONST[0], signed(stride(one.detail).bit_length() - 1))
-            self.put(ARITHMETIC["shl"][0])
-            self.put(ARITHMETIC["add"][0])
+            self.emit(WasmOp.WRAP)
+            self.emit(CONST[0], sleb128(stride(inst.detail).bit_length() - 1))
+            self.emit(ARITHMETIC["shl"][0])
+            self.emit(ARITHMETIC["add"][0])
         elif operation in ("zext", "ptrtoint"):
-            if is_wide(one.type) and not is_wide(operands[0].type):
-                self.put(Op.EXTEND)
+            if is_64_bit(inst.type) and not is_64_bit(operands[0].type):
+                self.emit(WasmOp.EXTEND)
         elif operation == "trunc":
-            if is_wide(operands[0].type):
-                self.put(Op.WRAP)
-            self._cut(one.type)
+            if is_64_bit(operands[0].type):
+                self.emit(WasmOp.WRAP)
+            self._mask_to_width(inst.type)
         elif operation == "count":
-            self.put(COUNTS[one.detail])
+            self.emit(BIT_COUNTS[inst.detail])
         else:
-            self._call(one)
+            self._emit_call(inst)
 
-    def _load(self, one: Instruction) -> None:
-        [address] = one.operands
+    def _emit_load(self, inst: Instruction) -> None:
+        [address] = inst.operands
         if address.name in self.variables:
-            self.put(Op.GET, unsigned(self.variables[address.name]))
+            self.emit(WasmOp.LOCAL_GET, uleb128(self.variables[address.name]))
             return
-        offset = self._address(address)
-        opcode, align = LOAD[BITS[one.type]]
-        self.put(opcode, unsigned(align), unsigned(offset))
+        offset = self._push_address(address)
+        opcode, align = LOAD[TYPE_BITS[inst.type]]
+        self.emit(opcode, uleb128(align), uleb128(offset))
 
-    def _call(self, one: Instruction) -> None:
-        name, *numbers = one.detail.split(".")
-        if one.detail == self.function.name and self.function.stack.keys() - self.variables.keys():
-            raise InternalError(f"there is no WebAssembly for {one.detail}, which calls itself and has arrays")
-        if one.detail in self.functions:
-            self.put(Op.CALL, unsigned(self.functions[one.detail]))
-        elif name in DEFINED:
-            places = [self.local(operand.type) for operand in one.operands]
-            for place in reversed(places):
-                self.put(Op.SET, unsigned(place))
-            self.code += b"".join(DEFINED[name](*places, *map(int, numbers)))
+    def _emit_call(self, inst: Instruction) -> None:
+        name, *suffixes = inst.detail.split(".")
+        if inst.detail == self.function.name and self.function.stack.keys() - self.variables.keys():
+            raise InternalError(f"there is no WebAssembly for {inst.detail}, which calls itself and has arrays")
+        if inst.detail in self.functions:
+            self.emit(WasmOp.CALL, uleb128(self.functions[inst.detail]))
+        elif name in INTRINSICS:
+            indices = [self.new_local(operand.type) for operand in inst.operands]
+            for index in reversed(indices):
+                self.emit(WasmOp.LOCAL_SET, uleb128(index))
+            self.code += b"".join(INTRINSICS[name](*indices, *map(int, suffixes)))
         else:
-            raise InternalError(f"there is no WebAssembly for a call of {one.detail}")
+            raise InternalError(f"there is no WebAssembly for a call of {inst.detail}")
 
-    def _cut(self, kind: str) -> None:
-        """Leave only the bits of a type that is narrower than a register."""
-        if BITS[kind] < 32:
-            self.put(CONST[0], signed((1 << BITS[kind]) - 1))
-            self.put(ARITHMETIC["and"][0])
+    def _mask_to_width(self, kind: str) -> None:
+        """Clear the bits above `kind` in the top stack value, if `kind` is narrower than 32 bits."""
+        if TYPE_BITS[kind] < 32:
+            self.emit(CONST[0], sleb128((1 << TYPE_BITS[kind]) - 1))
+            self.emit(ARITHMETIC["and"][0])
 
 
-def _for(opcodes: tuple[int, int], kind: str, *, signed: bool) -> int:
-    if signed and BITS[kind] < 32:
-        # the upper bits of its register are zero, whatever its sign
+def _select_opcode(opcodes: tuple[int, int], kind: str, *, signed: bool) -> int:
+    if signed and TYPE_BITS[kind] < 32:
+        # Narrow values are zero-extended in their register, so a signed operation would be wrong.
         raise InternalError(f"there is no WebAssembly for {kind} with a sign")
-    return opcodes[is_wide(kind)]
+    return opcodes[is_64_bit(kind)]
 
 
-def _number(value: Value) -> int:
-    """A constant as WebAssembly has it: with a sign if it fills its register."""
+def _parse_constant(value: Value) -> int:
+    """Return the value of an LLVM literal as a WebAssembly immediate: signed for 32 and 64 bits, else unsigned."""
     if value.name in ("true", "false"):
         return int(value.name == "true")
     try:
         number = int(value.name)
     except ValueError:
         raise InternalError(f"there is no WebAssembly for the value {value.name}") from None
-    bits = BITS[value.type]
+    bits = TYPE_BITS[value.type]
     number &= (1 << bits) - 1
     return number - (1 << bits) if bits >= 32 and number >> (bits - 1) else number

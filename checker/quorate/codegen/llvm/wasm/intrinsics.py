@@ -1,48 +1,52 @@
-"""The WebAssembly of the functions that stand for one instruction (`quorate.codegen.llvm.module.Module.define`).
+"""WebAssembly implementations of the helpers defined with `Module.define_intrinsic`.
 
-Each is given the locals that hold its arguments, and the number behind the dot in its name.
+Each takes the indices of the locals that hold its arguments, followed by the numeric suffix of its name, if any.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from quorate.codegen.llvm.wasm.binary import ARITHMETIC, COMPARISONS, CONST, LOAD, STORE, Op, signed, unsigned
+from quorate.codegen.llvm.wasm.binary import ARITHMETIC, COMPARISONS, CONST, LOAD, STORE, WasmOp, sleb128, uleb128
 
 
-def _put(opcode: int, *numbers: int) -> bytes:
-    return bytes([opcode]) + b"".join(map(unsigned, numbers))
+def _op(opcode: int, *immediates: int) -> bytes:
+    return bytes([opcode]) + b"".join(map(uleb128, immediates))
 
 
-def _constant(value: int) -> bytes:
-    return _put(CONST[0]) + signed(value)
+def _i32_const(value: int) -> bytes:
+    return _op(CONST[0]) + sleb128(value)
 
 
-def _word(array: int, word: int) -> bytes:
-    return _put(Op.GET, array) + _put(*LOAD[64], 8 * word)
+def _load_word(array: int, word: int) -> bytes:
+    return _op(WasmOp.LOCAL_GET, array) + _op(*LOAD[64], 8 * word)
 
 
-def _add_words(sums: int, more: int, count: int) -> Iterator[bytes]:
+def _add_words(sums: int, addends: int, count: int) -> Iterator[bytes]:
     for word in range(count):
-        yield _put(Op.GET, sums) + _word(sums, word) + _word(more, word) + _put(ARITHMETIC["add"][1])
-        yield _put(*STORE[64], 8 * word)
+        yield (
+            _op(WasmOp.LOCAL_GET, sums) + _load_word(sums, word) + _load_word(addends, word) + _op(ARITHMETIC["add"][1])
+        )
+        yield _op(*STORE[64], 8 * word)
 
 
-def _copy_twice(source: int, compared: int, target: int, count: int) -> Iterator[bytes]:
-    yield _constant(0)
+def _copy_and_compare(source: int, compared: int, target: int, count: int) -> Iterator[bytes]:
+    yield _i32_const(0)
     for word in range(count):
-        yield _word(source, word) + _word(compared, word) + _put(COMPARISONS["ne"][1]) + _put(ARITHMETIC["or"][0])
+        yield (
+            _load_word(source, word) + _load_word(compared, word) + _op(COMPARISONS["ne"][1]) + _op(ARITHMETIC["or"][0])
+        )
         for array in (compared, target):
-            yield _put(Op.GET, array) + _word(source, word) + _put(*STORE[64], 8 * word)
+            yield _op(WasmOp.LOCAL_GET, array) + _load_word(source, word) + _op(*STORE[64], 8 * word)
 
 
-def _claim(address: int, value: int) -> Iterator[bytes]:
-    """There is no other thread."""
-    yield _put(Op.GET, address) + _put(Op.GET, value) + _put(*STORE[32], 0) + _constant(1)
+def _store_if_zero(address: int, value: int) -> Iterator[bytes]:
+    """Store unconditionally and report success: with a single thread, the slot is still zero."""
+    yield _op(WasmOp.LOCAL_GET, address) + _op(WasmOp.LOCAL_GET, value) + _op(*STORE[32], 0) + _i32_const(1)
 
 
-DEFINED: dict[str, Callable[..., Iterator[bytes]]] = {
+INTRINSICS: dict[str, Callable[..., Iterator[bytes]]] = {
     "add_words": _add_words,
-    "copy_twice": _copy_twice,
-    "claim": _claim,
+    "copy_twice": _copy_and_compare,
+    "claim": _store_if_zero,
 }

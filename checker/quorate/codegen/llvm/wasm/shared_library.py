@@ -1,4 +1,4 @@
-"""A module as a shared library of WebAssembly, which `ctypes` loads where Python itself is WebAssembly (Pyodide)."""
+"""The Pyodide back end: assembles LLVM IR into a WebAssembly shared library and loads it with `ctypes`."""
 
 from __future__ import annotations
 
@@ -7,86 +7,83 @@ import tempfile
 from collections.abc import Callable, Iterable
 
 from quorate.codegen.llvm.module import VOID
-from quorate.codegen.llvm.wasm.binary import register, section, sized, unsigned, vector
-from quorate.codegen.llvm.wasm.function_translator import FunctionCode, stride
-from quorate.codegen.llvm.wasm.llvm_parser import ParsedFunction, ParsedModule, read
+from quorate.codegen.llvm.wasm.binary import encode_section, encode_vector, length_prefixed, uleb128, value_type
+from quorate.codegen.llvm.wasm.function_translator import FunctionTranslator, stride
+from quorate.codegen.llvm.wasm.llvm_parser import ParsedFunction, ParsedModule, parse_module
 
-OPTIMISES = False
-"""The browser does, while the code runs."""
+OPTIMIZES = False
+"""False because the browser optimizes the code while it runs."""
 
 
 def machine_key() -> str:
-    """WebAssembly is the same everywhere."""
+    """Return a constant cache key, since WebAssembly does not depend on the host."""
     return "wasm32"
 
 
 def object_code(text: str, *, quick: bool = False, unroll: bool = False) -> bytes:
-    """The library of a module of LLVM text: it has the memory of whoever loads it, and exports what is not internal.
+    """Translate LLVM IR into a library that imports its loader's memory and exports all non-internal functions.
 
-    Raises InternalError for an instruction that the kernel did not have when this was written.
+    Raise InternalError for an unsupported instruction.
     """
-    module = read(text)
+    module = parse_module(text)
     functions = module.functions
-    numbers = {function.name: number for number, function in enumerate(functions)}
-    places, size = _places(module)
-    bodies = [FunctionCode(one, numbers, places[one.name]).body() for one in functions]
-    exported = [one for one in functions if not one.is_internal]
-    # section 0 says how much memory it wants, aligned to 2**3 bytes, and that it wants no table (`dylink.0`, tool
-    # conventions, "Dynamic linking")
-    wanted = unsigned(size) + unsigned(3) + unsigned(0) + unsigned(0)
-    imports = [_name("env") + _name("memory") + b"\2\0\0", _name("env") + _name("__memory_base") + b"\3\x7f\0"]
+    indices = {function.name: index for index, function in enumerate(functions)}
+    offsets, size = _allocate_arrays(module)
+    bodies = [FunctionTranslator(function, indices, offsets[function.name]).encode_body() for function in functions]
+    exported = [function for function in functions if not function.is_internal]
+    # The `dylink.0` section requests `size` bytes of memory, aligned to 2**3, and no table (WebAssembly tool
+    # conventions, "Dynamic linking").
+    memory_info = uleb128(size) + uleb128(3) + uleb128(0) + uleb128(0)
+    imports = [_string("env") + _string("memory") + b"\2\0\0", _string("env") + _string("__memory_base") + b"\3\x7f\0"]
     return b"".join(
         [
             b"\0asm\1\0\0\0",
-            section(0, _name("dylink.0") + b"\1" + sized(wanted)),
-            section(1, vector(map(_signature, functions))),
-            section(2, vector(imports)),
-            section(3, vector(map(unsigned, range(len(functions))))),
-            section(7, vector(_name(one.name) + b"\0" + unsigned(numbers[one.name]) for one in exported)),
-            section(10, vector(bodies)),
+            encode_section(0, _string("dylink.0") + b"\1" + length_prefixed(memory_info)),
+            encode_section(1, encode_vector(map(_encode_signature, functions))),
+            encode_section(2, encode_vector(imports)),
+            encode_section(3, encode_vector(map(uleb128, range(len(functions))))),
+            encode_section(7, encode_vector(_string(f.name) + b"\0" + uleb128(indices[f.name]) for f in exported)),
+            encode_section(10, encode_vector(bodies)),
         ]
     )
 
 
-def load(library: bytes) -> Callable[[str], int]:
-    """Load a library into this process. Returns what gives the address of a function, or 0 if there is none of that
-    name."""
+def load(binary: bytes) -> Callable[[str], int]:
+    """Load a library into this process, and return a function from symbol names to addresses (0 if undefined)."""
     with tempfile.NamedTemporaryFile(suffix=".so") as file:
-        file.write(library)
+        file.write(binary)
         file.flush()
-        loaded = ctypes.CDLL(file.name)
+        library = ctypes.CDLL(file.name)
 
-    def address(name: str) -> int:
+    def address_of(name: str) -> int:
         try:
-            return ctypes.cast(loaded[name], ctypes.c_void_p).value or 0
+            return ctypes.cast(library[name], ctypes.c_void_p).value or 0
         except AttributeError:
             return 0
 
-    return address
+    return address_of
 
 
-def _places(module: ParsedModule) -> tuple[dict[str, dict[str, int]], int]:
-    """Where the arrays that each function knows lie, and the bytes that all take.
-
-    Those on the stack have places of their own: recursive functions have none, and there is one thread.
-    """
+def _allocate_arrays(module: ParsedModule) -> tuple[dict[str, dict[str, int]], int]:
+    """Return the byte offsets of the arrays visible to each function, and the total size in bytes. Stack arrays are
+    allocated statically, which is safe because there is one thread and recursive functions have none."""
     shared, size = {}, 0
     for name, length in module.arrays.items():
         shared[name] = size
         size += 8 * length
-    places = {}
+    offsets = {}
     for function in module.functions:
-        places[function.name] = own = dict(shared)
+        offsets[function.name] = visible = dict(shared)
         for name, slot in function.stack.items():
-            own[name] = size
+            visible[name] = size
             size += -(-slot.length * stride(slot.type) // 8) * 8
-    return places, size
+    return offsets, size
 
 
-def _signature(function: ParsedFunction) -> bytes:
-    results: Iterable[bytes] = [] if function.result == VOID else [register(function.result)]
-    return b"\x60" + vector(register(one.type) for one in function.arguments) + vector(results)
+def _encode_signature(function: ParsedFunction) -> bytes:
+    results: Iterable[bytes] = [] if function.result == VOID else [value_type(function.result)]
+    return b"\x60" + encode_vector(value_type(arg.type) for arg in function.arguments) + encode_vector(results)
 
 
-def _name(text: str) -> bytes:
-    return sized(text.encode())
+def _string(text: str) -> bytes:
+    return length_prefixed(text.encode())

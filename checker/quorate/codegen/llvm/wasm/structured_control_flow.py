@@ -1,7 +1,7 @@
-"""How the blocks of a function nest, so that each jump leaves a WebAssembly block or repeats a loop.
+"""Control-flow analysis for translating LLVM branches into WebAssembly's nested blocks and loops.
 
-The kernel's control flow is reducible: each loop has one way in. Then its tree of dominators says what stands inside
-what (Ramsey, "Beyond Relooper: recursive translation of unstructured control flow to structured control flow", 2022).
+The kernel's control flow is reducible (each loop has one entry), so the dominator tree determines the nesting (Ramsey,
+"Beyond Relooper: recursive translation of unstructured control flow to structured control flow", 2022).
 """
 
 from __future__ import annotations
@@ -12,70 +12,69 @@ from quorate.codegen.llvm.wasm.llvm_parser import ParsedBlock, ParsedFunction
 from quorate.data.errors import InternalError
 
 
-class Flow:
-    """The blocks that can be reached, in reverse postorder, and the numbers of those that several jumps lead to.
+class ControlFlowGraph:
+    """The reachable blocks of a function, numbered in reverse postorder.
 
-    `loops` are jumped to from behind, `merges` from several places before; `inside` has for each block the merges that
-    it dominates directly, the last first.
+    `loop_headers` are the targets of back edges, and `merges` have several forward predecessors. `merge_children` lists
+    the merges that each block immediately dominates, in descending order.
     """
 
     def __init__(self, function: ParsedFunction) -> None:
         self.blocks = _reverse_postorder(function)
-        self.number = {block.name: number for number, block in enumerate(self.blocks)}
-        before: dict[int, list[int]] = defaultdict(list)
-        for number, block in enumerate(self.blocks):
+        self.block_index = {block.name: index for index, block in enumerate(self.blocks)}
+        predecessors: dict[int, list[int]] = defaultdict(list)
+        for index, block in enumerate(self.blocks):
             for target in block.targets:
-                before[self.number[target]].append(number)
-        above = _dominators(before, len(self.blocks))
-        self.loops = {number for number, found in before.items() if any(one >= number for one in found)}
-        for loop in self.loops:
-            if any(one >= loop and _common(above, loop, one) != loop for one in before[loop]):
+                predecessors[self.block_index[target]].append(index)
+        idom = _immediate_dominators(predecessors, len(self.blocks))
+        self.loop_headers = {index for index, sources in predecessors.items() if any(p >= index for p in sources)}
+        for loop in self.loop_headers:
+            if any(p >= loop and _common_dominator(idom, loop, p) != loop for p in predecessors[loop]):
                 raise InternalError(f"{function.name} has a loop with two ways in, at {self.blocks[loop].name}")
-        merges = {number for number, found in before.items() if sum(one < number for one in found) > 1}
+        merges = {index for index, sources in predecessors.items() if sum(p < index for p in sources) > 1}
         self.merges = merges
-        self.inside: dict[int, list[int]] = defaultdict(list)
-        for number in sorted(merges, reverse=True):
-            self.inside[above[number]].append(number)
+        self.merge_children: dict[int, list[int]] = defaultdict(list)
+        for index in sorted(merges, reverse=True):
+            self.merge_children[idom[index]].append(index)
 
 
 def _reverse_postorder(function: ParsedFunction) -> list[ParsedBlock]:
     entry = next(iter(function.blocks.values()))
-    seen, done = {entry.name}, []
+    seen, postorder = {entry.name}, []
     path = [(entry, iter(entry.targets))]
     while path:
-        block, left = path[-1]
-        target = next((name for name in left if name not in seen), None)
+        block, targets = path[-1]
+        target = next((name for name in targets if name not in seen), None)
         if target is None:
-            done.append(block)
+            postorder.append(block)
             path.pop()
         else:
             seen.add(target)
-            following = function.blocks[target]
-            path.append((following, iter(following.targets)))
-    return done[::-1]
+            successor = function.blocks[target]
+            path.append((successor, iter(successor.targets)))
+    return postorder[::-1]
 
 
-def _dominators(before: dict[int, list[int]], count: int) -> dict[int, int]:
-    """The immediate dominator of each block (Cooper, Harvey and Kennedy, "A simple, fast dominance algorithm")."""
-    above = {0: 0}
+def _immediate_dominators(predecessors: dict[int, list[int]], count: int) -> dict[int, int]:
+    """Return each block's immediate dominator (Cooper, Harvey and Kennedy, "A simple, fast dominance algorithm")."""
+    idom = {0: 0}
     changed = True
     while changed:
         changed = False
-        for number in range(1, count):
-            known = [one for one in before[number] if one in above]
-            found = known[0]
-            for one in known[1:]:
-                found = _common(above, found, one)
-            if above.get(number) != found:
-                above[number], changed = found, True
-    return above
+        for block in range(1, count):
+            processed = [source for source in predecessors[block] if source in idom]
+            dominator = processed[0]
+            for source in processed[1:]:
+                dominator = _common_dominator(idom, dominator, source)
+            if idom.get(block) != dominator:
+                idom[block], changed = dominator, True
+    return idom
 
 
-def _common(above: dict[int, int], one: int, other: int) -> int:
-    """The nearest block that dominates both."""
-    while one != other:
-        if one > other:
-            one = above[one]
+def _common_dominator(idom: dict[int, int], a: int, b: int) -> int:
+    while a != b:
+        if a > b:
+            a = idom[a]
         else:
-            other = above[other]
-    return one
+            b = idom[b]
+    return a

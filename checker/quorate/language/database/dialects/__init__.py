@@ -1,1 +1,1 @@
-"""Isolation rules of each database."""
+"""The isolation rules of PostgreSQL, MySQL, MariaDB and SQLite. Start with `isolation.py`."""

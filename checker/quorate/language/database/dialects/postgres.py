@@ -1,11 +1,8 @@
-"""What PostgreSQL's isolation levels mean, as far as they differ.
+"""The isolation levels of PostgreSQL. Row locking, common to all levels, is in `statements/row_locks.py`.
 
-Another database system gets a file like this, with its own levels. What all have in common, row locks and who waits for
-whom, is in `statements/row_locks.py`, which asks these rules where they differ.
-
-Random programs were compared with PostgreSQL 15 in every order of their statements. It does something else where one
-transaction deletes a row and makes another with the same id: who has an old snapshot and writes that id too then sees
-both rows, and who was about to refer to the old row gets an error.
+The rules were compared with PostgreSQL 15 on random programs in every interleaving. They differ in one known case,
+where a transaction deletes a row and inserts another with the same id. In PostgreSQL, a client with an older snapshot
+that also writes that id then sees both rows, and a client about to reference the old row gets an error.
 """
 
 from __future__ import annotations
@@ -13,7 +10,7 @@ from __future__ import annotations
 from quorate.language.database.dialects.isolation import Isolation
 
 LEVELS = {
-    "read committed": Isolation(has_snapshot=False, refuses_changed=False),
-    "repeatable read": Isolation(has_snapshot=True, refuses_changed=True),
-    "serializable": Isolation(has_snapshot=True, refuses_changed=True, is_serializable=True),
+    "read committed": Isolation(has_snapshot=False, first_updater_wins=False),
+    "repeatable read": Isolation(has_snapshot=True, first_updater_wins=True),
+    "serializable": Isolation(has_snapshot=True, first_updater_wins=True, is_serializable=True),
 }

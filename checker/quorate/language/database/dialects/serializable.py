@@ -1,14 +1,14 @@
-"""What PostgreSQL refuses at the level serializable: the dangerous structure of Cahill, Röhm and Fekete, Serializable
-Isolation for Snapshot Databases, 2008, as PostgreSQL has it (Ports and Grittner, 2012).
+"""Serializable snapshot isolation (SSI): detection of the dangerous structure of Cahill, Röhm and Fekete (Serializable
+Isolation for Snapshot Databases, 2008), as implemented in PostgreSQL (Ports and Grittner, 2012).
 
-One transaction has read what the second has written, the second what a third has written, and the third has committed
-before both. Then the second is refused, or the first if the second has committed.
+The structure is two consecutive rw-antidependencies T1 → T2 → T3 in which T3 commits first. The pivot T2 is aborted, or
+T1 if T2 has already committed.
 
-A query by id reads that row; any other reads the whole table, rows that are not there yet too. PostgreSQL does the same
-where it reads a table from beginning to end. With an index it may refuse less, and where rows share a page, more.
+A query by id reads that row; any other query reads the whole table, including absent rows. PostgreSQL does the same for
+a sequential scan. With an index it may abort fewer transactions, and more where rows share a page.
 """
 
-READ = """
+RECORD_READ = """
 self._strict.add(W)
 for r_ in self.TABLE_id:
     if IS_READ:
@@ -18,22 +18,22 @@ for r_ in self.TABLE_id:
             if r_ in self._TABLE_risky[W]:
                 self._doomed.add(W)
 """
-"""A statement reads. A row that has an old version was written since the snapshot."""
+"""Template that records a statement's read set. A row with an old version was written since the snapshot."""
 
-REFUSED = """
+MUST_ABORT = """
 found = w in self._doomed
 if w in self._stale:
     ROWS
 return found
 """
-REFUSED_FOR = """
+PIVOT_CHECK = """
 for r in self.TABLE_id:
     if self._TABLE_lock[r] == w and self._TABLE_new[r] is not None:
         if r in self._TABLE_watched[w] or any(v != w and r in self._TABLE_read[v] for v in self._Client):
             found = True
 """
 
-NOTICE = """
+MARK_CONFLICTS = """
 for r in self.TABLE_id:
     if w in self._strict and self._TABLE_lock[r] == w and self._TABLE_new[r] is not None:
         for v in self._Client:
@@ -42,23 +42,23 @@ for r in self.TABLE_id:
             if v in self._snapshot and w in self._stale and self._TABLE_old[v][r] is None:
                 self._TABLE_risky[v].add(r)
 """
-"""Before a COMMIT: who has read what is about to change? A row is risky to read if whoever changed it had read what was
-changed before."""
-WATCH = """
+"""Template run before a COMMIT: gives each reader of a written row an outgoing rw-conflict (`_stale`), and marks the
+row as risky to read if the writer has such a conflict itself."""
+RETAIN_READS = """
 for r in self.TABLE_id:
     for v in self._Client:
         if v != w and v in self._strict and r in self._TABLE_read[w] and self._has_old(v):
             self._TABLE_watched[v].add(r)
 """
-"""What was read stays of interest to those whose transaction is still open, if another one has committed before."""
-HAS_OLD = "any(self._TABLE_old[w][r] is not None for r in self.TABLE_id)"
-FORGET = """
+"""Template that passes a committed read set to the open transactions that overlap an earlier committed write."""
+HAS_OLD_VERSION = "any(self._TABLE_old[w][r] is not None for r in self.TABLE_id)"
+CLEAR_READ_SETS = """
 for r in self.TABLE_id:
     self._TABLE_read[w].discard(r)
     self._TABLE_watched[w].discard(r)
     self._TABLE_risky[w].discard(r)
 """
-END = """
+CLEAR_FLAGS = """
 self._strict.discard(w)
 self._stale.discard(w)
 self._doomed.discard(w)

@@ -1,9 +1,8 @@
-"""What SQLite does where PostgreSQL locks rows: one client writes at a time.
+"""The transaction modes of SQLite, which has a single database-wide write lock instead of row locks.
 
-In WAL mode readers and the writer do not wait for each other, and each transaction has a snapshot from its first
-statement on. A statement that writes needs the database for itself. It waits for whoever has it, but not if its
-transaction has read before: then it fails at once, and so it does if somebody else has committed since. (SQLite's pages
-on isolation, transactions and write-ahead logging.)
+In WAL mode readers and the writer do not block each other, and each transaction takes a snapshot at its first
+statement. A write waits for the lock, unless its transaction has already read: then it fails immediately if the lock is
+held or another client has committed since. (SQLite documentation on isolation, transactions and WAL.)
 """
 
 from __future__ import annotations
@@ -11,11 +10,11 @@ from __future__ import annotations
 from quorate.language.database.dialects.isolation import Isolation
 
 LEVELS = {
-    "deferred": Isolation(has_snapshot=True, refuses_changed=False, has_one_writer=True),
-    "immediate": Isolation(has_snapshot=True, refuses_changed=False, has_one_writer=True, begins_locked=True),
+    "deferred": Isolation(has_snapshot=True, first_updater_wins=False, has_one_writer=True),
+    "immediate": Isolation(has_snapshot=True, first_updater_wins=False, has_one_writer=True, begins_locked=True),
 }
-"""How a transaction begins."""
-WRITER = """
+"""The rules of BEGIN DEFERRED and BEGIN IMMEDIATE."""
+ACQUIRE_WRITE_LOCK = """
 if self._writer is not None and self._writer != W:
     if W in self._snapshot:
         BUSY
@@ -28,16 +27,15 @@ if W in self._outdated:
 self._writer = W
 self._snapshot.add(W)
 """
-"""Before a statement writes."""
-CHANGED = """
+"""Template that takes the write lock, waits for it, or fails with "database is locked"."""
+OUTDATE_SNAPSHOTS = """
 for v in self._Client:
     if v != w and v in self._snapshot:
         self._outdated.add(v)
 """
-"""Whoever has a snapshot cannot write any more once somebody else has changed a row."""
-END = """
+"""Template run when a write commits: other clients that hold a snapshot can no longer write."""
+RELEASE_WRITE_LOCK = """
 self._outdated.discard(w)
 if self._writer == w:
     self._writer = None
 """
-"""The end of a transaction."""

@@ -1,4 +1,4 @@
-"""The step of a statement where InnoDB is the database: it locks what it looks at, and sees it as it is now."""
+"""Code generation for SQL statements under InnoDB, where writes read the latest rows and lock the rows they scan."""
 
 from __future__ import annotations
 
@@ -6,204 +6,206 @@ import ast
 import copy
 from typing import Any
 
-from quorate.language.database.innodb_indexes import condition_on, indexes_of
-from quorate.language.database.program_points import StepPlace
-from quorate.language.database.split_transaction import MethodCutter
+from quorate.language.database.innodb_indexes import find_index_lookup, table_indexes
+from quorate.language.database.program_points import ProgramPoint
+from quorate.language.database.split_transaction import TransactionSplitter
 from quorate.language.database.statements import innodb_templates
-from quorate.language.database.statements.inserts import PUT
-from quorate.language.database.statements.row_locks import CHANGED
+from quorate.language.database.statements.inserts import INSERT_ROW
+from quorate.language.database.statements.row_locks import CHECK_UNCHANGED
 from quorate.language.database.statements.writer import StatementWriter
-from quorate.language.transform.text_templates import Part, expression, with_lines
+from quorate.language.transform.text_templates import Part, fill_lines, parse_expr
 
 
-class InnodbStatement(StatementWriter):
-    """Writes the step of one statement."""
+class InnodbWriter(StatementWriter):
+    """The generator of one SQL statement's step, for MySQL and MariaDB."""
 
-    def __init__(self, cutter: MethodCutter, place: StepPlace) -> None:
-        super().__init__(cutter, place)
-        self.indexes = indexes_of(self.table)
-        self.asked = condition_on(self.parts["WHERE"], self.indexes)
+    def __init__(self, splitter: TransactionSplitter, point: ProgramPoint) -> None:
+        super().__init__(splitter, point)
+        self.indexes = table_indexes(self.table)
+        self.lookup = find_index_lookup(self.parts["WHERE"], self.indexes)
 
-    def has_snapshot(self) -> bool:
-        """Only who neither writes nor locks sees a snapshot."""
-        return self.cutter.isolation.has_snapshot and self.query.only_reads
+    def uses_snapshot(self) -> bool:
+        """Return True only for a nonlocking read, since writes and locking reads see the latest rows."""
+        return self.splitter.isolation.has_snapshot and self.query.is_read_only
 
-    def matching(self) -> str:
-        """Which rows are looked at is only known when that happens."""
-        if self.query.only_reads or self.query.does == "create":
+    def mark_rows(self) -> str:
+        """Return source that puts every row on the work list, since InnoDB selects rows only as it scans them."""
+        if self.query.is_read_only or self.query.op == "create":
             return "pass"
         return "for r_ in self.TABLE_id:\n    self._TABLE_todo[W].add(r_)"
 
     @property
     def wait_for_holder(self) -> str:
-        """Wait for whoever has been found to be in the way."""
-        return innodb_templates.WAIT.replace("LABEL", self.place.label)
+        """Source that blocks the client on the lock holder in `holder_`."""
+        return innodb_templates.WAIT.replace("LABEL", self.point.label)
 
-    def changed(self) -> str:
-        """The answer to a row that has changed since the snapshot."""
-        return CHANGED.replace("ROW", "r_") if self.cutter.isolation.refuses_changed else ""
+    def check_unchanged(self) -> str:
+        """Return source that fails on a row changed since the snapshot, if the isolation level requires it."""
+        return CHECK_UNCHANGED.replace("ROW", "r_") if self.splitter.isolation.first_updater_wins else ""
 
-    def waiting(self, *, writes: bool) -> str:
-        """Wait for a row."""
-        return innodb_templates.WAIT_FOR_ROW.replace("LABEL", self.place.label).replace("WRITES", str(writes))
+    def wait_for_row(self, *, writes: bool) -> str:
+        """Return source that queues a lock request for the current row and blocks the client."""
+        return innodb_templates.WAIT_FOR_ROW.replace("LABEL", self.point.label).replace("WRITES", str(writes))
 
-    def one_by_one(self) -> list[ast.stmt]:
-        """The rows that are there now, one after the other."""
-        query, gaps = self.query, self.cutter.isolation.locks_gaps
+    def emit_locking_scan(self) -> list[ast.stmt]:
+        """Emit the scan that locks and processes the latest rows one by one."""
+        query, locks_gaps = self.query, self.splitter.isolation.locks_gaps
         writes = query.lock != "share"
-        wait = self.waiting(writes=writes)
-        busy = {"nowait": "LOCKED", "skip": "pass"}.get(query.lock or "", wait)
-        if not gaps and query.does == "update" and self.asked is None:
-            busy = with_lines(innodb_templates.LAST_COMMITTED, BUSY=wait)
+        wait = self.wait_for_row(writes=writes)
+        on_locked = {"nowait": "LOCKED", "skip": "pass"}.get(query.lock or "", wait)
+        if not locks_gaps and query.op == "update" and self.lookup is None:
+            on_locked = fill_lines(innodb_templates.SEMI_CONSISTENT_READ, BUSY=wait)
         lock = "self._TABLE_lock[r_] = W" if writes else "self._TABLE_share[r_].add(W)"
-        holder = innodb_templates.HOLDER
-        if self.asked is not None and self.asked.index.has_keys:
-            holder = innodb_templates.HOLDER_OF_KEY.replace("COLUMN", self.asked.index.column)
-        # a row that was found by a unique index stays locked, whatever else is asked of it
-        keeps = gaps or (
-            self.asked is not None
-            and self.asked.index.is_unique
-            and (self.asked.index.has_keys or query.does not in ("update", "delete"))
+        holder = innodb_templates.FIND_HOLDER
+        if self.lookup is not None and self.lookup.index.has_key_locks:
+            holder = innodb_templates.FIND_KEY_HOLDER.replace("COLUMN", self.lookup.index.column)
+        # A row found through a unique index stays locked even if the rest of the condition fails.
+        keeps_lock = locks_gaps or (
+            self.lookup is not None
+            and self.lookup.index.is_unique
+            and (self.lookup.index.has_key_locks or query.op not in ("update", "delete"))
         )
-        text = with_lines(
-            innodb_templates.LOOK,
+        source = fill_lines(
+            innodb_templates.LOCKING_SCAN,
             HOLDER=holder.replace("WRITES", str(writes)),
-            GAP="self._TABLE_gap_id[W].add(r_)" if gaps and self.asked is None else "",
-            LOCK=lock if keeps else innodb_templates.WAITED.replace("LOCK", lock),
-            LOCK_MATCH="pass" if keeps else lock,
-            BUSY=busy,
-            CHANGED=self.changed(),
+            GAP="self._TABLE_gap_id[W].add(r_)" if locks_gaps and self.lookup is None else "",
+            LOCK=lock if keeps_lock else innodb_templates.LOCK_IF_WAITED.replace("LOCK", lock),
+            LOCK_MATCH="pass" if keeps_lock else lock,
+            BUSY=on_locked,
+            CHANGED=self.check_unchanged(),
             EFFECT=self.effect(),
         )
-        parts: dict[str, Part] = dict(self.new_row()) if query.does == "update" else {}
+        parts: dict[str, Part] = dict(self.new_row()) if query.op == "update" else {}
         parts["ENTRY"] = ast.Constant(True)
-        if self.asked is not None:
-            column, compares = self.asked.index.column, self.asked.compares
-            [value] = compares.comparators
-            entry = innodb_templates.ENTRY.replace("TABLE", self.table.name).replace("COLUMN", column)
+        if self.lookup is not None:
+            column, test = self.lookup.index.column, self.lookup.comparison
+            [value] = test.comparators
+            entry = innodb_templates.IN_INDEX.replace("TABLE", self.table.name).replace("COLUMN", column)
             parts["VALUE"] = value
-            parts["ENTRY"] = compares if column == "id" else expression(entry, self.node, self.parts | {"VALUE": value})
+            parts["ENTRY"] = test if column == "id" else parse_expr(entry, self.node, self.parts | {"VALUE": value})
             parts["IS_MEANT"] = ast.copy_location(
-                ast.Compare(ast.copy_location(ast.Name("s_", ast.Load()), compares), compares.ops, [value]), compares
+                ast.Compare(ast.copy_location(ast.Name("s_", ast.Load()), test), test.ops, [value]), test
             )
-            if gaps and self.asked.index.is_unique:
-                text += innodb_templates.NO_ENTRY.replace("COLUMN", column)
-            elif gaps:
-                text = innodb_templates.ALL_ENTRIES.replace("COLUMN", column) + text
-        return self.text(text, **parts)
+            if locks_gaps and self.lookup.index.is_unique:
+                source += innodb_templates.LOCK_GAP_IF_ABSENT.replace("COLUMN", column)
+            elif locks_gaps:
+                source = innodb_templates.LOCK_MATCHING_GAPS.replace("COLUMN", column) + source
+        return self.emit(source, **parts)
 
     def effect(self) -> str:
-        """What a statement does with a row that matches, and has locked."""
-        if self.query.does == "delete":
-            return "\n".join([self.of_indexes(innodb_templates.OLD_VALUE), self.orphans(), super().effect()])
+        """Return source for the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
+        if self.query.op == "delete":
+            return "\n".join([self.per_index(innodb_templates.WAIT_FOR_KEY), self.check_orphans(), super().effect()])
         return super().effect()
 
     def new_values(self) -> dict[str, ast.expr]:
-        """The new values of columns. MySQL sets one after the other, and the next one sees that."""
-        done: dict[str, ast.expr] = {}
-        for column, value in self.query.sets.items():
-            done[column] = _SetBefore(done).visit(copy.deepcopy(value)) if self.query.does == "update" else value
-        return done
+        """Return the new column values. MySQL assigns left to right, so later expressions see earlier assignments."""
+        values: dict[str, ast.expr] = {}
+        for column, value in self.query.values.items():
+            values[column] = (
+                _AssignmentInliner(values).visit(copy.deepcopy(value)) if self.query.op == "update" else value
+            )
+        return values
 
-    def insert(self) -> list[ast.stmt]:
-        """An INSERT: its id and the gap around it are free, then the row is there, then all else is checked."""
+    def emit_insert(self) -> list[ast.stmt]:
+        """Emit an INSERT: check that the id and its gap are free, insert the row, then check the other constraints."""
         query = self.query
         wait = self.wait_for_holder
-        replaces = query.on_conflict == "update"
-        free = with_lines(
-            innodb_templates.FREE.replace("WRITES", str(replaces)),
+        is_upsert = query.on_conflict == "update"
+        claim_id = fill_lines(
+            innodb_templates.CLAIM_ID.replace("WRITES", str(is_upsert)),
             WAIT=wait,
-            WAIT_FOR_ROW=self.waiting(writes=replaces),
-            LOCK="self._TABLE_lock[r_] = W" if replaces else "self._TABLE_share[r_].add(W)",
-            CHANGED=self.changed(),
-            TAKEN=self.taken("r_"),
+            WAIT_FOR_ROW=self.wait_for_row(writes=is_upsert),
+            LOCK="self._TABLE_lock[r_] = W" if is_upsert else "self._TABLE_share[r_].add(W)",
+            CHANGED=self.check_unchanged(),
+            TAKEN=self.on_conflict("r_"),
         )
         result = "pass"
         if self.answer:
-            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.seen()}"
-        back = ""
+            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.result_row()}"
+        undo = ""
         if query.on_conflict:
-            back, self.cutter.takes_back = innodb_templates.TAKE_BACK, True
-        write = with_lines(
-            innodb_templates.WRITE,
-            FREE=free,
-            PUT=PUT,
-            CLASH=self.clash(self.table.unique, back + self.taken("s_")),
-            REFERRING=self.referring(),
-            TOLD=f"title_(self, {', '.join(['r_', *self.written()])})",
+            undo, self.splitter.needs_undo = innodb_templates.UNDO_INSERT, True
+        write = fill_lines(
+            innodb_templates.INSERT,
+            FREE=claim_id,
+            PUT=INSERT_ROW,
+            CLASH=self.clash(self.table.unique, undo + self.on_conflict("s_")),
+            REFERRING=self.check_parents(),
+            TOLD=f"title_(self, {', '.join(['r_', *self.write_title()])})",
             RESULT=result,
         )
-        text = with_lines(innodb_templates.BY_KEY if query.key is not None else innodb_templates.ANY_KEY, WRITE=write)
-        key = {} if query.key is None else {"KEY": self.cutter.lasting(query.key)}
-        return self.text(text, IN_SQL=self.in_sql(), **key, **self.new_row())
+        source = fill_lines(
+            innodb_templates.GIVEN_ID if query.key is not None else innodb_templates.FREE_ID, WRITE=write
+        )
+        key = {} if query.key is None else {"KEY": self.splitter.lower_locals(query.key)}
+        return self.emit(source, IN_SQL=self.emit_sql_hint(), **key, **self.new_row())
 
-    def instead(self, row: str) -> str:
-        """The row that is in the way is changed."""
-        old = innodb_templates.OLD_VALUE.replace("IS_NEW", "new_.COLUMN != row_.COLUMN")
-        return with_lines(
-            innodb_templates.INSTEAD,
-            WAIT_FOR_ROW=self.waiting(writes=True).replace("row=r_", f"row={row}"),
-            OLD_VALUES=self.of_indexes(old),
+    def upsert(self, row: str) -> str:
+        key_wait = innodb_templates.WAIT_FOR_KEY.replace("IS_NEW", "new_.COLUMN != row_.COLUMN")
+        return fill_lines(
+            innodb_templates.UPSERT,
+            WAIT_FOR_ROW=self.wait_for_row(writes=True).replace("row=r_", f"row={row}"),
+            OLD_VALUES=self.per_index(key_wait),
             CLASH=self.clash(self.table.unique, "UNIQUE") if row == "r_" else "",
-            REFERRING=self.referring(),
+            REFERRING=self.check_parents(),
         )
 
-    def is_new(self, column: str) -> str:
-        """Does a row get another value?"""
-        return f"new_.{column} != row_.{column}" if self.query.does == "update" else "True"
+    def value_changes(self, column: str) -> str:
+        """Return source for the condition that the statement changes the value of `column`."""
+        return f"new_.{column} != row_.{column}" if self.query.op == "update" else "True"
 
-    def of_indexes(self, text: str) -> str:
-        """A text about each index in which a row gets another place."""
-        whole = self.query.does == "delete"
+    def per_index(self, template: str) -> str:
+        """Instantiate a template for each index whose entry the statement changes."""
+        is_delete = self.query.op == "delete"
         return "".join(
-            with_lines(text.replace("IS_NEW", self.is_new(index.column)), WAIT=self.wait_for_holder).replace(
+            fill_lines(template.replace("IS_NEW", self.value_changes(index.column)), WAIT=self.wait_for_holder).replace(
                 "COLUMN", index.column
             )
             for index in self.indexes
-            if (whole or index.column in self.query.sets) and (index.has_keys or "key_holder" not in text)
+            if (is_delete or index.column in self.query.values)
+            and (index.has_key_locks or "key_holder" not in template)
         )
 
-    def clash(self, unique: Any, taken: str) -> str:
-        """Nobody keeps what is unique locked, or has it already."""
-        return (self.of_indexes(innodb_templates.OLD_VALUE) if self.query.does == "update" else "") + super().clash(
-            unique, taken
+    def clash(self, constraints: Any, on_duplicate: str) -> str:
+        """Return the unique checks, preceded in an UPDATE by waits for locks on the old key values."""
+        return (self.per_index(innodb_templates.WAIT_FOR_KEY) if self.query.op == "update" else "") + super().clash(
+            constraints, on_duplicate
         )
 
-    def clash_text(self, columns: tuple[str, ...]) -> str:
-        """How a row is compared with others in what is unique."""
+    def unique_template(self, columns: tuple[str, ...]) -> str:
         [column, *others] = columns
-        key = "" if others else innodb_templates.KEY_TAKEN.replace("COLUMN", column)
-        return with_lines(with_lines(innodb_templates.CLASH, KEY=key), WAIT=self.wait_for_holder)
+        key = "" if others else innodb_templates.LOCK_DUPLICATE.replace("COLUMN", column)
+        return fill_lines(fill_lines(innodb_templates.UNIQUE_CHECK, KEY=key), WAIT=self.wait_for_holder)
 
-    def referring(self) -> str:
-        """The rows that a new one refers to are there, and stay; and no new value is in a gap that is locked."""
-        found = []
-        changed = self.changed().replace("TABLE", "PARENT").replace("r_", "p_")
-        for column, parent in self.cutter.references.parents(self.table.name):
-            if column in self.query.sets:
-                text = with_lines(
-                    innodb_templates.REFERENCE.replace("IS_NEW", self.is_new(column)),
-                    CHANGED=changed,
+    def check_parents(self) -> str:
+        """Return source that checks and locks the referenced rows, and waits for gap locks on the new values."""
+        checks = []
+        version_check = self.check_unchanged().replace("TABLE", "PARENT").replace("r_", "p_")
+        for column, parent in self.splitter.references.parents(self.table.name):
+            if column in self.query.values:
+                source = fill_lines(
+                    innodb_templates.LOCK_PARENT.replace("IS_NEW", self.value_changes(column)),
+                    CHANGED=version_check,
                     WAIT=self.wait_for_holder,
                 )
-                found.append(text.replace("PARENT", parent).replace("COLUMN", column))
-        return "\n".join([*found, self.of_indexes(innodb_templates.FREE_VALUE)])
+                checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
+        return "\n".join([*checks, self.per_index(innodb_templates.WAIT_FOR_GAP)])
 
-    def orphans(self) -> str:
-        """Nothing refers to a row that is deleted."""
-        text = with_lines(innodb_templates.ORPHANS, WAIT=self.wait_for_holder)
-        children = self.cutter.references.children(self.table.name)
-        return "\n".join(text.replace("CHILD", child).replace("COLUMN", column) for child, column in children)
+    def check_orphans(self) -> str:
+        source = fill_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
+        children = self.splitter.references.children(self.table.name)
+        return "\n".join(source.replace("CHILD", child).replace("COLUMN", column) for child, column in children)
 
 
-class _SetBefore(ast.NodeTransformer):
-    """Puts what columns have been set to in their place."""
+class _AssignmentInliner(ast.NodeTransformer):
+    """A pass that replaces references to already assigned columns with their new values."""
 
-    def __init__(self, done: dict[str, ast.expr]) -> None:
-        self.done = dict(done)
+    def __init__(self, assigned: dict[str, ast.expr]) -> None:
+        self.assigned = dict(assigned)
 
     def visit_Attribute(self, node: ast.Attribute) -> ast.expr:
         match node:
-            case ast.Attribute(ast.Name("row_"), column) if column in self.done:
-                return self.done[column]
+            case ast.Attribute(ast.Name("row_"), column) if column in self.assigned:
+                return self.assigned[column]
         return node

@@ -1,8 +1,8 @@
-"""The text of statements where InnoDB is the database."""
+"""Source templates for SQL statements under InnoDB."""
 
 from __future__ import annotations
 
-LOOK = """
+LOCKING_SCAN = """
 found_ = False
 for r_ in self.TABLE_id:
     if r_ in self._TABLE_todo[W] and ENTRY:
@@ -22,8 +22,8 @@ for r_ in self.TABLE_id:
 self._TABLE_todo[W] = set()
 self._TABLE_asks[W] = None
 """
-"""A statement looks at one row after the other, and locks it."""
-ENTRY = """(
+"""Template that scans the rows in id order and locks each one."""
+IN_INDEX = """(
     (self.TABLE[r_] is not None and self.TABLE[r_].COLUMN == VALUE)
     or (
         self._TABLE_is_written(r_)
@@ -31,21 +31,21 @@ ENTRY = """(
         and self._TABLE_new[r_].row.COLUMN == VALUE
     )
 )"""
-"""Is a row in an index under a value?"""
-NO_ENTRY = """
+"""Condition that a row has an index entry for VALUE, committed or not."""
+LOCK_GAP_IF_ABSENT = """
 for s_ in self._TABLE_any_COLUMN:
     if IS_MEANT and not self._TABLE_has_COLUMN(s_):
         self._TABLE_lock_gap_COLUMN(W, s_, False)
 """
-"""What is not found leaves its gap locked."""
-ALL_ENTRIES = """
+"""Template that locks the gap of each searched value that a unique index does not contain."""
+LOCK_MATCHING_GAPS = """
 for s_ in self._TABLE_any_COLUMN:
     if IS_MEANT:
         self._TABLE_lock_gap_COLUMN(W, s_, False)
 """
-"""Where many rows may have a value, nobody adds one."""
-HOLDER = "holder_ = self._TABLE_in_the_way(W, r_, WRITES)"
-HOLDER_OF_KEY = """
+"""Template that locks the gaps of the searched values in a non-unique index, to prevent phantom rows."""
+FIND_HOLDER = "holder_ = self._TABLE_in_the_way(W, r_, WRITES)"
+FIND_KEY_HOLDER = """
 holder_ = self._TABLE_key_holder_COLUMN(W, VALUE, WRITES)
 if holder_ is None:
     holder_ = self._TABLE_in_the_way(W, r_, WRITES)
@@ -58,16 +58,15 @@ if holder_ is None:
     if holder_ is None or (holder_ == self._TABLE_lock[r_] and not is_new_):
         self._TABLE_keys_COLUMN[W].add(VALUE)
 """
-"""A search by a unique index first locks the value in the index, and then the row; but not a value that somebody is
-writing."""
-OLD_VALUE = """
+"""Template for a unique-index search, which locks the key before the row, unless another client is writing that key."""
+WAIT_FOR_KEY = """
 if IS_NEW:
     holder_ = self._TABLE_key_holder_COLUMN(W, row_.COLUMN, True)
     if holder_ is not None:
         WAIT
 """
-"""So does who takes a value out of one."""
-CLASH = """
+"""Template that waits for locks on a unique key before removing it from the index."""
+UNIQUE_CHECK = """
 for s_ in self.TABLE_id:
     if s_ != r_:
         was_ = self.TABLE[s_] is not None and SAME_AS_OLD
@@ -81,26 +80,26 @@ for s_ in self.TABLE_id:
             KEY
             TAKEN
 """
-"""Another row has the value already, or may have."""
-KEY_TAKEN = """
+"""Template that detects a duplicate key, first waiting for an uncommitted write that adds or removes it."""
+LOCK_DUPLICATE = """
 holder_ = self._TABLE_key_holder_COLUMN(W, new_.COLUMN, False)
 if holder_ is not None:
     WAIT
 self._TABLE_keys_COLUMN[W].add(new_.COLUMN)
 self._TABLE_lock_gap_COLUMN(W, new_.COLUMN, True)
 """
-"""Who finds a value taken keeps it, and the gap below, locked."""
-WAITED = """
+"""Template that keeps a duplicate key and the gap below it locked."""
+LOCK_IF_WAITED = """
 if self._TABLE_asks[W] is not None and self._TABLE_asks[W].row == r_:
     LOCK
 """
-"""At read committed a row that does not match stays locked if it was waited for."""
-LAST_COMMITTED = """
+"""Template for read committed, where a row that does not match stays locked if the statement waited for it."""
+SEMI_CONSISTENT_READ = """
 row_ = self.TABLE[r_]
 if row_ is not None and WHERE:
     BUSY
 """
-"""At read committed an UPDATE does not wait for a row that did not match when it was last committed."""
+"""Template for an UPDATE at read committed, which skips a locked row whose committed version does not match."""
 WAIT = """
 self._waits[W] = holder_
 title_(self, "waits for", holder_)
@@ -108,7 +107,7 @@ self._doing[W] = self._Place.LABEL_waits
 return
 """
 WAIT_FOR_ROW = f"self._TABLE_asks[W] = self._TABLE_asked(row=r_, writes=WRITES){WAIT}"
-FREE = """
+CLAIM_ID = """
 if self._TABLE_has_id(r_):
     holder_ = self._TABLE_in_the_way(W, r_, WRITES)
     if holder_ is not None:
@@ -123,15 +122,15 @@ holder_ = self._TABLE_gap_holder_id(W, r_, r_)
 if holder_ is not None:
     WAIT
 """
-"""A new row needs its id, and the gap that this is in."""
-FREE_VALUE = """
+"""Template that checks that the id of a new row is unused and that its gap is not locked."""
+WAIT_FOR_GAP = """
 if IS_NEW:
     holder_ = self._TABLE_gap_holder_COLUMN(W, new_.COLUMN, r_)
     if holder_ is not None:
         WAIT
 """
-"""So does a value in another index."""
-WRITE = """
+"""Template that waits for a lock on the index gap into which a new value falls."""
+INSERT = """
 new_ = NEW
 if r_ not in self._TABLE_begun or self._TABLE_lock[r_] != W:
     FREE
@@ -143,13 +142,13 @@ self._TABLE_begun.discard(r_)
 TOLD
 RESULT
 """
-"""Who waits for something else has the id already, and notes it."""
-TAKE_BACK = """
+"""Template for an INSERT. The row is marked as begun, so its id stays taken while a later check waits."""
+UNDO_INSERT = """
 self._roll_back_to0(W)
 self._save0(W)
 """
-"""The new row is taken back where another one is in its way."""
-INSTEAD = """
+"""Template that rolls back the inserted row after a conflict."""
+UPSERT = """
 holder_ = self._TABLE_in_the_way(W, ROW, True)
 if holder_ is not None:
     WAIT_FOR_ROW
@@ -164,14 +163,14 @@ CLASH
 REFERRING
 self._TABLE_new[ROW] = self._TABLE_change(row=new_, fresh=fresh_GONE)
 """
-"""ON DUPLICATE KEY UPDATE: the row that is in the way is changed."""
-BY_KEY = """
+"""Template for ON DUPLICATE KEY UPDATE, which updates the conflicting row."""
+GIVEN_ID = """
 for r_ in self.TABLE_id:
     if r_ == KEY:
         IN_SQL
         WRITE
 """
-ANY_KEY = """
+FREE_ID = """
 has_id_ = any(r_ in self._TABLE_begun and self._TABLE_lock[r_] == W for r_ in self.TABLE_id)
 within_(has_id_ or any(self.TABLE[r_] is None and self._TABLE_new[r_] is None for r_ in self.TABLE_id))
 for r_ in self.TABLE_id:
@@ -184,7 +183,7 @@ for r_ in self.TABLE_id:
 
 # -- foreign keys
 
-REFERENCE = """
+LOCK_PARENT = """
 if IS_NEW:
     for p_ in self.PARENT_id:
         if p_ == new_.COLUMN:
@@ -199,8 +198,8 @@ if IS_NEW:
                 FOREIGN
             self._PARENT_share[p_].add(W)
 """
-"""Who refers to a row shares a lock on it, which also keeps others from changing it."""
-ORPHANS = """
+"""Template that takes a shared lock on a referenced row, which also blocks updates of that row."""
+CHECK_ORPHANS = """
 for c_ in self.CHILD_id:
     was_ = self.CHILD[c_] is not None and self.CHILD[c_].COLUMN == r_
     if self._CHILD_is_written(c_) and self._CHILD_lock[c_] != W:
@@ -214,4 +213,4 @@ for c_ in self.CHILD_id:
         FOREIGN
 self._CHILD_lock_gap_COLUMN(W, r_, False)
 """
-"""Nothing refers to a row that is deleted, and nothing begins to."""
+"""Template that fails if a child references the deleted row, and locks the gap against new references."""

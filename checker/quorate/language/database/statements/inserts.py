@@ -1,18 +1,18 @@
-"""New rows, and what happens where another one is in the way."""
+"""Code generation for INSERT, including ON CONFLICT DO NOTHING and DO UPDATE."""
 
 from __future__ import annotations
 
 import ast
 
-from quorate.language.database.foreign_keys import WAIT_SHARED
-from quorate.language.database.statements.row_locks import CHANGED, LockingStatement
-from quorate.language.transform.text_templates import with_lines
+from quorate.language.database.foreign_keys import WAIT_FOR_SHARE
+from quorate.language.database.statements.row_locks import CHECK_UNCHANGED, LockingWriter
+from quorate.language.transform.text_templates import fill_lines
 
-PUT = """
+INSERT_ROW = """
 self._TABLE_lock[r_] = W
 self._TABLE_new[r_] = self._TABLE_change(row=new_, fresh=TrueGONE)
 """
-INSTEAD = """
+UPSERT = """
 if self._TABLE_lock[ROW] is not None and self._TABLE_lock[ROW] != W:
     WAIT
 SHARED
@@ -25,33 +25,33 @@ new_ = self._TABLE_row(FIELDS)
 CLASH
 self._TABLE_new[ROW] = self._TABLE_change(row=new_, fresh=fresh_GONE)
 """
-"""ON CONFLICT DO UPDATE: the row that is in the way is changed."""
+"""Template for ON CONFLICT DO UPDATE, which updates the conflicting row."""
 
 
-class InsertStatement(LockingStatement):
-    """An INSERT."""
-
-    def insert(self) -> list[ast.stmt]:
-        """An INSERT, with the id that is given, or any that is free."""
+class InsertWriter(LockingWriter):
+    def emit_insert(self) -> list[ast.stmt]:
+        """Emit an INSERT with the given id, or else with the first free one."""
         query = self.query
         result = "pass"
         if self.answer:
-            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.seen()}"
-        told = ", ".join(["r_", *self.written()])
-        # ON CONFLICT DO UPDATE is about one constraint: that of the id, if it is given
-        others = "UNIQUE" if query.on_conflict == "update" and query.key is not None else self.taken("s_")
+            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.result_row()}"
+        title = ", ".join(["r_", *self.write_title()])
+        # ON CONFLICT DO UPDATE targets one constraint: the primary key, if an id is given.
+        on_clash = "UNIQUE" if query.on_conflict == "update" and query.key is not None else self.on_conflict("s_")
         if query.on_conflict == "update" and query.key is None and len(self.table.unique) != 1:
-            cure = "give the id, or unique= with one constraint"
-            raise self.cutter.reader.mistake("Q704", "which conflict is meant is not plain", self.node, cure)
-        clash = f"{self.clash(self.table.unique, others)}\n{self.referring()}"
-        # whoever waits for another constraint has the id already, and notes it; but not where a conflict is expected
-        noted = f"{PUT}\nself._TABLE_todo[W].add(r_)"
-        first, last = (clash, PUT) if query.on_conflict else (noted, f"{clash}\nself._TABLE_todo[W].discard(r_)")
+            hint = "give the id, or unique= with one constraint"
+            raise self.splitter.parser.error("Q704", "which conflict is meant is not plain", self.node, hint)
+        checks = f"{self.clash(self.table.unique, on_clash)}\n{self.check_parents()}"
+        # Without ON CONFLICT, reserve the id first, so that it stays taken while waiting on another constraint.
+        reserve = f"{INSERT_ROW}\nself._TABLE_todo[W].add(r_)"
+        first, last = (
+            (checks, INSERT_ROW) if query.on_conflict else (reserve, f"{checks}\nself._TABLE_todo[W].discard(r_)")
+        )
         write = f"""
 new_ = NEW
 {first}
 {last}
-title_(self, {told})
+title_(self, {title})
 {result}
 """
         if query.key is not None:
@@ -65,8 +65,10 @@ for r_ in self.TABLE_id:
             TAKEN
         WRITE
 """
-            text = with_lines(text, WAIT=self.wait("r_"), TAKEN=self.taken("r_"), WRITE=write)
-            return self.text(text, KEY=self.cutter.lasting(query.key), IN_SQL=self.in_sql(), **self.new_row())
+            text = fill_lines(text, WAIT=self.wait_source("r_"), TAKEN=self.on_conflict("r_"), WRITE=write)
+            return self.emit(
+                text, KEY=self.splitter.lower_locals(query.key), IN_SQL=self.emit_sql_hint(), **self.new_row()
+            )
         text = """
 has_id_ = len(self._TABLE_todo[W]) > 0
 within_(has_id_ or any(self.TABLE[r_] is None and self._TABLE_new[r_] is None for r_ in self.TABLE_id))
@@ -76,32 +78,34 @@ for r_ in self.TABLE_id:
         WRITE
         break
 """
-        return self.text(with_lines(text, WRITE=write), IN_SQL=self.in_sql(), **self.new_row())
+        return self.emit(fill_lines(text, WRITE=write), IN_SQL=self.emit_sql_hint(), **self.new_row())
 
-    def sets_unique(self) -> bool:
-        """True if something unique is set. ON CONFLICT locks for that even if the value stays the same."""
-        return any(column in self.query.sets for key in self.table.unique for column in key)
+    def sets_unique_column(self) -> bool:
+        """Return True if a unique column is assigned. ON CONFLICT then locks exclusively, even for an equal value."""
+        return any(column in self.query.values for key in self.table.unique for column in key)
 
-    def instead(self, row: str) -> str:
-        """The row that is in the way is changed."""
-        clash = self.clash(self.table.unique, "UNIQUE") if row == "r_" else ""
+    def upsert(self, row: str) -> str:
+        """Return source that updates the conflicting `row` instead of inserting."""
+        check = self.clash(self.table.unique, "UNIQUE") if row == "r_" else ""
         shared = strong = ""
-        if self.cutter.references.is_referenced(self.table.name) and self.sets_unique():
-            shared = WAIT_SHARED.replace("LABEL", self.place.label).replace("r_]", "ROW]")
+        if self.splitter.references.is_referenced(self.table.name) and self.sets_unique_column():
+            shared = WAIT_FOR_SHARE.replace("LABEL", self.point.label).replace("r_]", "ROW]")
             strong = "self._TABLE_strong[ROW] = True"
-        return with_lines(INSTEAD, WAIT=self.wait(row), CLASH=clash, SHARED=shared, STRONG=strong)
+        return fill_lines(UPSERT, WAIT=self.wait_source(row), CLASH=check, SHARED=shared, STRONG=strong)
 
-    def taken(self, row: str) -> str:
-        """What happens where another row is in the way."""
+    def on_conflict(self, row: str) -> str:
+        """Return source for a conflict with `row`: fail, do nothing or update, depending on `on_conflict`."""
         if not self.query.on_conflict:
             return "UNIQUE"
         conflict = 'title_(self, "→ conflict")\nDONE'
         if self.query.on_conflict == "update":
-            fields = (f"{one}={'new_' if one in self.query.sets else 'found_'}.{one}" for one in self.table.columns)
-            conflict = self.instead(row).replace("FIELDS", ", ".join(fields)).replace("ROW", row)
+            fields = (
+                f"{name}={'new_' if name in self.query.values else 'found_'}.{name}" for name in self.table.columns
+            )
+            conflict = self.upsert(row).replace("FIELDS", ", ".join(fields)).replace("ROW", row)
             conflict += f"\n{self.answer} = 1" if self.answer else ""
-            conflict += f'\ntitle_(self, "→ conflict: UPDATE", {", ".join([row, *self.written()])})\nDONE'
-        if not self.cutter.isolation.refuses_changed:
+            conflict += f'\ntitle_(self, "→ conflict: UPDATE", {", ".join([row, *self.write_title()])})\nDONE'
+        if not self.splitter.isolation.first_updater_wins:
             return conflict
-        # a row that the snapshot does not have
-        return f"{CHANGED.replace('ROW', row)}\n{conflict}"
+        # A conflict with a row version that is not in the snapshot is a serialization failure.
+        return f"{CHECK_UNCHANGED.replace('ROW', row)}\n{conflict}"

@@ -1,18 +1,18 @@
-"""The step of a statement: it begins where the method stands, looks at rows, and says what the client is told."""
+"""Assembly of the step for one SQL statement: its guard, its scan of the table, its result and its trace title."""
 
 from __future__ import annotations
 
 import ast
 from typing import Any
 
-from quorate.language.database.dialects.serializable import READ
-from quorate.language.database.dialects.sqlite import WRITER
-from quorate.language.database.program_points import IDLE, CutStep
-from quorate.language.database.split_transaction import verb_of
-from quorate.language.database.statements.inserts import InsertStatement
-from quorate.language.transform.text_templates import with_lines
+from quorate.language.database.dialects.serializable import RECORD_READ
+from quorate.language.database.dialects.sqlite import ACQUIRE_WRITE_LOCK
+from quorate.language.database.program_points import IDLE, TransactionStep
+from quorate.language.database.split_transaction import sql_verb
+from quorate.language.database.statements.inserts import InsertWriter
+from quorate.language.transform.text_templates import fill_lines
 
-MATCHING = """
+SCAN_MATCHES = """
 for r_ in self.TABLE_id:
     row_ = self._TABLE_seen(W, r_)
     if row_ is not None and WHERE:
@@ -20,99 +20,95 @@ for r_ in self.TABLE_id:
 """
 
 
-class StatementWriter(InsertStatement):
-    """Writes the step of one statement of a method."""
+class StatementWriter(InsertWriter):
+    """The generator of one SQL statement's step, for PostgreSQL and SQLite."""
 
-    # -- the whole step
-
-    def step(self, before: list[ast.stmt] | None, *, comes_again: bool) -> CutStep:
-        """The step: it begins where the method stands, or goes on after a wait."""
-        label, cutter = self.place.label, self.cutter
-        begins = self.begin(before)
-        body, places = self.body(), list[str]()
-        if before is not None:
-            places.append(f"self._doing[W] == self._Place.{IDLE}")
-            begins = [*before, *begins] if not comes_again else [
-                *self.text(f"if {places[0]}:\n    BEFORE", BEFORE=before), *begins
+    def build_step(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> TransactionStep:
+        """Return the step that starts the statement or resumes it after a lock wait. A first step has a `prologue`."""
+        label, splitter = self.point.label, self.splitter
+        setup = self.emit_setup(prologue)
+        body, pc_tests = self.body(), list[str]()
+        if prologue is not None:
+            pc_tests.append(f"self._doing[W] == self._Place.{IDLE}")
+            setup = [*prologue, *setup] if not has_predecessor else [
+                *self.emit(f"if {pc_tests[0]}:\n    BEFORE", BEFORE=prologue), *setup
             ]  # fmt: skip
-        if before is None or comes_again:
-            places.append(f"self._doing[W] == self._Place.{label}")
-        if self.waits:
+        if prologue is None or has_predecessor:
+            pc_tests.append(f"self._doing[W] == self._Place.{label}")
+        if self.can_wait:
             waiting = f"self._doing[W] == self._Place.{label}_waits"
-            places.append(f"({waiting} and (self._waits[W] is None or self._is_deadlocked(W)))")
-            begins = self.text(
-                f"if not ({waiting}):\n    BEGINS\nelif self._waits[W] is not None:\n    DEADLOCK", BEGINS=begins
+            pc_tests.append(f"({waiting} and (self._waits[W] is None or self._is_deadlocked(W)))")
+            setup = self.emit(
+                f"if not ({waiting}):\n    BEGINS\nelif self._waits[W] is not None:\n    DEADLOCK", BEGINS=setup
             )
-        arguments = cutter.extra if before is not None else ()
-        guards = f"require_({' or '.join(places)})"
-        if len(places) > 1:
-            kept = (f"{name} == {cutter.variable(name)}" for name in arguments)
-            guards += "".join(f"\nrequire_({places[0]} or {one})" for one in kept)
-        title = self.text(f'title_(self, "{verb_of(self.query)}")')
-        whole = [*self.text(guards), *title, *begins, *body, *self.text("DONE")]
-        return CutStep(label, arguments, whole, self.node)
+        arguments = splitter.extra_args if prologue is not None else ()
+        guards = f"require_({' or '.join(pc_tests)})"
+        if len(pc_tests) > 1:
+            same_args = (f"{name} == {splitter.state_var(name)}" for name in arguments)
+            guards += "".join(f"\nrequire_({pc_tests[0]} or {test})" for test in same_args)
+        title = self.emit(f'title_(self, "{sql_verb(self.query)}")')
+        statements = [*self.emit(guards), *title, *setup, *body, *self.emit("DONE")]
+        return TransactionStep(label, arguments, statements, self.node)
 
-    def begin(self, before: list[ast.stmt] | None) -> list[ast.stmt]:
-        """What happens once, however long the statement waits later."""
-        snapshot = "self._snapshot.add(W)" if self.has_snapshot() else "pass"
-        # a row that is read anew says itself which it is
-        is_known = not self.answer or self.target == self.query.row
-        nothing = "pass" if is_known else f"{self.answer} = {self.cutter.nothing(self.target)}"
-        noted = "pass" if self.needs_database else self.matching()
-        read = READ if self.cutter.isolation.is_serializable and self.query.does != "create" else "pass"
-        is_read = _id_condition(self.parts["WHERE"])
-        sql = [] if self.query.does == "create" else self.in_sql()
-        kept = "self._save0(W)" if self.takes_back else "pass"
-        text = f"{snapshot}\n{nothing}\n{read}\n{noted}\n{kept}"
-        return [*sql, *self.text(text, IS_READ=is_read or ast.Constant(True))]
+    def emit_setup(self, prologue: list[ast.stmt] | None) -> list[ast.stmt]:
+        """Emit the code that runs once when the statement starts, and not again after a lock wait."""
+        snapshot = "self._snapshot.add(W)" if self.uses_snapshot() else "pass"
+        # A row being refreshed is not cleared, because the query needs its id.
+        keeps_result = not self.answer or self.target == self.query.row
+        reset = "pass" if keeps_result else f"{self.answer} = {self.splitter.default_of(self.target)}"
+        mark = "pass" if self.needs_write_lock else self.mark_rows()
+        read = RECORD_READ if self.splitter.isolation.is_serializable and self.query.op != "create" else "pass"
+        id_condition = _id_condition(self.parts["WHERE"])
+        sql = [] if self.query.op == "create" else self.emit_sql_hint()
+        savepoint = "self._save0(W)" if self.needs_undo else "pass"
+        source = f"{snapshot}\n{reset}\n{read}\n{mark}\n{savepoint}"
+        return [*sql, *self.emit(source, IS_READ=id_condition or ast.Constant(True))]
 
-    def has_snapshot(self) -> bool:
-        """True if the statement sees a snapshot."""
-        return self.cutter.isolation.has_snapshot and not self.needs_database
+    def uses_snapshot(self) -> bool:
+        return self.splitter.isolation.has_snapshot and not self.needs_write_lock
 
     def body(self) -> list[ast.stmt]:
-        """What happens from there on."""
-        first = []
-        if self.needs_database:
-            first = self.text(f"{WRITER.replace('LABEL', self.place.label)}\n{self.matching()}")
-        if self.query.does == "create":
-            return first + self.insert()
-        found = self.read() if self.query.only_reads else self.one_by_one()
-        return [*first, *found, *self.text(self.told())]
+        """Emit the code that runs both when the statement starts and when it resumes."""
+        acquire = []
+        if self.needs_write_lock:
+            acquire = self.emit(f"{ACQUIRE_WRITE_LOCK.replace('LABEL', self.point.label)}\n{self.mark_rows()}")
+        if self.query.op == "create":
+            return acquire + self.emit_insert()
+        scan = self.emit_select() if self.query.is_read_only else self.emit_locking_scan()
+        return [*acquire, *scan, *self.emit(self.report_result())]
 
-    def matching(self) -> str:
-        """Note the rows that match, where they are taken one by one."""
-        if self.query.only_reads or self.query.does == "create":
+    def mark_rows(self) -> str:
+        """Return source that puts the matching rows on the work list of a locking statement."""
+        if self.query.is_read_only or self.query.op == "create":
             return "pass"
-        return MATCHING.replace("EFFECT", "self._TABLE_todo[W].add(r_)")
+        return SCAN_MATCHES.replace("EFFECT", "self._TABLE_todo[W].add(r_)")
 
-    def told(self) -> str:
-        """What the client is told at the end, as far as no row has said so."""
-        does = self.query.does
-        if does in ("count", "exists", "len"):
+    def report_result(self) -> str:
+        """Return source that titles the step with a scalar result, or handles the case that no row matched."""
+        op = self.query.op
+        if op in ("count", "exists", "len"):
             return f'title_(self, "→", {self.answer})' if self.answer else "pass"
-        if does in ("update", "delete"):
+        if op in ("update", "delete"):
             return 'if not found_:\n    title_(self, "→ no row")'
-        missing = "MISSING" if does == "get" else 'title_(self, "→ nothing")'
+        missing = "MISSING" if op == "get" else 'title_(self, "→ nothing")'
         return f"if not found_:\n    {missing}"
 
-    def read(self) -> list[ast.stmt]:
-        """A SELECT without locks."""
-        does = self.query.does
-        if does in ("first", "get"):
-            keep = f"{self.answer} = {self.seen()}" if self.answer else "pass"
-            effect = f'{keep}\nfound_ = True\ntitle_(self, "→", {self.shown("row_")})\nbreak'
+    def emit_select(self) -> list[ast.stmt]:
+        op = self.query.op
+        if op in ("first", "get"):
+            store = f"{self.answer} = {self.result_row()}" if self.answer else "pass"
+            effect = f'{store}\nfound_ = True\ntitle_(self, "→", {self.result_title("row_")})\nbreak'
         else:
-            kept = {"exists": f"{self.answer} = True\nbreak", "rows": self.kept_row()}
-            effect = kept.get(does, f"{self.answer} += 1") if self.answer else "pass"
-        return self.text(f"found_ = False\n{with_lines(MATCHING, EFFECT=effect)}")
+            effects = {"exists": f"{self.answer} = True\nbreak", "rows": self.collect_row()}
+            effect = effects.get(op, f"{self.answer} += 1") if self.answer else "pass"
+        return self.emit(f"found_ = False\n{fill_lines(SCAN_MATCHES, EFFECT=effect)}")
 
 
 def _id_condition(where: Any) -> ast.expr | None:
-    """The part of a condition that names the one row that is meant, if there is one."""
+    """Return the conjunct of `where` that selects a single row by id, or None."""
     match where:
-        case ast.BoolOp(ast.And(), parts):
-            return next((found for part in parts if (found := _id_condition(part)) is not None), None)
+        case ast.BoolOp(ast.And(), conjuncts):
+            return next((condition for part in conjuncts if (condition := _id_condition(part)) is not None), None)
         case ast.Compare(ast.Name("r_"), [ast.Eq()], _):
             return where
     return None

@@ -1,4 +1,4 @@
-"""The lock of Queue.tla, as a port of it."""
+"""A port of the lock in Queue.tla."""
 
 from quorate import Int, Map, Model, Node, Option, Seq, Var, action, require
 

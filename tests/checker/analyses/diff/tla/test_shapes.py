@@ -1,21 +1,21 @@
-"""What a specification and its port say in other shapes: functions, values of one of two types, processes."""
+"""Matching TLA+ representations to those of a port: functions, union types and PlusCal processes."""
 
 import enum
 
 from quorate import Int, Map, Message, Model, Network, Node, Record, action, init, process, require
 from quorate.analyses.diff.tla.specification import compare_with
-from quorate.analyses.diff.tla.tlc import find_states
+from quorate.analyses.diff.tla.tlc import dump_state_graph
 
 
 def written(folder, states, steps):
-    """A graph as TLC writes it: the variables of the states, of which the first is initial, and steps by their ends."""
+    """Write a state graph in TLC's DOT format and load it. The first state is initial; steps are (from, to, label)."""
     lines = []
     for number, text in enumerate(states, 1):
         label = text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n")
         lines.append(f'{number} [label="{label}"{",style = filled" if number == 1 else ""}]')
     path = folder / "Spec.dot"
-    path.write_text("\n".join([*lines, *(f'{one} -> {other} [label="{label}"]' for one, other, label in steps)]))
-    return find_states(path)
+    path.write_text("\n".join([*lines, *(f'{src} -> {dst} [label="{label}"]' for src, dst, label in steps)]))
+    return dump_state_graph(path)
 
 
 class Place(enum.Enum):
@@ -41,8 +41,8 @@ class Carts(Model):
         self.parent[other] = one
 
 
-def test_a_function_of_pairs_is_a_map_in_a_map(tmp_path):
-    """Arguments that the specification leaves out are left out, if nothing changes there."""
+def test_function_of_pairs_matches_nested_map(tmp_path):
+    """Keys outside the TLA+ function's domain are ignored as long as their values never change."""
 
     def state(one, other):
         carts = f"(<<A, B>> :> {one} @@ <<B, C>> :> {other})"
@@ -50,9 +50,9 @@ def test_a_function_of_pairs_is_a_map_in_a_map(tmp_path):
 
     states = [state(*pair) for pair in ((0, 0), (1, 0), (0, 1), (1, 1))]
     steps = [(1, 2, "Leave"), (1, 3, "Leave"), (2, 4, "Leave"), (3, 4, "Leave")]
-    found, counterparts = compare_with(written(tmp_path, states, steps), Carts)
-    assert found.same
-    assert found.common == 4
+    diff, counterparts = compare_with(written(tmp_path, states, steps), Carts)
+    assert diff.same
+    assert diff.common == 4
     assert "parent[A]" in counterparts.constant
 
     class Thieves(Carts):
@@ -62,8 +62,8 @@ def test_a_function_of_pairs_is_a_map_in_a_map(tmp_path):
         def steal(self):
             self.parent[Place.A] = Place.C
 
-    found, counterparts = compare_with(written(tmp_path, states, steps), Thieves)
-    assert not found.same
+    diff, counterparts = compare_with(written(tmp_path, states, steps), Thieves)
+    assert not diff.same
     assert "parent[A]" not in counterparts.constant
 
 
@@ -86,12 +86,12 @@ class Lift(Model):
         self.place[p] = self.Inside(cabin=c)
 
 
-def test_a_value_of_one_of_two_types_is_a_record_of_one_field(tmp_path):
+def test_union_value_matches_single_field_records(tmp_path):
     states = [f"place = [p1 |-> {value}]" for value in ("1", "e1", "e2")]
     graph = written(tmp_path, states, [(1, 2, "Enter"), (1, 3, "Enter")])
-    found, _ = compare_with(graph, Lift)
-    assert found.same
-    assert found.common == 3
+    diff, _ = compare_with(graph, Lift)
+    assert diff.same
+    assert diff.common == 3
 
 
 class Post(Model):
@@ -117,9 +117,8 @@ class Post(Model):
         yield "tick"
 
 
-def test_pc_says_where_the_processes_of_each_kind_are(tmp_path):
-    """PlusCal has one function for all of them. The states are those of the model; the shape and all names are
-    PlusCal's."""
+def test_pluscal_pc_matches_process_labels(tmp_path):
+    """PlusCal has a single `pc` function for all processes. The graph is the model's own, rewritten in that style."""
     model = Post()
     numbers, todo, steps = {}, list(model.initial_states()), []
     for state in todo:
@@ -134,17 +133,17 @@ def test_pc_says_where_the_processes_of_each_kind_are(tmp_path):
         data = state.to_data()
         pc = {'"Clock"': data["clock"]}
         for letter, name in (("c", "client"), ("s", "server")):
-            pc |= {f"{letter}{number}": place for number, (_, place) in enumerate(data[name]["#map"], 1)}
-        labels = " @@ ".join(f'{name} :> "{place.title()}"' for name, place in pc.items())
+            pc |= {f"{letter}{number}": label for number, (_, label) in enumerate(data[name]["#map"], 1)}
+        labels = " @@ ".join(f'{name} :> "{label.title()}"' for name, label in pc.items())
         letters = (
-            f'[type |-> "{one["tag"]}Message", src |-> {"c" if one["tag"] == "Ask" else "s"}{one["value"]["src"][1:]}]'
-            for one in data["letters"]["#set"]
+            f'[type |-> "{m["tag"]}Message", src |-> {"c" if m["tag"] == "Ask" else "s"}{m["value"]["src"][1:]}]'
+            for m in data["letters"]["#set"]
         )
         return f"/\\ pc = ({labels})\n/\\ letters = {{{', '.join(letters)}}}"
 
     graph = written(tmp_path, map(text, numbers), steps)
-    found, counterparts = compare_with(graph, Post)
-    assert found.same
-    assert found.common == len(numbers) > 10
+    diff, counterparts = compare_with(graph, Post)
+    assert diff.same
+    assert diff.common == len(numbers) > 10
     assert counterparts.variables["pc"] == "client, server and clock"
     assert {counterparts.names[name] for name in ("c1", "s1")} == {"h1"}

@@ -1,7 +1,7 @@
-"""Models beside the states that TLC found of their specifications.
+"""Comparison of models with the state graphs that TLC computed for their TLA+ specifications.
 
-`TwoPhase.dot.gz` is of the module by Leslie Lamport in the TLA+ Examples, with two resource managers; `Queue.dot` is
-of the specification beside it. TLC wrote both with `-deadlock -dump dot,actionlabels`.
+`TwoPhase.dot.gz` comes from Leslie Lamport's module in the TLA+ Examples, with two resource managers, and `Queue.dot`
+from `Queue.tla`. TLC wrote both with `-deadlock -dump dot,actionlabels`.
 """
 
 import re
@@ -11,7 +11,7 @@ import pytest
 
 from quorate import Int, Map, Message, Model, Network, Node, Seq, action, check, require
 from quorate.analyses.diff.tla.specification import compare_with
-from quorate.analyses.diff.tla.tlc import find_states, steps_of
+from quorate.analyses.diff.tla.tlc import dump_state_graph, strip_config
 from quorate.data.errors import LoadError, UsageError
 from quorate.language.loading.finder import find_model
 from quorate_models.two_phase_commit import EagerCommit, TwoPhaseCommit
@@ -65,47 +65,47 @@ def as_queue(m):
 
 @pytest.fixture
 def queue():
-    return find_states(HERE / "Queue.dot")
+    return dump_state_graph(HERE / "Queue.dot")
 
 
 @pytest.fixture
 def commit():
-    return find_states(HERE / "TwoPhase.dot.gz")
+    return dump_state_graph(HERE / "TwoPhase.dot.gz")
 
 
-def test_a_model_is_its_specification(queue, commit):
-    found, counterparts = compare_with(queue, Queue)
-    # the count is TLC's
-    assert found.same
-    assert found.refines
-    assert found.common == 36
+def test_faithful_port_matches_specification(queue, commit):
+    diff, counterparts = compare_with(queue, Queue)
+    # The state counts come from TLC.
+    assert diff.same
+    assert diff.refines
+    assert diff.common == 36
     assert counterparts.names == {"Nobody": None, "1": "c1", "2": "c2"}
 
-    found, counterparts = compare_with(commit, TwoPhaseCommit(resource_managers=2))
-    assert found.same
-    assert found.common == 56
+    diff, counterparts = compare_with(commit, TwoPhaseCommit(resource_managers=2))
+    assert diff.same
+    assert diff.common == 56
     assert counterparts.variables["msgs"] == "network"
 
 
-def test_the_first_step_that_one_lacks_is_shown(queue, commit):
-    found, _ = compare_with(queue, Stack)
-    assert not found.same
-    assert not found.refines
-    assert found.gained.roots.keys() == {"grant"}
-    assert found.lost.roots.keys() == {"Grant"}
-    # two have to wait before it matters who is served
-    assert [step.action for step in found.lost.trace.steps] == [None, "Ask", "Ask", "Grant"]
-    assert found.lost.trace.steps[-1].state["waiting"] == [2]
+def test_first_differing_step_is_reported(queue, commit):
+    diff, _ = compare_with(queue, Stack)
+    assert not diff.same
+    assert not diff.refines
+    assert diff.gained.roots.keys() == {"grant"}
+    assert diff.lost.roots.keys() == {"Grant"}
+    # The service order matters only once two clients are waiting.
+    assert [step.action for step in diff.lost.trace.steps] == [None, "Ask", "Ask", "Grant"]
+    assert diff.lost.trace.steps[-1].state["waiting"] == [2]
 
-    found, _ = compare_with(commit, EagerCommit(resource_managers=2))
-    assert list(found.gained.roots) == ["tm_commit"]
-    assert not found.lost.states
+    diff, _ = compare_with(commit, EagerCommit(resource_managers=2))
+    assert list(diff.gained.roots) == ["tm_commit"]
+    assert not diff.lost.states
 
 
-def test_a_mapping_says_what_is_called_otherwise(queue):
-    found, _ = compare_with(queue, Renamed, mapping=as_queue)
-    assert found.same
-    assert found.common == 36
+def test_mapping_relates_different_variables(queue):
+    diff, _ = compare_with(queue, Renamed, mapping=as_queue)
+    assert diff.same
+    assert diff.common == 36
 
 
 class Ping(Model):
@@ -121,8 +121,8 @@ class Ping(Model):
         self.network.send(self.Ping(src=p, dst=q, number=2))
 
 
-def test_queues_are_channels(tmp_path):
-    """TLA+ has them by sender and receiver, and its messages need not name these."""
+def test_fifo_network_matches_tla_channels(tmp_path):
+    """TLA+ indexes channels by sender and receiver, so its messages may omit both fields."""
     empty, sent = "<<>>", '<<[type |-> \\"ping\\", number |-> 2]>>'
     states = {
         1: f"net = <<<<{empty}, {empty}>>, <<{empty}, {empty}>>>>",
@@ -132,32 +132,32 @@ def test_queues_are_channels(tmp_path):
     lines = [f'{number} [label="{text}"{",style = filled" if number == 1 else ""}]' for number, text in states.items()]
     graph = tmp_path / "Ping.dot"
     graph.write_text("\n".join([*lines, '1 -> 2 [label="Send(1,2)"]', '1 -> 3 [label="Send(2,1)"]']))
-    found, counterparts = compare_with(find_states(graph), Ping)
-    assert found.same
+    diff, counterparts = compare_with(dump_state_graph(graph), Ping)
+    assert diff.same
     assert counterparts.variables == {"net": "network"}
 
 
-def test_other_numbers_of_nodes_are_named(commit):
-    found, counterparts = compare_with(commit, TwoPhaseCommit(resource_managers=1))
-    assert not found.same
+def test_node_count_mismatch_is_reported(commit):
+    diff, counterparts = compare_with(commit, TwoPhaseCommit(resource_managers=1))
+    assert not diff.same
     assert len(counterparts.unknown) == 1
 
 
-def test_nothing_in_common_is_refused(queue):
+def test_unrelated_model_is_rejected(queue):
     with pytest.raises(UsageError):
         compare_with(queue, TwoPhaseCommit)
 
 
-def test_a_part_of_a_graph_is_refused(tmp_path):
+def test_truncated_or_foreign_graph_is_rejected(tmp_path):
     text = (HERE / "Queue.dot").read_text()
-    for name, kept in (("cut", text[: len(text) // 2]), ("other", "digraph { a -> b }"), ("empty", "")):
+    for name, content in (("cut", text[: len(text) // 2]), ("other", "digraph { a -> b }"), ("empty", "")):
         path = tmp_path / f"{name}.dot"
-        path.write_text(kept)
+        path.write_text(content)
         with pytest.raises(LoadError):
-            find_states(path)
+            dump_state_graph(path)
 
 
-def test_only_the_steps_of_a_configuration_is_kept():
+def test_tlc_config_is_reduced_to_behavior_sections():
     text = """\
 \\* INVARIANT Old
 SPECIFICATION Spec
@@ -168,7 +168,7 @@ CONSTRAINT Small
 CHECK_DEADLOCK FALSE
 PROPERTIES Live
 """
-    words = steps_of(text).split()
+    words = strip_config(text).split()
     assert words == [
         "SPECIFICATION",
         "Spec",
@@ -184,19 +184,19 @@ PROPERTIES Live
     ]
 
 
-def test_the_port_in_the_documentation_has_the_states_of_its_specification(repository, tmp_path):
+def test_documented_port_matches_tlc_state_count(repository, tmp_path):
     page = (repository / "docs/how-to/from-tla.md").read_text()
     port = tmp_path / "jugs.py"
     port.write_text(re.search(r"```python\n(.*?)```", page, re.DOTALL)[1])
-    # the count is TLC's, for MCDieHarder.cfg
+    # The count comes from TLC with MCDieHarder.cfg.
     assert check(find_model(str(port)), keep_going=True, z3_time=0).states.distinct == 16
 
 
 @pytest.mark.parametrize(
     "value", ['{"VIEW", "COMMIT"}', '"INVARIANT x"', r'"a \" VIEW"', r'"\* no comment"', '"(* nor this"', "VIEWS"]
 )
-def test_a_keyword_or_a_comment_inside_a_string_is_neither(value):
-    """Everything from the string "VIEW" to the next keyword was dropped from the configuration."""
+def test_keywords_and_comments_inside_config_strings_are_preserved(value):
+    """Regression: everything from the string "VIEW" to the next keyword was dropped from the configuration."""
     kept = f"CONSTANTS Kinds = {value} N = 3 SPECIFICATION Spec"
     text = f'(* a (* nested *) VIEW " *) {kept} \\* INVARIANT "\nVIEW vars INVARIANT Safe'
-    assert steps_of(text).split() == kept.split()
+    assert strip_config(text).split() == kept.split()

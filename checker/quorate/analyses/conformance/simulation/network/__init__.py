@@ -1,1 +1,1 @@
-"""The simulated network."""
+"""An in-memory TCP network for simulated runs. Start with `loop_methods`, then read `streams`."""

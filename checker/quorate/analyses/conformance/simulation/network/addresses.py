@@ -1,4 +1,4 @@
-"""Names, addresses and sockets of a controlled run: each name is a host of its own, and all are on this machine."""
+"""Simulated name resolution, port allocation and sockets. Every host name gets its own virtual IP address."""
 
 from __future__ import annotations
 
@@ -11,135 +11,130 @@ from collections.abc import Callable
 from typing import Any, TypeAlias
 
 Address: TypeAlias = tuple[Any, ...]
-"""Host and port; of IPv6 two more numbers."""
+"""A (host, port) pair, followed by the flow info and scope ID for IPv6."""
 
-HOST = "127.0.0.1"
-EVERYWHERE = ("0.0.0.0", "::")
+LOOPBACK = "127.0.0.1"
+WILDCARD_HOSTS = ("0.0.0.0", "::")
 FIRST_PORT = 40_000
-FIRST_OF_CLIENTS = 50_000
+FIRST_CLIENT_PORT = 50_000
 
 
-class Descriptors:
-    """Two real sockets, for programs that ask the system whether something has arrived: on one nothing ever does, and
-    the other is at its end."""
+class PollSockets:
+    """Two real sockets for programs that poll a file descriptor: one is never readable, and one is always at EOF."""
 
     def __init__(self) -> None:
-        self._open: list[socket.socket] = []
+        self._sockets: list[socket.socket] = []
 
-    def number(self, is_readable: bool) -> int:
-        """The number of one of them."""
-        if not self._open:
-            silent, end = socket.socketpair(), socket.socketpair()
-            end[1].close()
-            self._open = [silent[0], end[0], silent[1]]
-        return self._open[is_readable].fileno()
+    def fileno(self, is_readable: bool) -> int:
+        """Return the descriptor with the given readability."""
+        if not self._sockets:
+            silent, at_eof = socket.socketpair(), socket.socketpair()
+            at_eof[1].close()
+            self._sockets = [silent[0], at_eof[0], silent[1]]
+        return self._sockets[is_readable].fileno()
 
     def close(self) -> None:
-        """Close them."""
-        for one in self._open:
-            one.close()
+        for sock in self._sockets:
+            sock.close()
 
 
-class NetworkSocket:
-    """What programs ask the socket below a server or a connection for."""
+class FakeSocket:
+    """The subset of the socket interface that programs use on the socket of a server or transport."""
 
     type, proto = socket.SOCK_STREAM, socket.IPPROTO_TCP
 
-    def __init__(self, own: Address, peer: Address | None, number: Callable[[], int]) -> None:
-        self._own, self._peer, self._number = own, peer, number
-        self.family = socket.AF_INET6 if ":" in own[0] else socket.AF_INET
+    def __init__(self, local: Address, peer: Address | None, get_fileno: Callable[[], int]) -> None:
+        self._local, self._peer, self._get_fileno = local, peer, get_fileno
+        self.family = socket.AF_INET6 if ":" in local[0] else socket.AF_INET
 
     def fileno(self) -> int:
-        """That of a real socket: clients look whether their connection has ended."""
-        return self._number()
+        """Return a real descriptor, because clients poll it to detect a closed connection."""
+        return self._get_fileno()
 
     def getsockname(self) -> Address:
-        """Host and port at this end."""
-        return self._own
+        return self._local
 
     def getpeername(self) -> Address:
-        """Host and port at the other end."""
         if self._peer is None:
             raise OSError(errno.ENOTCONN, "Transport endpoint is not connected")
         return self._peer
 
     def setsockopt(self, *_: Any) -> None:
-        """There is nothing to set."""
+        """Ignore the option."""
 
     def getsockopt(self, *_: Any) -> int:
-        """Nothing is set."""
         return 0
 
     def listen(self, _: int = 0) -> None:
-        """The loop does it."""
+        """Do nothing: the event loop registers listeners."""
 
 
 class AddressBook:
-    """The hosts that programs have named, and the ports that are taken."""
+    """The virtual IP addresses of host names, and the bound ports."""
 
     def __init__(self) -> None:
         self._hosts: dict[str, str] = {}
-        self.bound: dict[Address, NetworkSocket] = {}
-        self._clients = itertools.count(FIRST_OF_CLIENTS)
+        self.bound: dict[Address, FakeSocket] = {}
+        self._client_ports = itertools.count(FIRST_CLIENT_PORT)
 
-    def resolved(self, host: Any, port: Any, family: int = 0, *, is_passive: bool = False) -> Address:
-        """The address that a name means, which is the same each time. Raises `socket.gaierror`."""
+    def resolve(self, host: Any, port: Any, family: int = 0, *, is_passive: bool = False) -> Address:
+        """Resolve a host and port to a stable address. Raises `socket.gaierror` if it is not in `family`."""
         name = host.decode() if isinstance(host, bytes) else str(host or "")
         try:
-            number = int(port or 0)
+            port_number = int(port or 0)
         except ValueError:
-            number = socket.getservbyname(port.decode() if isinstance(port, bytes) else port, "tcp")
+            port_number = socket.getservbyname(port.decode() if isinstance(port, bytes) else port, "tcp")
         if not name:
-            found = EVERYWHERE[0] if is_passive else HOST
+            ip = WILDCARD_HOSTS[0] if is_passive else LOOPBACK
         elif name == "localhost":
-            found = "::1" if family == socket.AF_INET6 else HOST
+            ip = "::1" if family == socket.AF_INET6 else LOOPBACK
         else:
-            found = _written_as_address(name) or self._hosts.setdefault(
+            ip = _normalize_ip_literal(name) or self._hosts.setdefault(
                 name, f"10.0.{len(self._hosts) // 250}.{len(self._hosts) % 250 + 1}"
             )
-        is_new = ":" in found
-        if family not in (socket.AF_UNSPEC, socket.AF_INET6 if is_new else socket.AF_INET):
+        is_ipv6 = ":" in ip
+        if family not in (socket.AF_UNSPEC, socket.AF_INET6 if is_ipv6 else socket.AF_INET):
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-        return (found, number, 0, 0) if is_new else (found, number)
+        return (ip, port_number, 0, 0) if is_ipv6 else (ip, port_number)
 
-    def bind(self, address: Address, number: Callable[[], int]) -> NetworkSocket:
-        """Take a port, or one that is free if it is 0. Raises OSError if somebody has it."""
+    def bind(self, address: Address, get_fileno: Callable[[], int]) -> FakeSocket:
+        """Bind `address`, choosing a free port if its port is 0. Raises OSError if the address is in use."""
         host, port, *rest = address
         if not port:
-            port = next(one for one in itertools.count(FIRST_PORT) if all(taken[1] != one for taken in self.bound))
+            port = next(free for free in itertools.count(FIRST_PORT) if all(taken[1] != free for taken in self.bound))
         address = (host, port, *rest)
         for taken in self.bound:
-            if taken[1] == port and (taken[0] == host or {taken[0], host} & {*EVERYWHERE}):
+            if taken[1] == port and (taken[0] == host or {taken[0], host} & {*WILDCARD_HOSTS}):
                 message = f"error while attempting to bind on address {address!r}: address already in use"
                 raise OSError(errno.EADDRINUSE, message)
-        self.bound[address] = found = NetworkSocket(address, None, number)
-        return found
+        self.bound[address] = sock = FakeSocket(address, None, get_fileno)
+        return sock
 
-    def of_client(self, address: Address) -> Address:
-        """The address that a client has which connects to this one."""
-        host = address[0] if address[0] in (HOST, "::1") else HOST
-        return (host, next(self._clients), *address[2:])
+    def allocate_client_address(self, address: Address) -> Address:
+        """Return a loopback address with a fresh port for a client that connects to `address`."""
+        host = address[0] if address[0] in (LOOPBACK, "::1") else LOOPBACK
+        return (host, next(self._client_ports), *address[2:])
 
-    def listening_at(self, address: Address, listening: dict[Address, Any]) -> Any:
-        """What somebody who listens there has put into a table; None if nobody does.
+    def find_listener(self, address: Address, listeners: dict[Address, Any]) -> Any:
+        """Return the entry of `listeners` that accepts connections to `address`, or None.
 
-        A name under which nobody listens means this machine: most tests have one server, and a client that knows it by
-        the name that it has in production.
+        A host name without listeners of its own matches any listener on that port, because most tests have one server
+        and a client that uses its production name.
         """
-        if address in listening:
-            return listening[address]
+        if address in listeners:
+            return listeners[address]
         host, port = address[:2]
-        hosts = {one[0] for one in listening}
-        known = (host, *EVERYWHERE)
+        hosts = {bound[0] for bound in listeners}
+        candidates = (host, *WILDCARD_HOSTS)
         if host in self._hosts.values() and host not in hosts:
-            known = (*known, *hosts)
-        found = {one[0]: what for one, what in listening.items() if one[1] == port}
-        return next((found[one] for one in known if one in found), None)
+            candidates = (*candidates, *hosts)
+        by_host = {bound[0]: listener for bound, listener in listeners.items() if bound[1] == port}
+        return next((by_host[candidate] for candidate in candidates if candidate in by_host), None)
 
 
 @functools.cache
-def _written_as_address(name: str) -> str:
-    """The address that a name is, if it is one."""
+def _normalize_ip_literal(name: str) -> str:
+    """Return the canonical form of an IP address literal, or "" if `name` is not one."""
     try:
         return str(ipaddress.ip_address(name.partition("%")[0]))
     except ValueError:

@@ -1,4 +1,4 @@
-"""The part of an event loop that connects the programs of a run, in memory."""
+"""The event loop's server and connection methods, implemented in memory."""
 
 from __future__ import annotations
 
@@ -10,21 +10,21 @@ from collections.abc import Collection, Iterable
 from contextvars import Context, copy_context
 from typing import Any, NamedTuple
 
-from quorate.analyses.conformance.simulation.delays import DelayingLoop
-from quorate.analyses.conformance.simulation.external_service_hints import instead_of_server
-from quorate.analyses.conformance.simulation.network.addresses import Address, AddressBook, Descriptors, NetworkSocket
-from quorate.analyses.conformance.simulation.network.streams import Pipe, PipeEnd
-from quorate.analyses.conformance.simulation.simulated_host import here
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns
+from quorate.analyses.conformance.simulation.delays import DelayInjectingLoop
+from quorate.analyses.conformance.simulation.external_service_hints import substitute_hint
+from quorate.analyses.conformance.simulation.network.addresses import Address, AddressBook, FakeSocket, PollSockets
+from quorate.analyses.conformance.simulation.network.streams import Endpoint, MemoryTransport
+from quorate.analyses.conformance.simulation.simulated_host import current_machine
+from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
 
-ONLY_HERE = (
+NO_SERVER_HINT = (
     "In a schedule there are only the servers that the test starts. Put a stand-in in the place of others, such as "
     "fakeredis; or judge the test with quorate.judged, on asyncio's own loop, where it may use anything."
 )
 
 
 class PortListener(NamedTuple):
-    """Who answers at an address: what makes a protocol for each connection, and the context that it runs in."""
+    """A listening server, with its protocol factory and the context in which its connections run."""
 
     factory: Any
     context: Context
@@ -32,21 +32,20 @@ class PortListener(NamedTuple):
     tls: Any
 
 
-class StreamLoop(DelayingLoop):
-    """The part of a loop that has the connections of a run."""
+class NetworkLoop(DelayInjectingLoop):
+    """The event loop layer that simulates TCP servers and connections."""
 
-    def __init__(self, turns: ThreadTurns, faults: Collection[str]) -> None:
-        super().__init__(turns, faults)
-        self._names, self._listening = AddressBook(), dict[Address, PortListener]()
-        self._pipes: list[Pipe] = []
-        self._chosen: dict[int, Address] = {}
-        """Where sockets are connected to that clients have made, by their number."""
-        self.descriptors = Descriptors()
+    def __init__(self, scheduler: ThreadScheduler, faults: Collection[str]) -> None:
+        super().__init__(scheduler, faults)
+        self._addresses, self._listeners = AddressBook(), dict[Address, PortListener]()
+        self._endpoints: list[MemoryTransport] = []
+        self._socket_peers: dict[int, Address] = {}
+        """The address that each socket passed to `sock_connect` is connected to, keyed by file descriptor."""
+        self.descriptors = PollSockets()
 
     def close(self) -> None:
-        """End it, with all that was open."""
-        for pipe in self._pipes:
-            pipe.forget()
+        for transport in self._endpoints:
+            transport.discard()
         self.descriptors.close()
         super().close()
 
@@ -65,63 +64,62 @@ class StreamLoop(DelayingLoop):
         start_serving: bool = True,
         **_: Any,
     ) -> Server:
-        """Listen on a port."""
         if sock is not None:
-            self.refuse("sockets of its own")
+            self.reject("sockets of its own")
         hosts = [host] if isinstance(host, str | bytes) or not isinstance(host, Iterable) else host
-        addresses = dict.fromkeys(self._names.resolved(one, port, family, is_passive=True) for one in hosts)
+        addresses = dict.fromkeys(self._addresses.resolve(name, port, family, is_passive=True) for name in hosts)
         sockets: list[Any] = []
         try:
             for address in addresses:
-                sockets.append(self._names.bind(address, lambda: self.descriptors.number(False)))
+                sockets.append(self._addresses.bind(address, lambda: self.descriptors.fileno(False)))
         except OSError:
-            for one in sockets:
-                self._stop_serving(one)
+            for bound in sockets:
+                self._stop_serving(bound)
             raise
         server = Server(self, sockets, factory, ssl, backlog, None)
-        if machine := here():
+        if machine := current_machine():
             machine.when_it_crashes(server.close)
         if start_serving:
             await server.start_serving()
         return server
 
-    def _start_serving(self, factory: Any, sock: NetworkSocket, tls: Any, server: Server, *_: Any) -> None:
-        """Let clients connect to a socket of a server: it calls this."""
-        self._listening[sock.getsockname()] = PortListener(factory, copy_context(), server, tls)
+    def _start_serving(self, factory: Any, sock: FakeSocket, tls: Any, server: Server, *_: Any) -> None:
+        """Register a listener. Called by `asyncio.Server`."""
+        self._listeners[sock.getsockname()] = PortListener(factory, copy_context(), server, tls)
 
-    def _stop_serving(self, sock: NetworkSocket) -> None:
-        """And this when it closes."""
-        self._listening.pop(sock.getsockname(), None)
-        self._names.bound.pop(sock.getsockname(), None)
+    def _stop_serving(self, sock: FakeSocket) -> None:
+        """Unregister a listener and free its port. Called by `asyncio.Server.close`."""
+        self._listeners.pop(sock.getsockname(), None)
+        self._addresses.bound.pop(sock.getsockname(), None)
 
     # -- clients
 
     async def getaddrinfo(
         self, host: Any, port: Any, *, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0
     ) -> list[tuple[Any, ...]]:
-        """All names are known."""
-        found = self._names.resolved(host, port, family, is_passive=bool(flags & socket.AI_PASSIVE))
-        kind = socket.AF_INET6 if len(found) > 2 else socket.AF_INET
-        return [(kind, type or socket.SOCK_STREAM, proto or socket.IPPROTO_TCP, "", found)]
+        """Resolve any host name to a single simulated address."""
+        address = self._addresses.resolve(host, port, family, is_passive=bool(flags & socket.AI_PASSIVE))
+        address_family = socket.AF_INET6 if len(address) > 2 else socket.AF_INET
+        return [(address_family, type or socket.SOCK_STREAM, proto or socket.IPPROTO_TCP, "", address)]
 
     async def _connect(self, address: Address) -> PortListener:
         await self.pause(f"connecting to port {address[1]}")
-        return self._listener(address)
+        return self._require_listener(address)
 
-    def _listener(self, address: Address) -> PortListener:
-        found: PortListener | None = self._names.listening_at(address, self._listening)
-        if found is None:
+    def _require_listener(self, address: Address) -> PortListener:
+        listener: PortListener | None = self._addresses.find_listener(address, self._listeners)
+        if listener is None:
             refused = ConnectionRefusedError(errno.ECONNREFUSED, f"Connect call failed {address!r}")
-            refused.add_note(instead_of_server(sys._getframe()) or ONLY_HERE)
+            refused.add_note(substitute_hint(sys._getframe()) or NO_SERVER_HINT)
             raise refused
-        return found
+        return listener
 
     async def sock_connect(self, sock: Any, address: Any) -> None:
-        """Connect a socket, as clients do that choose between addresses. It is never used: see `create_connection`."""
+        """Record the peer of `sock` for `create_connection`, as happy-eyeballs clients need. `sock` carries no data."""
         if sock.type != socket.SOCK_STREAM or sock.family not in (socket.AF_INET, socket.AF_INET6):
-            self.refuse("sockets of its own")
+            self.reject("sockets of its own")
         await self._connect(address)
-        self._chosen[sock.fileno()] = address
+        self._socket_peers[sock.fileno()] = address
 
     async def create_connection(  # type: ignore[override]
         self,
@@ -133,32 +131,33 @@ class StreamLoop(DelayingLoop):
         sock: Any = None,
         ssl: Any = None,
         **_: Any,
-    ) -> tuple[Pipe, Any]:
-        """Connect to a port of this run."""
-        if sock is not None and sock.fileno() in self._chosen:
-            address = self._chosen.pop(sock.fileno())
+    ) -> tuple[MemoryTransport, Any]:
+        if sock is not None and sock.fileno() in self._socket_peers:
+            address = self._socket_peers.pop(sock.fileno())
             sock.close()
-            listener = self._listener(address)
+            listener = self._require_listener(address)
         elif sock is not None or port is None:
-            self.refuse("sockets of its own")
+            self.reject("sockets of its own")
         else:
-            address = self._names.resolved(host, port, family)
+            address = self._addresses.resolve(host, port, family)
             listener = await self._connect(address)
         if bool(ssl) != bool(listener.tls):
-            # one of them does not understand what the other says
+            # Only one side speaks TLS.
             raise ConnectionResetError(errno.ECONNRESET, "Connection reset by peer")
-        near, own = factory(), self._names.of_client(address)
-        one = Pipe(self, PipeEnd(own, address, copy_context(), self.descriptors, ssl or None))
-        other = Pipe(self, PipeEnd(address, own, listener.context, self.descriptors, listener.tls, listener.server))
-        one.peer, other.peer = other, one
-        self._pipes += one, other
-        # who accepts it runs on the other machine
-        self.call_soon(self._accept, listener, other, context=listener.context)
-        one.begin(near)
-        return one, near
+        protocol, local = factory(), self._addresses.allocate_client_address(address)
+        client = MemoryTransport(self, Endpoint(local, address, copy_context(), self.descriptors, ssl or None))
+        server = MemoryTransport(
+            self, Endpoint(address, local, listener.context, self.descriptors, listener.tls, listener.server)
+        )
+        client.peer, server.peer = server, client
+        self._endpoints += client, server
+        # Accept in the server's context, which may belong to another machine.
+        self.call_soon(self._accept, listener, server, context=listener.context)
+        client.attach_protocol(protocol)
+        return client, protocol
 
-    def _accept(self, listener: PortListener, end: Pipe) -> None:
+    def _accept(self, listener: PortListener, transport: MemoryTransport) -> None:
         if listener.server.sockets:
-            end.begin(listener.factory())
+            transport.attach_protocol(listener.factory())
         else:
-            end.reset()
+            transport.reset()

@@ -1,4 +1,4 @@
-"""Connections of a controlled run. Bytes arrive late, but in order, as TCP has it, unless the test wants worse."""
+"""Simulated TCP transports. Data is delayed but delivered in order, unless the test enables message faults."""
 
 from __future__ import annotations
 
@@ -13,304 +13,292 @@ from collections.abc import Callable
 from contextvars import Context
 from typing import Any, NamedTuple, TypeAlias
 
-from quorate.analyses.conformance.simulation.delays import DelayingLoop
-from quorate.analyses.conformance.simulation.network.addresses import Address, Descriptors, NetworkSocket
-from quorate.analyses.conformance.simulation.simulated_host import RESTART, here
+from quorate.analyses.conformance.simulation.delays import DelayInjectingLoop
+from quorate.analyses.conformance.simulation.network.addresses import Address, FakeSocket, PollSockets
+from quorate.analyses.conformance.simulation.simulated_host import RESTART_DELAY, current_machine
 
-FAULTS = {
+MESSAGE_FAULTS = {
     "loss": "is lost",
     "duplication": "arrives twice",
     "reordering": "is overtaken by others",
     "disconnection": "is lost, for the connection breaks",
 }
-"""What may happen to a message."""
-DETOUR = 0.1
-"""How long a message is on its way that others overtake, in seconds."""
-ROOM = 2**18
-"""How many bytes the system takes for somebody who does not read them."""
-PART = 2**16
-"""How many arrive at once."""
-HIGH = 2**16
-"""How many wait in a transport until its protocol is told to pause."""
+"""The faults that can affect a message, each with its wording in failure reports."""
+REORDER_DELAY = 0.1
+"""The extra delay of a reordered message, in seconds."""
+RECEIVE_WINDOW = 2**18
+"""The number of bytes that can be in flight or unread before the sender has to buffer."""
+MAX_CHUNK = 2**16
+DEFAULT_HIGH_WATER = 2**16
+"""The write buffer size, in bytes, above which the protocol is paused."""
 
-Arrival: TypeAlias = bytes | None
-"""Bytes, or None for the end of them."""
+StreamChunk: TypeAlias = bytes | None
+"""A piece of the byte stream, or None for EOF."""
 
 
-class PipeEnd(NamedTuple):
-    """What an end of a connection is told: its addresses, the program that has it, and what else is known of it."""
+class Endpoint(NamedTuple):
+    """The configuration of one end of a connection. `server` is set only on the accepting side."""
 
-    own: Address
+    local: Address
     peer: Address
     context: Context
-    descriptors: Descriptors
+    descriptors: PollSockets
     tls: Any = None
     server: Server | None = None
 
 
-class Pipe(asyncio.Transport):
-    """One end of a connection. What arrives is handled in the `context` of the program at this end."""
+class MemoryTransport(asyncio.Transport):
+    """One end of an in-memory connection. Incoming data is handled in this end's `context`."""
 
     _extra: dict[str, Any]
-    peer: Pipe
+    peer: MemoryTransport
 
-    def __init__(self, loop: DelayingLoop, end: PipeEnd) -> None:
+    def __init__(self, loop: DelayInjectingLoop, end: Endpoint) -> None:
         tls = {} if end.tls is None else {"sslcontext": end.tls}
-        super().__init__({"peername": end.peer, "sockname": end.own, **tls})
+        super().__init__({"peername": end.peer, "sockname": end.local, **tls})
         self._loop, self.context, self._server, self._descriptors = loop, end.context, end.server, end.descriptors
-        # the service is known by its port, and a client by that of the service
-        port = end.peer[1] if end.server is None else end.own[1]
-        self._to = f"to port {port}" if end.server is None else f"from port {port}"
-        self._message = f"a message {self._to}"
+        # Reports identify both directions by the server's port.
+        port = end.peer[1] if end.server is None else end.local[1]
+        self._direction = f"to port {port}" if end.server is None else f"from port {port}"
+        self._message_label = f"a message {self._direction}"
         self._protocol: asyncio.BaseProtocol | None = None
         self._data_received: Callable[[bytes], None]
-        self._is_closed = self._has_ended = self._is_lost = self._is_refused = False
-        self._latest = 0.0
-        self._sending: deque[tuple[float, Arrival]] = deque()
-        """What waits for room at the other end, and when it arrives at best."""
+        self._is_closed = self._eof_written = self._is_lost = self._peer_rejected = False
+        self._last_arrival = 0.0
+        self._send_queue: deque[tuple[float, StreamChunk]] = deque()
+        """The chunks that wait for room in the peer's receive window, each with its earliest arrival time."""
         self._unread = 0
-        self._is_full = self._is_paused = self._is_at_end = False
-        self._received: deque[Arrival] = deque()
-        """What has arrived at this end while it read nothing."""
-        self._high, self._low = HIGH, HIGH // 4
-        if machine := here(end.context):
-            machine.when_it_crashes(self._lose_power)
+        self._writing_paused = self._reading_paused = self._eof_received = False
+        self._receive_queue: deque[StreamChunk] = deque()
+        """The chunks that arrived while this end was not reading."""
+        self._high_water, self._low_water = DEFAULT_HIGH_WATER, DEFAULT_HIGH_WATER // 4
+        if machine := current_machine(end.context):
+            machine.when_it_crashes(self._on_crash)
 
     def get_extra_info(self, name: str, default: Any = None) -> Any:
-        """The addresses and what is below, as of other transports."""
         if name == "socket" and name not in self._extra:
-            own, peer = self._extra["sockname"], self._extra["peername"]
-            self._extra[name] = trsock.TransportSocket(NetworkSocket(own, peer, self._number))  # type: ignore[arg-type]
+            local, peer = self._extra["sockname"], self._extra["peername"]
+            self._extra[name] = trsock.TransportSocket(FakeSocket(local, peer, self._pollable_fileno))  # type: ignore[arg-type]
         return super().get_extra_info(name, default)
 
-    def begin(self, protocol: asyncio.BaseProtocol) -> None:
-        """Let a protocol hear what arrives."""
+    def attach_protocol(self, protocol: asyncio.BaseProtocol) -> None:
+        """Call the protocol's `connection_made` and deliver any data that has already arrived."""
         if self._is_closed:
             return
         self.set_protocol(protocol)
         if self._server is not None:
             attach: Any = self._server._attach  # type: ignore[attr-defined]
-            attach(*self._me)
-        self._loop.answers_client = self._server is not None
+            attach(*self._attach_args)
+        self._loop.is_accepting = self._server is not None
         try:
             protocol.connection_made(self)
         finally:
-            self._loop.answers_client = False
-        self._read_on()
+            self._loop.is_accepting = False
+        self._drain_receive_queue()
 
     @property
-    def _me(self) -> tuple[Pipe, ...]:
-        """What a server is told of a client: from Python 3.13 on which it is."""
+    def _attach_args(self) -> tuple[MemoryTransport, ...]:
+        """The arguments for `Server._attach` and `Server._detach`, which take the transport since Python 3.13."""
         return (self,) if sys.version_info >= (3, 13) else ()
 
-    def _number(self) -> int:
-        """The descriptor that says whether something is to be read."""
-        return self._descriptors.number(self._is_at_end or self._is_closed or bool(self._received))
+    def _pollable_fileno(self) -> int:
+        """Return a real descriptor that is readable if this end has pending data, is at EOF or is closed."""
+        return self._descriptors.fileno(self._eof_received or self._is_closed or bool(self._receive_queue))
 
     # -- writing
 
     def write(self, data: Any) -> None:
-        """Send bytes. What is written at once is a message, and may be lost, doubled or overtaken."""
-        if self._has_ended:
+        """Send `data`. Each call is one message for the purposes of fault injection."""
+        if self._eof_written:
             raise RuntimeError("Cannot call write() after write_eof()")
         if self._is_closed or not data:
             return
-        if self._is_refused:
-            self._fail(_reset())
+        if self._peer_rejected:
+            self._close_with_error(_reset_error())
             return
-        sent, what, fault = bytes(data), self._message, ""
-        if self._loop.faults and (possible := [fault for fault in FAULTS if fault in self._loop.faults]):
-            chosen = self._loop.accidents.one_of(len(possible), lambda n: f"{what} {FAULTS[possible[n - 1]]}")
-            fault = possible[chosen - 1] if chosen else ""
+        payload, label, fault = bytes(data), self._message_label, ""
+        if self._loop.faults and (enabled := [fault for fault in MESSAGE_FAULTS if fault in self._loop.faults]):
+            choice = self._loop.choices.choose(len(enabled), lambda n: f"{label} {MESSAGE_FAULTS[enabled[n - 1]]}")
+            fault = enabled[choice - 1] if choice else ""
         if fault == "disconnection":
             self.reset()
         elif fault == "reordering":
-            late = self._loop.time() + self._loop.longer(what) + DETOUR
-            self._loop.call_at(late, arrive, self, sent, context=self.peer.context)
+            arrival = self._loop.time() + self._loop.choose_duration(label) + REORDER_DELAY
+            self._loop.call_at(arrival, deliver_chunk, self, payload, context=self.peer.context)
         elif fault != "loss":
             for _ in range(2 if fault == "duplication" else 1):
-                self._deliver(what, sent)
+                self._send_in_order(label, payload)
 
-    def _deliver(self, what: str, data: Arrival) -> None:
-        """Have something arrive at the other end after all that was sent before, as soon as there is room for it."""
-        arrival = self._loop.clock.now + self._loop.longer(what)
+    def _send_in_order(self, label: str, data: StreamChunk) -> None:
+        """Send `data` after a chosen delay, behind all earlier data and subject to the receive window."""
+        arrival = self._loop.clock.now + self._loop.choose_duration(label)
         size = 0 if data is None else len(data)
-        if size <= PART and self._unread < ROOM and not self._sending and not self._is_full and not self._is_closed:
-            # nearly all messages are small, and nothing is before them
-            self._put_on_its_way(arrival, data, size)
+        if (
+            size <= MAX_CHUNK
+            and self._unread < RECEIVE_WINDOW
+            and not self._send_queue
+            and not self._writing_paused
+            and not self._is_closed
+        ):
+            # Fast path: almost all messages are small and find the queue empty.
+            self._schedule_arrival(arrival, data, size)
             return
-        if data is None or size <= PART:
-            self._sending.append((arrival, data))
+        if data is None or size <= MAX_CHUNK:
+            self._send_queue.append((arrival, data))
         else:
-            self._sending += ((arrival, data[at : at + PART]) for at in range(0, len(data), PART))
-        self._send()
+            self._send_queue += ((arrival, data[start : start + MAX_CHUNK]) for start in range(0, len(data), MAX_CHUNK))
+        self._flush_send_queue()
 
-    def _send(self) -> None:
-        while self._sending and self._unread < ROOM:
-            earliest, data = self._sending.popleft()
-            self._put_on_its_way(max(earliest, self._loop.clock.now), data, len(data or ()))
-        if self._sending or self._is_full:
-            self._hold_up()
+    def _flush_send_queue(self) -> None:
+        while self._send_queue and self._unread < RECEIVE_WINDOW:
+            earliest, data = self._send_queue.popleft()
+            self._schedule_arrival(max(earliest, self._loop.clock.now), data, len(data or ()))
+        if self._send_queue or self._writing_paused:
+            self._apply_backpressure()
         elif self._is_closed:
-            self._lose(None)
+            self._schedule_connection_lost(None)
 
-    def _put_on_its_way(self, arrival: float, data: Arrival, size: int) -> None:
-        self._latest = arrival = max(self._latest + 1e-9, arrival)
+    def _schedule_arrival(self, arrival: float, data: StreamChunk, size: int) -> None:
+        self._last_arrival = arrival = max(self._last_arrival + 1e-9, arrival)
         self._unread += size
-        self._loop.at(arrival, arrive, (self, data), self.peer.context)
+        self._loop.call_at_fast(arrival, deliver_chunk, (self, data), self.peer.context)
 
-    def _hold_up(self) -> None:
-        """Have the protocol pause while much waits to be sent."""
-        waiting = self.get_write_buffer_size()
-        if self._protocol is not None and waiting > self._high and not self._is_full:
-            self._is_full = True
+    def _apply_backpressure(self) -> None:
+        buffered = self.get_write_buffer_size()
+        if self._protocol is not None and buffered > self._high_water and not self._writing_paused:
+            self._writing_paused = True
             self._protocol.pause_writing()
-        elif self._protocol is not None and waiting <= self._low and self._is_full:
-            self._is_full = False
+        elif self._protocol is not None and buffered <= self._low_water and self._writing_paused:
+            self._writing_paused = False
             self._protocol.resume_writing()
 
-    def _has_read(self, data: Arrival) -> None:
-        """The other end has taken something, and there is room again."""
+    def _acknowledge(self, data: StreamChunk) -> None:
+        """Free the receive window space of a chunk that the peer has consumed."""
         if data:
             self._unread -= len(data)
-            if self._sending:
-                self._send()
+            if self._send_queue:
+                self._flush_send_queue()
 
     def write_eof(self) -> None:
-        """Say that nothing more will be sent."""
-        if not self._has_ended and not self._is_closed:
-            self._has_ended = True
-            self._deliver(f"the end of {self._message}", None)
+        if not self._eof_written and not self._is_closed:
+            self._eof_written = True
+            self._send_in_order(f"the end of {self._message_label}", None)
 
     def can_write_eof(self) -> bool:
-        """True if the other end can be told so."""
         return True
 
     def get_write_buffer_size(self) -> int:
-        """How many bytes wait to be sent."""
-        return sum(len(data or ()) for _, data in self._sending)
+        return sum(len(data or ()) for _, data in self._send_queue)
 
     def get_write_buffer_limits(self) -> tuple[int, int]:
-        """From how many on the protocol is told to pause, and to go on."""
-        return self._low, self._high
+        return self._low_water, self._high_water
 
     def set_write_buffer_limits(self, high: int | None = None, low: int | None = None) -> None:
-        """Set them."""
-        self._high = high if high is not None else HIGH if low is None else 4 * low
-        self._low = low if low is not None else self._high // 4
-        self._send()
+        self._high_water = high if high is not None else DEFAULT_HIGH_WATER if low is None else 4 * low
+        self._low_water = low if low is not None else self._high_water // 4
+        self._flush_send_queue()
 
     # -- reading
 
-    def _read_on(self) -> None:
-        """Hand on what has arrived, unless the protocol has paused."""
-        while self._received and self._protocol is not None and not self._is_paused and not self._is_closed:
-            data = self._received.popleft()
-            self._hear(data)
-            self.peer._has_read(data)
+    def _drain_receive_queue(self) -> None:
+        while self._receive_queue and self._protocol is not None and not self._reading_paused and not self._is_closed:
+            data = self._receive_queue.popleft()
+            self._feed_protocol(data)
+            self.peer._acknowledge(data)
 
-    def _hear(self, data: Arrival) -> None:
+    def _feed_protocol(self, data: StreamChunk) -> None:
         if data is not None:
             self._data_received(data)
             return
-        self._is_at_end = True
+        self._eof_received = True
         if not self._protocol.eof_received():  # type: ignore[union-attr]
             self.close()
 
     def pause_reading(self) -> None:
-        """Take nothing for a while."""
-        self._is_paused = True
+        self._reading_paused = True
 
     def resume_reading(self) -> None:
-        """Go on."""
-        if self._is_paused:
-            self._is_paused = False
-            self._loop.call_soon(self._read_on, context=self.context)
+        if self._reading_paused:
+            self._reading_paused = False
+            self._loop.call_soon(self._drain_receive_queue, context=self.context)
 
     def is_reading(self) -> bool:
-        """True if what arrives is handed on."""
-        return not self._is_paused and not self._is_closed
+        return not self._reading_paused and not self._is_closed
 
-    # -- the end
+    # -- closing
 
     def close(self) -> None:
-        """End the connection, once all is sent; the other end hears of it later."""
+        """Close the connection once the send queue is flushed. The peer receives EOF after a delay."""
         if self._is_closed:
             return
         self._is_closed = True
-        if self._received:
-            # who leaves something unread resets the connection
-            self._loop.call_soon(self.peer._fail, _reset(), context=self.peer.context)
-            self._sending.clear()
-        elif not self._has_ended:
-            self._deliver(f"the end of a connection {self._to}", None)
+        if self._receive_queue:
+            # As in TCP, closing with unread data resets the connection.
+            self._loop.call_soon(self.peer._close_with_error, _reset_error(), context=self.peer.context)
+            self._send_queue.clear()
+        elif not self._eof_written:
+            self._send_in_order(f"the end of a connection {self._direction}", None)
             return
-        self._send()
+        self._flush_send_queue()
 
     def abort(self) -> None:
-        """End it now. What was not sent yet is lost."""
-        self._sending.clear()
+        self._send_queue.clear()
         self.close()
 
     def reset(self) -> None:
-        """The connection breaks. Both ends hear of it, and nothing more arrives."""
+        """Fail both ends with ConnectionResetError, losing any data in flight."""
         for end in (self, self.peer):
-            end._fail(_reset())
+            end._close_with_error(_reset_error())
 
-    def forget(self) -> None:
-        """The run is over."""
+    def discard(self) -> None:
+        """Mark the transport as closed without notifying the protocol or the peer."""
         self._is_closed = self._is_lost = True
-        self._sending.clear()
+        self._send_queue.clear()
 
-    def _lose_power(self) -> None:
-        """The other end hears of it when the machine is there again."""
-        self.forget()
-        self._loop.call_later(RESTART, self.peer.reset, context=self.peer.context)
+    def _on_crash(self) -> None:
+        """Discard this end, and reset the peer when the machine restarts."""
+        self.discard()
+        self._loop.call_later(RESTART_DELAY, self.peer.reset, context=self.peer.context)
 
-    def _fail(self, error: OSError) -> None:
+    def _close_with_error(self, error: OSError) -> None:
         if not self._is_closed:
             self._is_closed = True
-            self._sending.clear()
-            self._lose(error)
+            self._send_queue.clear()
+            self._schedule_connection_lost(error)
 
-    def _lose(self, error: OSError | None) -> None:
-        """Tell the protocol that it is over, once."""
+    def _schedule_connection_lost(self, error: OSError | None) -> None:
         if not self._is_lost:
             self._is_lost = True
-            self._loop.call_soon(self._say_it_is_lost, error, context=self.context)
+            self._loop.call_soon(self._notify_connection_lost, error, context=self.context)
 
-    def _say_it_is_lost(self, error: OSError | None) -> None:
+    def _notify_connection_lost(self, error: OSError | None) -> None:
         try:
             if self._protocol is not None:
                 self._protocol.connection_lost(error)
         finally:
             if self._server is not None and self._protocol is not None:
                 detach: Any = self._server._detach  # type: ignore[attr-defined]
-                detach(*self._me)
+                detach(*self._attach_args)
 
     def is_closing(self) -> bool:
-        """True if it is closed."""
         return self._is_closed
 
     def set_protocol(self, protocol: asyncio.BaseProtocol) -> None:
-        """Let somebody else hear what arrives."""
         self._protocol = protocol
         is_buffered = isinstance(protocol, asyncio.BufferedProtocol)
-        hear: Any = protocol
-        self._data_received = functools.partial(_fill, hear) if is_buffered else hear.data_received
+        receiver: Any = protocol
+        self._data_received = functools.partial(_feed_buffered, receiver) if is_buffered else receiver.data_received
 
     def get_protocol(self) -> asyncio.BaseProtocol:
-        """Who hears what arrives."""
         assert self._protocol is not None
         return self._protocol
 
 
-def _reset() -> OSError:
+def _reset_error() -> OSError:
     return ConnectionResetError(errno.ECONNRESET, "Connection reset by peer")
 
 
-def _fill(protocol: asyncio.BufferedProtocol, data: bytes) -> None:
-    """Hand bytes to a protocol that has a buffer for them."""
+def _feed_buffered(protocol: asyncio.BufferedProtocol, data: bytes) -> None:
     while data:
         buffer: Any = protocol.get_buffer(len(data))
         count = min(len(buffer), len(data))
@@ -319,15 +307,15 @@ def _fill(protocol: asyncio.BufferedProtocol, data: bytes) -> None:
         data = data[count:]
 
 
-def arrive(sender: Pipe, data: Arrival) -> None:
-    """Something arrives at the other end."""
+def deliver_chunk(sender: MemoryTransport, data: StreamChunk) -> None:
+    """Pass a chunk to the peer of `sender`, or queue it there if the peer is not reading."""
     receiver = sender.peer
     if receiver._is_closed:
-        # the system there says that nobody listens
-        sender._is_refused = sender._is_refused or data is not None
-        sender._has_read(data)
-    elif receiver._received or receiver._is_paused or receiver._protocol is None:
-        receiver._received.append(data)
+        # As with a TCP RST, sending data to a closed peer makes the next write fail.
+        sender._peer_rejected = sender._peer_rejected or data is not None
+        sender._acknowledge(data)
+    elif receiver._receive_queue or receiver._reading_paused or receiver._protocol is None:
+        receiver._receive_queue.append(data)
     else:
-        receiver._hear(data)
-        sender._has_read(data)
+        receiver._feed_protocol(data)
+        sender._acknowledge(data)

@@ -1,1 +1,1 @@
-"""Deterministic thread scheduling."""
+"""Deterministic scheduling of real threads, which run one at a time. Start with `scheduler`."""

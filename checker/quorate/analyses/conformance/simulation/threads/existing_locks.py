@@ -1,6 +1,6 @@
-"""Locks and queues that were made before a test, such as those of caches, loggers and pools, take part in its schedule.
+"""Replacement of locks and queues that predate a test, such as those of caches, loggers and pools.
 
-They are looked for when the first thread begins: a test without threads has no use for them.
+The heap is searched only when the first thread starts, because a test without threads does not need this.
 """
 
 from __future__ import annotations
@@ -14,129 +14,125 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, ClassVar
 
-from quorate.analyses.conformance.simulation.reference_patching import HidingPlaces, PutAway, all_objects
+from quorate.analyses.conformance.simulation.reference_patching import PatchSite, PatchSiteFinder, unfrozen_gc
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
-from quorate.analyses.conformance.simulation.threads.pools import Pool, begin_anew, pool_of, pools_at_work, state_of
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns, Turn
+from quorate.analyses.conformance.simulation.threads.pools import Pool, active_pools, pool_for, pool_state, reset_pool
+from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
 
-SOON = 1e-4
-"""How often a thread looks whether a real lock is free, in seconds of the run."""
-REAL = -1
-"""Who holds a lock that was held when its stand-in came."""
+REAL_LOCK_POLL_INTERVAL = 1e-4
+"""The time between checks of a held real lock, in virtual seconds."""
+EXTERNAL = -1
+"""The `holder` of a lock that was already held when it was replaced."""
 
-KINDS = {LockType, RealRLock, RealQueue, Turn}
-PLACES = HidingPlaces()
+SCANNED_TYPES = {LockType, RealRLock, RealQueue, SimThread}
+SITE_FINDER = PatchSiteFinder()
 
 
 class HeldLock(Lock):
-    """Stands in for a lock that somebody held meanwhile, and will release."""
+    """A replacement for a real lock that is currently held. It becomes available when the real lock is released."""
 
     __slots__ = ("_real",)
 
     def __init__(self, real: LockType) -> None:
         super().__init__()
-        self.holder, self._real = REAL, real
+        self.holder, self._real = EXTERNAL, real
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Have the lock, or wait for it."""
-        while self.holder == REAL and blocking and self._real.locked() and ThreadTurns.current is not None:
-            ThreadTurns.current.sleep(SOON)
-        if self.holder == REAL and not self._real.locked():
+        while self.holder == EXTERNAL and blocking and self._real.locked() and ThreadScheduler.current is not None:
+            ThreadScheduler.current.sleep(REAL_LOCK_POLL_INTERVAL)
+        if self.holder == EXTERNAL and not self._real.locked():
             self.holder = 0
         return super().acquire(blocking, timeout)
 
     def release(self) -> None:
-        """Let the next one have it."""
-        if self.holder == REAL and self._real.locked():
+        if self.holder == EXTERNAL and self._real.locked():
             self._real.release()
         super().release()
 
     def locked(self) -> bool:
-        """True if somebody has it."""
-        return self._real.locked() if self.holder == REAL else super().locked()
+        return self._real.locked() if self.holder == EXTERNAL else super().locked()
 
     __enter__ = acquire
 
 
-class PutAwayLocks:
-    """Those of a test."""
+class ExistingLockPatcher:
+    """A patcher that swaps preexisting locks, queues and thread pool state for the duration of one test."""
 
-    current: ClassVar[PutAwayLocks | None] = None
+    current: ClassVar[ExistingLockPatcher | None] = None
 
     def __init__(self) -> None:
-        self._places: list[PutAway] = []
-        self._others: dict[Any, Any] = {}
-        self._pools: dict[Pool, dict[str, Any]] = {}
-        self._is_done = False
+        self._sites: list[PatchSite] = []
+        self._replacements: dict[Any, Any] = {}
+        self._saved_pools: dict[Pool, dict[str, Any]] = {}
+        self._is_patched = False
 
-    def keep(self, pool: Pool) -> None:
-        """Have a pool as it is now when the test is over."""
-        self._pools.setdefault(pool, state_of(pool))
+    def save_pool(self, pool: Pool) -> None:
+        self._saved_pools.setdefault(pool, pool_state(pool))
 
-    def begin(self, thread: Any) -> None:
-        """A thread of the test begins."""
-        pool = pool_of(thread)
+    def on_thread_start(self, thread: Any) -> None:
+        """Give the thread's pool a simulated work queue, and patch all existing locks on the first call."""
+        pool = pool_for(thread)
         if pool is not None and isinstance(pool._work_queue, RealQueue):
-            # it was made before the test, and has given its queue to the thread
-            self.keep(pool)
+            # The pool predates the test and has already passed its real queue to the thread.
+            self.save_pool(pool)
             real, pool._work_queue = pool._work_queue, SimpleQueue()
-            _move(real, pool._work_queue)
-            thread._args = tuple(pool._work_queue if one is real else one for one in thread._args)
-        if not self._is_done:
-            self._is_done = True
-            with all_objects():
-                self._exchange()
+            _transfer_items(real, pool._work_queue)
+            thread._args = tuple(pool._work_queue if arg is real else arg for arg in thread._args)
+        if not self._is_patched:
+            self._is_patched = True
+            with unfrozen_gc():
+                self._patch_all()
 
-    def _exchange(self) -> None:
-        # each object refers to its type
-        found = [one for one in gc.get_referrers(*KINDS) if type(one) in KINDS]
-        # those by which threads of earlier runs waited for their turn
-        gates = {id(one.gate) for one in found if type(one) is Turn}
-        for one in found:
-            if id(one) in gates:
+    def _patch_all(self) -> None:
+        # Every instance refers to its type.
+        instances = [obj for obj in gc.get_referrers(*SCANNED_TYPES) if type(obj) in SCANNED_TYPES]
+        # Scheduler gates left over from earlier runs must remain real locks.
+        gates = {id(obj.gate) for obj in instances if type(obj) is SimThread}
+        for obj in instances:
+            if id(obj) in gates:
                 continue
-            if type(one) is LockType:
-                self._others[one] = HeldLock(one) if one.locked() else Lock()
-            elif type(one) is RealRLock and " count=0 " in repr(one):
-                self._others[one] = RLock()
-            elif type(one) is RealQueue and one.empty():
-                self._others[one] = SimpleQueue()
-        self._places = PLACES.of(list(self._others), [self._others])
-        for place in self._places:
-            place.exchange(self._others)
+            if type(obj) is LockType:
+                self._replacements[obj] = HeldLock(obj) if obj.locked() else Lock()
+            elif type(obj) is RealRLock and " count=0 " in repr(obj):
+                self._replacements[obj] = RLock()
+            elif type(obj) is RealQueue and obj.empty():
+                self._replacements[obj] = SimpleQueue()
+        self._sites = SITE_FINDER.find(list(self._replacements), [self._replacements])
+        for site in self._sites:
+            site.patch(self._replacements)
 
     def restore(self) -> None:
-        """Put the real ones back, as the others were left by threads that are still there."""
-        for place in self._places:
-            place.restore()
+        """Restore the real objects, carrying over queued items and the locks that surviving threads hold."""
+        for site in self._sites:
+            site.restore()
         threads = sys._current_frames().keys() - {get_ident()}
-        for real, other in self._others.items():
-            if isinstance(other, SimpleQueue):
-                _move(other, real)
-            elif isinstance(other, Lock) and other.holder in threads:
+        for real, replacement in self._replacements.items():
+            if isinstance(replacement, SimpleQueue):
+                _transfer_items(replacement, real)
+            elif isinstance(replacement, Lock) and replacement.holder in threads:
                 real.acquire(False)
-        for pool, state in self._pools.items():
+        for pool, state in self._saved_pools.items():
             for name, value in state.items():
                 setattr(pool, name, value)
-        # as for the clock: a failure may keep this for long
-        self._places.clear()
-        self._others.clear()
+        # A traceback can keep this object alive, which would confuse the next test's reference search.
+        self._sites.clear()
+        self._replacements.clear()
 
 
-def _move(one: Any, other: Any) -> None:
-    while not one.empty():
-        other.put(one.get())
+def _transfer_items(source: Any, target: Any) -> None:
+    while not source.empty():
+        target.put(source.get())
 
 
 @contextmanager
-def with_locks_put_away() -> Iterator[None]:
-    """Let locks and pools that are there already take part, if this block has threads."""
-    PutAwayLocks.current = locks = PutAwayLocks()
-    for pool in pools_at_work():
-        locks.keep(pool)
-        begin_anew(pool)
+def patch_existing_locks() -> Iterator[None]:
+    """Put preexisting locks and thread pools under the scheduler's control if this block starts threads."""
+    ExistingLockPatcher.current = patcher = ExistingLockPatcher()
+    for pool in active_pools():
+        patcher.save_pool(pool)
+        reset_pool(pool)
     try:
         yield
     finally:
-        PutAwayLocks.current = None
-        locks.restore()
+        ExistingLockPatcher.current = None
+        patcher.restore()

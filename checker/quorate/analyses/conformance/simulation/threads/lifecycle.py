@@ -1,4 +1,4 @@
-"""Threads that begin in a run, and how they end."""
+"""Starting, joining and shutting down simulated threads, through replacements for the `_thread` primitives."""
 
 from __future__ import annotations
 
@@ -12,171 +12,173 @@ from contextlib import contextmanager, suppress
 from contextvars import Context
 from typing import Any
 
-from quorate.analyses.conformance.reported_steps import LISTENER
-from quorate.analyses.conformance.simulation.choice_sequence import Accidents
-from quorate.analyses.conformance.simulation.clock import Clock
-from quorate.analyses.conformance.simulation.threads.existing_locks import PutAwayLocks
+from quorate.analyses.conformance.reported_steps import CONTEXT_LISTENER
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.threads.existing_locks import ExistingLockPatcher
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
-from quorate.analyses.conformance.simulation.threads.pools import EndingPool, pool_of
-from quorate.analyses.conformance.simulation.threads.preemption import Interruptions
-from quorate.analyses.conformance.simulation.threads.scheduler import WITHIN, NeverEnds, ThreadTurns, Turn
+from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_for
+from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector
+from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds, SimThread, ThreadScheduler
 
-NOTHING: Mapping[str, Any] = {}
-START_JOINABLE = getattr(_thread, "start_joinable_thread", None)
-"""From Python 3.13 on a thread has a handle, by which it is joined."""
-SENTINEL = getattr(_thread, "_set_sentinel", None)
-"""Before, it had a lock."""
+NO_KWARGS: Mapping[str, Any] = {}
+REAL_START_JOINABLE = getattr(_thread, "start_joinable_thread", None)
+"""Available since Python 3.13, which joins threads through a handle."""
+REAL_SET_SENTINEL = getattr(_thread, "_set_sentinel", None)
+"""Available before Python 3.13, when threads were joined through a lock."""
 
 
 @contextmanager
-def taking_turns(clock: Clock, accidents: Accidents, within: float = WITHIN) -> Iterator[ThreadTurns]:
-    """Let all threads that begin in this block take turns with this one."""
-    ThreadTurns.current = turns = ThreadTurns(clock, accidents, within)
-    clock.passes = turns.sleep
+def schedule_threads(
+    clock: VirtualClock, choices: ChoiceSequence, time_limit: float = TIME_LIMIT
+) -> Iterator[ThreadScheduler]:
+    """Run the calling thread, and all threads started in this block, under a new scheduler."""
+    ThreadScheduler.current = scheduler = ThreadScheduler(clock, choices, time_limit)
+    clock.on_sleep = scheduler.sleep
     try:
-        yield turns
+        yield scheduler
     finally:
-        if turns.begun:
-            _end(turns)
-        ThreadTurns.current = clock.passes = None
+        if scheduler.started_count:
+            _shut_down_threads(scheduler)
+        ThreadScheduler.current = clock.on_sleep = None
 
 
-def _end(turns: ThreadTurns) -> None:
-    """End all threads that are left, so that the next run begins without any."""
-    turns.when_it_ends()
-    pools = [EndingPool(pool) for pool in turns.pools]
-    with suppress(NeverEnds), _in_silence():
-        turns.end()
+def _shut_down_threads(scheduler: ThreadScheduler) -> None:
+    """Terminate the remaining threads and reset their pools, so that the next run starts without any."""
+    scheduler.on_shutdown()
+    pools = [TemporaryPoolShutdown(pool) for pool in scheduler.pools]
+    with suppress(NeverEnds), _suppress_logging():
+        scheduler.shut_down()
     for pool in pools:
-        pool.begin_anew()
+        pool.undo()
 
 
 @contextmanager
-def _in_silence() -> Iterator[None]:
-    """Drop what libraries log when a thread ends in the middle of something."""
-    before = logging.root.manager.disable
+def _suppress_logging() -> Iterator[None]:
+    """Disable logging, because libraries log errors when their threads are terminated mid-operation."""
+    previous = logging.root.manager.disable
     logging.disable()
     try:
         yield
     finally:
-        logging.disable(before)
+        logging.disable(previous)
 
 
-def _begin(turns: ThreadTurns, function: Callable[..., Any], arguments: Any, keywords: Mapping[str, Any]) -> Turn:
-    """Begin a thread. It first waits for its turn."""
-    thread, listener = getattr(function, "__self__", None), LISTENER.get()
-    what = getattr(thread, "_target", None) or (function if thread is None else type(thread))
-    turn = Turn(f"thread {turns.begun + 1} ({getattr(what, '__name__', 'run')})")
+def _start_simulated_thread(
+    scheduler: ThreadScheduler, function: Callable[..., Any], args: Any, kwargs: Mapping[str, Any]
+) -> SimThread:
+    """Start a real thread that blocks until the scheduler first selects it."""
+    thread, listener = getattr(function, "__self__", None), CONTEXT_LISTENER.get()
+    target = getattr(thread, "_target", None) or (function if thread is None else type(thread))
+    simulated = SimThread(f"thread {scheduler.started_count + 1} ({getattr(target, '__name__', 'run')})")
 
-    def run() -> None:
-        turn.gate.acquire()
-        LISTENER.set(listener)
+    def bootstrap() -> None:
+        simulated.gate.acquire()
+        CONTEXT_LISTENER.set(listener)
         try:
-            function(*arguments, **keywords)
+            function(*args, **kwargs)
         except SystemExit:
             pass
         finally:
-            turns.ends(turn)
+            scheduler.remove_thread(simulated)
 
-    if PutAwayLocks.current is not None:
-        PutAwayLocks.current.begin(thread)
-    pool = pool_of(thread)
-    if pool is not None and pool not in turns.pools:
-        turns.pools.append(pool)
-    if not turns.begun:
-        turns.when_it_ends = Interruptions(turns).stop
+    if ExistingLockPatcher.current is not None:
+        ExistingLockPatcher.current.on_thread_start(thread)
+    pool = pool_for(thread)
+    if pool is not None and pool not in scheduler.pools:
+        scheduler.pools.append(pool)
+    if not scheduler.started_count:
+        scheduler.on_shutdown = PreemptionInjector(scheduler).stop
     if isinstance(thread, threading.Thread):
-        program = thread.run
+        original_run = thread.run
 
-        def run_later() -> None:
-            # Python 3.14 gives it a context of its own
-            LISTENER.set(listener)
+        def delayed_run() -> None:
+            # Python 3.14 runs this method in a separate context.
+            CONTEXT_LISTENER.set(listener)
             try:
-                # who has started it goes on first
-                turns.sleep(0)
-                turns.late(f"the beginning of {turn.name}")
-                program()
-            except BaseException as error:  # noqa: BLE001 - the test fails with it
-                # what a thread raises because the run is over is nobody's mistake
-                if not turn.times_told_to_end and not isinstance(error, SystemExit):
-                    turns.died.append(error)
+                # Let the parent thread continue first.
+                scheduler.sleep(0)
+                scheduler.maybe_delay(f"the beginning of {simulated.name}")
+                original_run()
+            except BaseException as error:  # noqa: BLE001 - recorded as the test's failure
+                # Ignore errors caused by shutting the thread down.
+                if not simulated.exit_requests and not isinstance(error, SystemExit):
+                    scheduler.thread_errors.append(error)
 
-        thread.run = run_later  # type: ignore[method-assign]
-    turn.ident = start_new_thread(Context().run, (run,))
-    turns.begins(turn)
-    return turn
-
-
-def _start_new_thread(function: Callable[..., Any], arguments: Any, keywords: Mapping[str, Any] = NOTHING) -> int:
-    turns = ThreadTurns.current
-    if turns is None or turns.me() is None:
-        return start_new_thread(function, arguments, dict(keywords))
-    return _begin(turns, function, arguments, keywords).ident
+        thread.run = delayed_run  # type: ignore[method-assign]
+    simulated.ident = start_new_thread(Context().run, (bootstrap,))
+    scheduler.add_thread(simulated)
+    return simulated
 
 
-class Handle:
-    """What a thread is joined by."""
+def _start_new_thread(function: Callable[..., Any], args: Any, kwargs: Mapping[str, Any] = NO_KWARGS) -> int:
+    scheduler = ThreadScheduler.current
+    if scheduler is None or scheduler.caller() is None:
+        return start_new_thread(function, args, dict(kwargs))
+    return _start_simulated_thread(scheduler, function, args, kwargs).ident
+
+
+class SimThreadHandle:
+    """A replacement for `_thread._ThreadHandle` whose `join` blocks in virtual time."""
 
     def __init__(self, ident: int) -> None:
-        self.ident, self._held = ident, Lock()
-        self._held.holder = ident
+        self.ident, self._running_lock = ident, Lock()
+        self._running_lock.holder = ident
 
     def is_done(self) -> bool:
-        """True if the thread has ended."""
-        return not self._held.locked()
+        return not self._running_lock.locked()
 
     def join(self, timeout: float | None = None) -> None:
-        """Wait for its end."""
-        if self._held.acquire(timeout=-1 if timeout is None else max(0.0, timeout)):
-            self._held.release()
+        if self._running_lock.acquire(timeout=-1 if timeout is None else max(0.0, timeout)):
+            self._running_lock.release()
 
     def _set_done(self) -> None:
-        if self._held.locked():
-            self._held.release()
+        if self._running_lock.locked():
+            self._running_lock.release()
 
 
 def _start_joinable_thread(function: Callable[..., Any], handle: Any = None, daemon: bool = True) -> Any:
-    turns = ThreadTurns.current
-    if turns is None or turns.me() is None:
-        assert START_JOINABLE is not None
-        return START_JOINABLE(function, handle, daemon)
-    turn = _begin(turns, function, (), NOTHING)
-    ours = Handle(turn.ident)
-    turn.has_ended = ours._set_done
-    names = vars(getattr(function, "__self__", turns))
-    # a thread has its handle already, under a name that depends on the version
-    names |= {name: ours for name, value in names.items() if handle is not None and value is handle}
-    return ours
+    scheduler = ThreadScheduler.current
+    if scheduler is None or scheduler.caller() is None:
+        assert REAL_START_JOINABLE is not None
+        return REAL_START_JOINABLE(function, handle, daemon)
+    simulated = _start_simulated_thread(scheduler, function, (), NO_KWARGS)
+    new_handle = SimThreadHandle(simulated.ident)
+    simulated.release_joiners = new_handle._set_done
+    attributes = vars(getattr(function, "__self__", scheduler))
+    # The Thread object already stores a real handle, under a version-dependent attribute name.
+    attributes |= {name: new_handle for name, value in attributes.items() if handle is not None and value is handle}
+    return new_handle
 
 
 def _set_sentinel() -> Any:
-    """A lock that a thread asks for when it begins, and that is free when it has ended."""
-    turn = None if ThreadTurns.current is None else ThreadTurns.current.me()
-    if turn is None:
-        assert SENTINEL is not None
-        return SENTINEL()
-    held = Lock()
+    """Return a lock that is released when the calling thread exits."""
+    thread = None if ThreadScheduler.current is None else ThreadScheduler.current.caller()
+    if thread is None:
+        assert REAL_SET_SENTINEL is not None
+        return REAL_SET_SENTINEL()
+    lock = Lock()
 
     def release() -> None:
-        if held.locked():
-            held.release()
+        if lock.locked():
+            lock.release()
 
-    turn.has_ended = release
-    return held
+    thread.release_joiners = release
+    return lock
 
 
 def _allocate_lock() -> Lock:
     return Lock()
 
 
-OF_THREADS: dict[Any, Any] = {
+THREAD_PATCHES: dict[Any, Any] = {
     _thread.allocate_lock: _allocate_lock,
     _thread.LockType: Lock,
     _thread.RLock: RLock,
     start_new_thread: _start_new_thread,
-    START_JOINABLE: _start_joinable_thread,
-    SENTINEL: _set_sentinel,
+    REAL_START_JOINABLE: _start_joinable_thread,
+    REAL_SET_SENTINEL: _set_sentinel,
     _queue.SimpleQueue: SimpleQueue,
 }
-"""What stands in for the functions and types in C that make threads wait."""
-del OF_THREADS[None]
+"""Replacements for the C functions and types that start or block threads."""
+del THREAD_PATCHES[None]

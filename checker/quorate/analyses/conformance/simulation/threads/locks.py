@@ -1,7 +1,7 @@
-"""What threads wait for: locks and queues that hand the turn on.
+"""Locks and queues that yield to the thread scheduler instead of blocking.
 
-Python has a handful of functions in C that make a thread wait. With these in their place, all that the standard library
-and others build on them follows: conditions, events, semaphores, queues, pools.
+Only a few C primitives block a thread. Replacing them also covers everything built on top: conditions, events,
+semaphores, queues and pools.
 """
 
 from __future__ import annotations
@@ -15,87 +15,88 @@ from collections.abc import Callable
 from time import monotonic, sleep
 from typing import Any
 
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadTurns, Turn
+from quorate.analyses.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
 
-SOON = 0.0005
-"""How often a thread that belongs to no run looks whether it can go on, in seconds."""
+POLL_INTERVAL = 0.0005
+"""The polling interval for threads outside the simulation, in real seconds."""
 
 
 def wait_until(
-    is_possible: Callable[[], object], line: deque[Turn], what: object, *, blocking: bool, timeout: float | None
+    is_ready: Callable[[], object],
+    waiters: deque[SimThread],
+    resource: object,
+    *,
+    blocking: bool,
+    timeout: float | None,
 ) -> bool:
-    """Wait in a line until something is possible. False if it is not in time."""
-    if is_possible():
+    """Wait in the `waiters` queue until `is_ready()` is true. Return False on a timeout or instead of blocking."""
+    if is_ready():
         return True
     if not blocking:
         return False
-    turns = ThreadTurns.current
-    me = None if turns is None else turns.me()
-    if turns is None or me is None:
-        return _wait_outside(is_possible, timeout)
-    until = None if timeout is None else turns.clock.now + timeout
-    while not is_possible():
-        if until is not None and turns.clock.now >= until:
+    scheduler = ThreadScheduler.current
+    thread = None if scheduler is None else scheduler.caller()
+    if scheduler is None or thread is None:
+        return _poll_in_real_time(is_ready, timeout)
+    deadline = None if timeout is None else scheduler.clock.now + timeout
+    while not is_ready():
+        if deadline is not None and scheduler.clock.now >= deadline:
             return False
-        line.append(me)
+        waiters.append(thread)
         try:
-            turns.wait(until, what)
+            scheduler.wait(deadline, resource)
         finally:
-            if me in line:
-                line.remove(me)
+            if thread in waiters:
+                waiters.remove(thread)
     return True
 
 
-def _wait_outside(is_possible: Callable[[], object], timeout: float | None) -> bool:
-    """A thread of somebody else, such as the test runner, waits in real time."""
-    end = None if timeout is None else monotonic() + timeout
-    while not is_possible():
-        if end is not None and monotonic() >= end:
+def _poll_in_real_time(is_ready: Callable[[], object], timeout: float | None) -> bool:
+    """Poll `is_ready` for a thread that is not simulated, such as one of the test runner."""
+    deadline = None if timeout is None else monotonic() + timeout
+    while not is_ready():
+        if deadline is not None and monotonic() >= deadline:
             return False
-        sleep(SOON)
+        sleep(POLL_INTERVAL)
     return True
 
 
-def wake_first(line: deque[Turn]) -> None:
-    """Let the thread go on that has waited longest."""
-    if line and ThreadTurns.current is not None:
-        ThreadTurns.current.wake(line.popleft())
+def wake_first(waiters: deque[SimThread]) -> None:
+    if waiters and ThreadScheduler.current is not None:
+        ThreadScheduler.current.wake(waiters.popleft())
 
 
 class Lock:
-    """Stands in for `threading.Lock`."""
+    """A simulated `threading.Lock`. `holder` is the owning thread's ID, or 0 if the lock is free."""
 
-    __slots__ = ("__weakref__", "_line", "_turns", "holder")
+    __slots__ = ("__weakref__", "_scheduler", "_waiters", "holder")
 
     def __init__(self) -> None:
-        self.holder, self._line = 0, deque[Turn]()
-        self._turns: ThreadTurns | None = None
+        self.holder, self._waiters = 0, deque[SimThread]()
+        self._scheduler: ThreadScheduler | None = None
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        """Have the lock, or wait for it."""
-        # between a look at the holder and a new one no other thread can run: nothing is called
-        me, turns = get_ident(), ThreadTurns.current
+        # No call occurs between testing and setting `holder`, so no other thread can run in between.
+        thread_id, scheduler = get_ident(), ThreadScheduler.current
         while self.holder:
-            longest = None if timeout < 0 else timeout
-            if not wait_until(self._is_free, self._line, self, blocking=blocking, timeout=longest):
+            limit = None if timeout < 0 else timeout
+            if not wait_until(self._is_free, self._waiters, self, blocking=blocking, timeout=limit):
                 return False
             self.holder = 0
-        self.holder, self._turns = me, turns
+        self.holder, self._scheduler = thread_id, scheduler
         return True
 
     def _is_free(self) -> bool:
-        # who had it in an earlier run never gives it back
-        return not self.holder or (self._turns is not None and self._turns is not ThreadTurns.current)
+        # A holder from an earlier run will never release the lock.
+        return not self.holder or (self._scheduler is not None and self._scheduler is not ThreadScheduler.current)
 
     def release(self) -> None:
-        """Let the next one have it."""
         if not self.holder:
             raise RuntimeError("release unlocked lock")
         self.holder = 0
-        wake_first(self._line)
+        wake_first(self._waiters)
 
     def locked(self) -> bool:
-        """True if somebody has it."""
         return bool(self.holder)
 
     __enter__ = acquire
@@ -108,40 +109,34 @@ class Lock:
 
 
 class RLock(threading._RLock):  # type: ignore[misc]
-    """Stands in for `threading.RLock`: the same written in Python, which is made of a lock."""
+    """A simulated `threading.RLock`: the pure Python implementation, which builds on the patched `Lock`."""
 
 
 class SimpleQueue:
-    """Stands in for `queue.SimpleQueue`."""
+    """A simulated `queue.SimpleQueue`."""
 
     def __init__(self) -> None:
-        self._items, self._line = deque[Any](), deque[Turn]()
+        self._items, self._waiters = deque[Any](), deque[SimThread]()
 
     def put(self, item: Any, block: bool = True, timeout: float | None = None) -> None:
-        """Never waits."""
         self._items.append(item)
-        wake_first(self._line)
+        wake_first(self._waiters)
 
     def get(self, block: bool = True, timeout: float | None = None) -> Any:
-        """Wait for an item."""
-        if not wait_until(self._items.__len__, self._line, self, blocking=block, timeout=timeout):
+        if not wait_until(self._items.__len__, self._waiters, self, blocking=block, timeout=timeout):
             raise Empty
         return self._items.popleft()
 
     def put_nowait(self, item: Any) -> None:
-        """The same as `put`."""
         self.put(item)
 
     def get_nowait(self) -> Any:
-        """An item that is there."""
         return self.get(block=False)
 
     def empty(self) -> bool:
-        """True if there is no item."""
         return not self._items
 
     def qsize(self) -> int:
-        """How many there are."""
         return len(self._items)
 
     __class_getitem__: Any = classmethod(types.GenericAlias)

@@ -1,7 +1,7 @@
-"""Where a thread may be interrupted though it does not wait: Python hands its lock on where something is called.
+"""Preemption of running threads at calls and loop back edges, where Python may release the GIL.
 
-Only places in the user's own files count. There are thousands in a run, of which a schedule chooses a few: most bugs
-need no more (Burckhardt et al., A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010).
+Only points in user code count. A run has thousands, and a schedule preempts at a few, which is enough for most bugs
+(Burckhardt et al., A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010).
 """
 
 from __future__ import annotations
@@ -12,98 +12,96 @@ from collections.abc import Callable
 from types import CodeType, FrameType
 from typing import Any
 
-from quorate.analyses.conformance.simulation.deadlock_report import is_of_the_user, place_of
-from quorate.analyses.conformance.simulation.threads.scheduler import PREEMPTED, ThreadTurns
+from quorate.analyses.conformance.simulation.deadlock_report import is_user_code, user_location
+from quorate.analyses.conformance.simulation.threads.scheduler import MAX_PREEMPTION_DELAY, ThreadScheduler
 
-SWITCHES = 2
-"""How many a run has at most."""
-MOST = 999_999
-TICK = 1e-6
-"""How long a thread takes from one of these places to the next, in seconds."""
+MAX_PREEMPTIONS = 2
+MAX_POINT = 999_999
+SECONDS_PER_POINT = 1e-6
+"""The virtual time that passes between two consecutive preemption points."""
 
 
-class Interruptions:
-    """Those of a run. They are counted while another thread could run."""
+class PreemptionInjector:
+    """An injector of preemptions at chosen points. A point counts only while another thread could run."""
 
-    def __init__(self, turns: ThreadTurns) -> None:
-        accidents = turns.accidents
-        chosen = [accidents.one_of(MOST, lambda _: "", accidents.moments) for _ in range(SWITCHES)]
-        self._turns, self._accidents, self._chosen, self._last = turns, accidents, set(chosen), max(chosen)
-        self._counts, self._count = not accidents.moments, 0
-        self.stop = _watch(self.met) if self._last or self._counts else lambda: None
-        """Lets threads run without being watched."""
+    def __init__(self, scheduler: ThreadScheduler) -> None:
+        choices = scheduler.choices
+        points = [choices.choose(MAX_POINT, lambda _: "", choices.preemption_points) for _ in range(MAX_PREEMPTIONS)]
+        self._scheduler, self._choices, self._points, self._last_point = scheduler, choices, set(points), max(points)
+        self._is_calibrating, self._count = not choices.preemption_points, 0
+        self.stop = _instrument(self.on_point) if self._last_point or self._is_calibrating else lambda: None
 
-    def met(self, frame: FrameType | None) -> None:
-        """A thread is where it can be interrupted."""
-        turns = self._turns
-        if turns.calm or turns.is_ending or not turns.others_could_run or turns.me() is None:
+    def on_point(self, frame: FrameType | None) -> None:
+        """Count a preemption point, and switch threads if the point was chosen or another thread is due."""
+        scheduler = self._scheduler
+        if scheduler.atomic_depth or scheduler.is_ending or not scheduler.has_sleepers or scheduler.caller() is None:
             return
         self._count += 1
-        self._accidents.moments += self._counts
-        turns.clock.now += TICK
-        if self._count in self._chosen:
-            self._accidents.told.append(f"{place_of(frame)} is interrupted for {PREEMPTED:g} s")
-            turns.sleep(PREEMPTED)
-        elif turns.is_due:
-            turns.sleep(0)
-        if self._count >= self._last and not self._counts:
+        self._choices.preemption_points += self._is_calibrating
+        scheduler.clock.now += SECONDS_PER_POINT
+        if self._count in self._points:
+            self._choices.descriptions.append(f"{user_location(frame)} is interrupted for {MAX_PREEMPTION_DELAY:g} s")
+            scheduler.sleep(MAX_PREEMPTION_DELAY)
+        elif scheduler.has_due_thread:
+            scheduler.sleep(0)
+        if self._count >= self._last_point and not self._is_calibrating:
             self.stop()
 
 
-def _watch(met: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """Say when code of the user calls something. What comes back ends that."""
-    return _profile(met) if sys.version_info < (3, 12) else _monitor(met)
+def _instrument(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
+    """Call `on_point` at every preemption point in user code. Return a function that stops this."""
+    return _instrument_with_profiler(on_point) if sys.version_info < (3, 12) else _instrument_with_monitoring(on_point)
 
 
-def _monitor(met: Callable[[FrameType | None], None]) -> Callable[[], None]:
+def _instrument_with_monitoring(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
     monitoring: Any = sys.monitoring  # type: ignore[attr-defined]
-    events, free = monitoring.events, next((one for one in (4, 3) if monitoring.get_tool(one) is None), None)
-    if free is None:
+    events, tool_id = monitoring.events, next((tool for tool in (4, 3) if monitoring.get_tool(tool) is None), None)
+    if tool_id is None:
         return lambda: None
 
-    def called(code: CodeType, *_: Any) -> Any:
-        if not is_of_the_user(code):
+    def on_call(code: CodeType, *_: Any) -> Any:
+        if not is_user_code(code):
             return monitoring.DISABLE
-        return met(sys._getframe(1))
+        return on_point(sys._getframe(1))
 
-    def jumped(code: CodeType, here: int, there: int) -> Any:
-        # a loop begins anew
-        return called(code) if there < here else monitoring.DISABLE
+    def on_jump(code: CodeType, source: int, target: int) -> Any:
+        # Only backward jumps, which start a loop iteration, are preemption points.
+        return on_call(code) if target < source else monitoring.DISABLE
 
-    monitoring.use_tool_id(free, "quorate")
-    monitoring.register_callback(free, events.CALL, called)
-    monitoring.register_callback(free, events.JUMP, jumped)
-    monitoring.set_events(free, events.CALL | events.JUMP)
+    monitoring.use_tool_id(tool_id, "quorate")
+    monitoring.register_callback(tool_id, events.CALL, on_call)
+    monitoring.register_callback(tool_id, events.JUMP, on_jump)
+    monitoring.set_events(tool_id, events.CALL | events.JUMP)
 
     def stop() -> None:
-        if monitoring.get_tool(free) == "quorate":
-            monitoring.set_events(free, 0)
-            monitoring.free_tool_id(free)
+        if monitoring.get_tool(tool_id) == "quorate":
+            monitoring.set_events(tool_id, 0)
+            monitoring.free_tool_id(tool_id)
 
     return stop
 
 
-def _profile(met: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """The same with what Python 3.11 has: each thread watches itself."""
-    is_on = True
+def _instrument_with_profiler(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
+    """Instrument calls with a per-thread profile function, because Python 3.11 lacks `sys.monitoring`."""
+    is_active = True
 
-    def called(frame: FrameType, event: str, _: Any) -> None:
-        if not is_on:
+    def on_event(frame: FrameType, event: str, _: Any) -> None:
+        if not is_active:
             sys.setprofile(None)
             return
         caller = frame if event == "c_call" else frame.f_back if event == "call" else None
-        if caller is not None and is_of_the_user(caller.f_code):
-            met(caller)
+        if caller is not None and is_user_code(caller.f_code):
+            on_point(caller)
 
     def stop() -> None:
-        nonlocal is_on
-        is_on = False
-        if sys.getprofile() is called:
+        nonlocal is_active
+        is_active = False
+        if sys.getprofile() is on_event:
             sys.setprofile(None)
-        if threading.getprofile() is called:
+        if threading.getprofile() is on_event:
             threading.setprofile(None)
 
     if sys.getprofile() is None:
-        sys.setprofile(called)
-        threading.setprofile(called)
+        sys.setprofile(on_event)
+        threading.setprofile(on_event)
     return stop

@@ -1,7 +1,7 @@
-"""Threads take turns: one at a time runs, and hands the turn on where it waits, or where an accident makes it late.
+"""A cooperative thread scheduler: one thread runs at a time, until it blocks or is preempted.
 
-They are real threads, so that all that depends on threads is as in reality. Only time is not: a thread that waits does
-so in the time of the run, and a run stays a function of its accidents.
+The threads are real, so thread-dependent behavior is preserved. Only time is virtual, which keeps a run a deterministic
+function of its choice sequence.
 """
 
 from __future__ import annotations
@@ -14,236 +14,235 @@ from collections.abc import Callable
 from concurrent.futures import Executor
 from typing import ClassVar, NoReturn
 
-from quorate.analyses.conformance.simulation.choice_sequence import Accidents
-from quorate.analyses.conformance.simulation.clock import Clock
-from quorate.analyses.conformance.simulation.deadlock_report import told
+from quorate.analyses.conformance.simulation.choice_sequence import ChoiceSequence
+from quorate.analyses.conformance.simulation.clock import VirtualClock
+from quorate.analyses.conformance.simulation.deadlock_report import describe_waits
 from quorate.data.errors import UsageError
 
-MOST_TURNS = 100_000
-"""After so many a run is taken to go on for ever."""
-WITHIN = 7 * 86_400.0
-"""And after so many seconds of its own time."""
-HANGS = 2.5
-"""After twice so many real seconds, the thread whose turn it is waits for something that no schedule controls."""
-STUBBORN = 50
-"""How often a thread is told to end before it is left behind."""
-LATENCY = 1e-4
-"""How long a thread takes to begin, in seconds."""
-PREEMPTED = 0.1
-"""How long a thread that could go on does not, at most. A busy machine takes that, and no minutes."""
+MAX_SWITCHES = 100_000
+"""A run that reaches this many thread switches is reported as nonterminating."""
+TIME_LIMIT = 7 * 86_400.0
+"""The virtual time, in seconds, after which a run is reported as nonterminating."""
+WATCHDOG_INTERVAL = 2.5
+"""Real seconds. After two intervals without a switch, the running thread is blocked outside the simulation."""
+MAX_EXIT_REQUESTS = 50
+"""The limit on attempts to end a thread with SystemExit before it is abandoned."""
+THREAD_LATENCY = 1e-4
+"""The virtual time that a thread takes to start, in seconds."""
+MAX_PREEMPTION_DELAY = 0.1
+"""The longest time that a runnable thread is descheduled, in seconds. This is realistic for a busy machine."""
 
 
-class NeverEnds(AssertionError):  # noqa: N818 - what a test shows is its text
-    """Nothing can happen any more, and the test has not ended; or it goes on and on."""
+class NeverEnds(AssertionError):  # noqa: N818 - the name reads as a test verdict
+    """A simulated run deadlocked, or exceeded its limit on steps or virtual time."""
 
-    # as pytest names it
+    # Make pytest print the public name.
     __module__ = "quorate"
 
 
-class Turn:
-    """A thread of a run."""
+class SimThread:
+    """The scheduler's record of one thread. The thread blocks on `gate` until it is scheduled."""
 
-    __slots__ = ("gate", "has_ended", "ident", "name", "ticket", "times_told_to_end", "waits_for")
+    __slots__ = ("exit_requests", "gate", "ident", "name", "release_joiners", "waits_for", "wakeup_epoch")
 
     def __init__(self, name: str, ident: int = 0) -> None:
         self.name, self.ident = name, ident
         self.gate = allocate_lock()
         self.gate.acquire()
-        self.ticket = self.times_told_to_end = 0
+        self.wakeup_epoch = self.exit_requests = 0
         self.waits_for: object = None
-        self.has_ended: Callable[[], None] = lambda: None
-        """Lets those go on who have waited for its end."""
+        self.release_joiners: Callable[[], None] = lambda: None
+        """The callback that unblocks the threads that are joining this one."""
 
 
-class ThreadTurns:
-    """All threads of a run. The first is that of the test."""
+class ThreadScheduler:
+    """The scheduler for all threads of a run. `main` is the thread that runs the test."""
 
-    current: ClassVar[ThreadTurns | None] = None
+    current: ClassVar[ThreadScheduler | None] = None
 
-    def __init__(self, clock: Clock, accidents: Accidents, within: float = WITHIN) -> None:
-        self.clock, self.accidents, self.within = clock, accidents, within
-        self.main = Turn("the test", get_ident())
+    def __init__(self, clock: VirtualClock, choices: ChoiceSequence, time_limit: float = TIME_LIMIT) -> None:
+        self.clock, self.choices, self.time_limit = clock, choices, time_limit
+        self.main = SimThread("the test", get_ident())
         self.threads = {self.main.ident: self.main}
-        self.count, self.begun = 0, 0
+        self.switches, self.started_count = 0, 0
         self.is_ending = self.is_abandoned = False
-        self.calm = 0
-        """Above 0 no thread is late."""
-        self.refused: UsageError | None = None
-        self.error: NeverEnds | None = None
-        self.died: list[BaseException] = []
-        """What threads ended with, and nobody asks about."""
-        self.when_it_ends: Callable[[], None] = lambda: None
+        self.atomic_depth = 0
+        """The nesting depth of `NO_PREEMPTION` blocks. Threads are not preempted while it is positive."""
+        self.usage_error: UsageError | None = None
+        self.hang_error: NeverEnds | None = None
+        self.thread_errors: list[BaseException] = []
+        self.on_shutdown: Callable[[], None] = lambda: None
         self.new_loop: Callable[[], AbstractEventLoop]
         self.pools: list[Executor] = []
-        """Those whose threads began in it."""
-        self._waiting: list[tuple[float, int, Turn, int]] = []
-        self._numbers = itertools.count()
+        """The executors that started threads during this run."""
+        self._wakeups: list[tuple[float, int, SimThread, int]] = []
+        self._tiebreakers = itertools.count()
 
-    def me(self) -> Turn | None:
-        """The thread that asks, if it belongs to the run."""
+    def caller(self) -> SimThread | None:
+        """Return the calling thread's record, or None if the thread is not part of this run."""
         return self.threads.get(get_ident())
 
     @property
-    def is_due(self) -> bool:
-        """True if another thread could run by now."""
-        return bool(self._waiting) and self._waiting[0][0] <= self.clock.now
+    def has_due_thread(self) -> bool:
+        """True if another thread's wakeup time has been reached."""
+        return bool(self._wakeups) and self._wakeups[0][0] <= self.clock.now
 
-    def refuse(self, what: str, hint: str = "let the test put something else in its place") -> NoReturn:
-        """End the run, even if the code catches this."""
-        self.refused = self.refused or UsageError(f"code in a schedule cannot use {what}", hint=hint)
-        raise self.refused
+    def reject(self, feature: str, hint: str = "let the test put something else in its place") -> NoReturn:
+        """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
+        self.usage_error = self.usage_error or UsageError(f"code in a schedule cannot use {feature}", hint=hint)
+        raise self.usage_error
 
-    def check(self) -> None:
-        """Raise what was refused, and what never ends, even if the code has caught it."""
-        if self.refused or self.error:
-            raise self.refused or self.error  # type: ignore[misc]
+    def raise_pending_error(self) -> None:
+        """Raise a recorded usage or nontermination error, which the code under test may have swallowed."""
+        if self.usage_error or self.hang_error:
+            raise self.usage_error or self.hang_error  # type: ignore[misc]
 
     @property
-    def others_could_run(self) -> bool:
-        """True if another thread waits for nothing but time."""
-        return bool(self._waiting)
+    def has_sleepers(self) -> bool:
+        """True if another thread is waiting only for time to pass."""
+        return bool(self._wakeups)
 
-    # -- handing the turn on
+    # -- switching threads
 
-    def wake(self, turn: Turn, after: float = 0.0) -> None:
-        """Let a thread go on."""
-        turn.ticket += 1
-        heapq.heappush(self._waiting, (self.clock.now + after, next(self._numbers), turn, turn.ticket))
+    def wake(self, thread: SimThread, after: float = 0.0) -> None:
+        """Make `thread` runnable in `after` seconds, superseding any earlier wakeup."""
+        thread.wakeup_epoch += 1
+        heapq.heappush(self._wakeups, (self.clock.now + after, next(self._tiebreakers), thread, thread.wakeup_epoch))
 
-    def wait(self, until: float | None, what: object = None) -> None:
-        """Let others run until then, or until somebody wakes this thread. `what` it waits for is told if that never
-        happens."""
-        me = self.threads[get_ident()]
-        self._end_if_told(me)
+    def wait(self, until: float | None, resource: object = None) -> None:
+        """Run other threads until the time `until` or a call to `wake`. `resource` is used in deadlock reports."""
+        caller = self.threads[get_ident()]
+        self._exit_if_requested(caller)
         if self.is_abandoned:
             if until is None:
                 raise NeverEnds("nothing can happen any more")
             self.clock.now = max(self.clock.now, until)
             return
-        me.waits_for, me.ticket = what, me.ticket + 1
+        caller.waits_for, caller.wakeup_epoch = resource, caller.wakeup_epoch + 1
         if until is not None:
-            heapq.heappush(self._waiting, (until, next(self._numbers), me, me.ticket))
-        following = self._following()
-        if following is not me:
-            following.gate.release()
-            self._pause(me)
-        me.waits_for = None
-        self._end_if_told(me)
-        if me is self.main and self.error is not None and not self.is_ending:
-            raise self.error
+            heapq.heappush(self._wakeups, (until, next(self._tiebreakers), caller, caller.wakeup_epoch))
+        successor = self._pick_next_thread()
+        if successor is not caller:
+            successor.gate.release()
+            self._block_until_scheduled(caller)
+        caller.waits_for = None
+        self._exit_if_requested(caller)
+        if caller is self.main and self.hang_error is not None and not self.is_ending:
+            raise self.hang_error
 
     def sleep(self, seconds: float) -> None:
-        """What `time.sleep` does."""
         self.wait(self.clock.now + max(0.0, seconds))
 
-    def late(self, what: str, most: float = PREEMPTED) -> None:
-        """Where a thread that could go on may be late for a moment."""
-        if len(self.threads) > 1 and not self.is_ending and not self.calm:
-            seconds = self.accidents.longer(what, most)
+    def maybe_delay(self, operation: str, max_delay: float = MAX_PREEMPTION_DELAY) -> None:
+        """Let the choice sequence delay the calling thread by up to `max_delay` seconds, if there are other threads."""
+        if len(self.threads) > 1 and not self.is_ending and not self.atomic_depth:
+            seconds = self.choices.choose_delay(operation, max_delay)
             if seconds:
                 self.sleep(seconds)
 
-    def _following(self) -> Turn:
-        """Whose turn it is. Time goes on until then."""
-        self.count += 1
-        while self._waiting:
-            when, _, turn, ticket = heapq.heappop(self._waiting)
-            if ticket == turn.ticket:
+    def _pick_next_thread(self) -> SimThread:
+        """Advance the clock to the next wakeup and return its thread, or the main thread on deadlock or timeout."""
+        self.switches += 1
+        while self._wakeups:
+            when, _, thread, epoch = heapq.heappop(self._wakeups)
+            if epoch == thread.wakeup_epoch:
                 self.clock.now = max(self.clock.now, when)
-                if self.is_ending or (self.count < MOST_TURNS and self.clock.now <= self.within):
-                    return turn
-                self._never_ends(f"it goes on after {self.count:,} turns of threads and {self.clock.now:,.0f} s")
+                if self.is_ending or (self.switches < MAX_SWITCHES and self.clock.now <= self.time_limit):
+                    return thread
+                self._record_hang(f"it goes on after {self.switches:,} turns of threads and {self.clock.now:,.0f} s")
                 return self.main
-        self._never_ends("nothing can happen any more")
+        self._record_hang("nothing can happen any more")
         return self.main
 
-    def _never_ends(self, why: str) -> None:
-        if not self.is_ending and self.error is None:
-            self.error = NeverEnds(f"{why}: {told(self.threads.values())}")
+    def _record_hang(self, reason: str) -> None:
+        if not self.is_ending and self.hang_error is None:
+            self.hang_error = NeverEnds(f"{reason}: {describe_waits(self.threads.values())}")
 
-    def _pause(self, me: Turn) -> None:
-        """Wait for the turn. The test also watches whether the others go on."""
-        if me is not self.main:
-            me.gate.acquire()
+    def _block_until_scheduled(self, caller: SimThread) -> None:
+        """Block on the thread's gate. The main thread also acts as a watchdog for the others."""
+        if caller is not self.main:
+            caller.gate.acquire()
             return
         count = -1
         try:
-            while not me.gate.acquire(timeout=HANGS):
-                if count == self.count:
-                    self.refuse(f"what is outside of it, and makes a thread wait: {told(self.threads.values())}")
-                count = self.count
+            while not caller.gate.acquire(timeout=WATCHDOG_INTERVAL):
+                if count == self.switches:
+                    self.reject(
+                        f"what is outside of it, and makes a thread wait: {describe_waits(self.threads.values())}"
+                    )
+                count = self.switches
         except BaseException:
-            self._abandon()
+            self._abandon_threads()
             raise
 
-    def _abandon(self) -> None:
-        """Leave the threads behind: one of them has the turn, and keeps it."""
+    def _abandon_threads(self) -> None:
+        """Give up on all other threads, because the running one does not yield control."""
         self.is_abandoned = True
-        for turn in [turn for turn in self.threads.values() if turn is not self.main]:
-            turn.times_told_to_end = turn.times_told_to_end or 1
-            # nobody has to wait for it
-            turn.has_ended()
+        for thread in [thread for thread in self.threads.values() if thread is not self.main]:
+            thread.exit_requests = thread.exit_requests or 1
+            # Do not let a join block on an abandoned thread.
+            thread.release_joiners()
 
-    # -- the end
+    # -- thread start and exit
 
-    def begins(self, turn: Turn) -> None:
-        """A thread has begun, and waits for its first turn."""
-        self.begun += 1
-        self.threads[turn.ident] = turn
-        self.clock.threads.add(turn.ident)
-        self.wake(turn, LATENCY)
+    def add_thread(self, thread: SimThread) -> None:
+        self.started_count += 1
+        self.threads[thread.ident] = thread
+        self.clock.thread_ids.add(thread.ident)
+        self.wake(thread, THREAD_LATENCY)
 
-    def ends(self, turn: Turn) -> None:
-        """A thread has ended, and hands its turn on for the last time."""
-        turn.has_ended()
-        del self.threads[turn.ident]
-        self.clock.threads.discard(turn.ident)
-        turn.ticket += 1
+    def remove_thread(self, thread: SimThread) -> None:
+        """Unregister an exiting thread and pass control to the next one."""
+        thread.release_joiners()
+        del self.threads[thread.ident]
+        self.clock.thread_ids.discard(thread.ident)
+        thread.wakeup_epoch += 1
         if not self.is_abandoned:
-            self._following().gate.release()
+            self._pick_next_thread().gate.release()
 
-    def end(self) -> None:
-        """End all threads that are left."""
-        self.is_ending, self.accidents = True, Accidents()
+    def shut_down(self) -> None:
+        self.is_ending, self.choices = True, ChoiceSequence()
         if len(self.threads) > 1 and not self.is_abandoned:
-            # workers may end by themselves
+            # Give pool workers a chance to exit normally.
             self.wait(self.clock.now)
-        while not self.is_abandoned and (left := [turn for turn in self.threads.values() if turn is not self.main]):
-            for turn in left:
-                turn.times_told_to_end = turn.times_told_to_end or 1
-                self.wake(turn)
+        while not self.is_abandoned and (
+            others := [thread for thread in self.threads.values() if thread is not self.main]
+        ):
+            for thread in others:
+                thread.exit_requests = thread.exit_requests or 1
+                self.wake(thread)
             self.wait(None)
 
-    def _end_if_told(self, me: Turn) -> None:
-        """Python has no other way to end a thread than to raise this where it waits."""
-        if self.is_abandoned and me is not self.main:
-            _wait_for_ever()
-        if not me.times_told_to_end:
+    def _exit_if_requested(self, caller: SimThread) -> None:
+        """Raise SystemExit if the thread must exit. Python has no other way to stop a thread."""
+        if self.is_abandoned and caller is not self.main:
+            _block_forever()
+        if not caller.exit_requests:
             return
-        me.times_told_to_end += 1
-        if me.times_told_to_end > STUBBORN:
-            # it catches everything: it stays where it is, and never runs again
-            self.ends(me)
-            _wait_for_ever()
+        caller.exit_requests += 1
+        if caller.exit_requests > MAX_EXIT_REQUESTS:
+            # The thread keeps swallowing SystemExit, so park it permanently.
+            self.remove_thread(caller)
+            _block_forever()
         raise SystemExit
 
 
-def _wait_for_ever() -> NoReturn:
+def _block_forever() -> NoReturn:
     gate = allocate_lock()
     while True:
         gate.acquire()
 
 
-class Calm:
-    """What happens in this block is no part of the schedule: no thread is late, and so no other one comes between."""
+class NoPreemption:
+    """A context manager that disables preemption and injected thread delays, so that its block runs atomically."""
 
     def __enter__(self) -> None:
-        if ThreadTurns.current is not None:
-            ThreadTurns.current.calm += 1
+        if ThreadScheduler.current is not None:
+            ThreadScheduler.current.atomic_depth += 1
 
     def __exit__(self, *_: object) -> None:
-        if ThreadTurns.current is not None:
-            ThreadTurns.current.calm -= 1
+        if ThreadScheduler.current is not None:
+            ThreadScheduler.current.atomic_depth -= 1
 
 
-CALM = Calm()
+NO_PREEMPTION = NoPreemption()

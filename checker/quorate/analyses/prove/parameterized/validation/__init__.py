@@ -1,1 +1,2 @@
-"""Validation of the parameterized encoding against native Python, on sampled states and steps at small sizes."""
+"""Differential testing of the parameterized encoding against native Python, on states and steps sampled from small
+instances. Start with `validate`."""

@@ -12,15 +12,15 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, TypeAlias
 
-from quorate.analyses.prove.parameterized.validation.terms import PlainTerm
+from quorate.analyses.prove.parameterized.validation.terms import TermNode
 
 Environment: TypeAlias = tuple[Any, ...]
 Candidates: TypeAlias = set[Any] | tuple[float, float] | None
 """A superset of the values that a variable can take: a set, a closed interval of integers, or None for any value."""
 
-MAX_INTERVAL = 300
+MAX_INTERVAL_LENGTH = 300
 """The longest interval of integers that is enumerated."""
-FUNCTIONS: dict[str, Callable[..., Any]] = {
+BUILTINS: dict[str, Callable[..., Any]] = {
     "not": operator.not_,
     "==": operator.eq,
     "distinct": lambda *values: len(set(values)) == len(values),
@@ -32,25 +32,25 @@ FUNCTIONS: dict[str, Callable[..., Any]] = {
     "-": lambda first, *rest: first - sum(rest),
     "negate": operator.neg,
     "*": lambda *numbers: math.prod(numbers),
-    # SMT-LIB division leaves a non-negative remainder; its result for a divisor of 0 is arbitrary
+    # SMT-LIB division leaves a non-negative remainder, and its result for a divisor of 0 is arbitrary.
     "div": lambda x, y: 0 if y == 0 else (x - x % abs(y)) // y,
     "mod": lambda x, y: 0 if y == 0 else x % abs(y),
 }
-NEGATED = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "distinct", "distinct": "=="}
-MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "==", "distinct": "distinct"}
+NEGATED_RELATION = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "distinct", "distinct": "=="}
+SWAPPED_RELATION = {"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "==", "distinct": "distinct"}
 
 
 class SampleUndecided(Exception):  # noqa: N818 - not an error: the sample is skipped
-    """The value of a formula cannot be computed exactly, or not within the work limit."""
+    """Raised when a formula cannot be evaluated exactly, or not within the work limit."""
 
 
 class FormulaEvaluator(ABC):
-    """Evaluates terms; a subclass interprets the sorts and uninterpreted functions."""
+    """An evaluator of first-order terms. Subclasses interpret the sorts and uninterpreted functions."""
 
     def __init__(self) -> None:
         self.work = 0
         """The number of evaluation steps so far, a deterministic measure of time."""
-        self.limit = math.inf
+        self.work_limit = math.inf
         """The amount of `work` at which evaluation raises SampleUndecided."""
         self.memo: dict[Any, Any] = {}
 
@@ -60,142 +60,146 @@ class FormulaEvaluator(ABC):
 
     @abstractmethod
     def support(self, name: str) -> Collection[tuple[Any, ...]] | None:
-        """Return all arguments at which a function can differ from False or 0, or None if they are not listed."""
+        """Return all argument tuples at which a function can differ from False or 0, or None if they are unknown."""
 
     @abstractmethod
     def domain(self, sort: str) -> tuple[Collection[Any], bool]:
-        """Return values of a sort, and whether these are all of them."""
+        """Return values of a sort, and a flag that is True if the sort has no other values."""
 
-    def value(self, term: PlainTerm, env: Environment = ()) -> Any:
-        """Evaluate a term. Raises SampleUndecided."""
+    def evaluate(self, term: TermNode, env: Environment = ()) -> Any:
+        """Evaluate a term, memoizing closed and quantified subterms. Raises SampleUndecided."""
         op = term.op
         if op == "variable":
             return env[-1 - term.data]
         if op == "literal":
             return term.data
         if term.free and op not in ("exists", "forall"):
-            return self._compute(term, env)
+            return self._evaluate_uncached(term, env)
         key = (term, env[-term.free.bit_length() :]) if term.free else term
         if key not in self.memo:
-            self.memo[key] = self._compute(term, env)
+            self.memo[key] = self._evaluate_uncached(term, env)
         return self.memo[key]
 
-    def _compute(self, term: PlainTerm, env: Environment) -> Any:
+    def _evaluate_uncached(self, term: TermNode, env: Environment) -> Any:
         self.work += 1
         op, args = term.op, term.args
         if op == "apply":
-            return self.apply(term.data, tuple([self.value(arg, env) for arg in args]))
+            return self.apply(term.data, tuple([self.evaluate(arg, env) for arg in args]))
         if op in ("and", "or"):
             decisive = op == "or"
             for arg in args:
-                if self.value(arg, env) is decisive:
+                if self.evaluate(arg, env) is decisive:
                     return decisive
             return not decisive
         if op == "if":
-            return self.value(args[1 if self.value(args[0], env) else 2], env)
+            return self.evaluate(args[1 if self.evaluate(args[0], env) else 2], env)
         if op in ("exists", "forall"):
-            wanted = op == "exists"
-            return wanted == any(True for _ in self.solutions(term.data, args[0], wanted, env))
-        return FUNCTIONS[op](*[self.value(arg, env) for arg in args])
+            polarity = op == "exists"
+            return polarity == any(True for _ in self.solutions(term.data, args[0], polarity, env))
+        return BUILTINS[op](*[self.evaluate(arg, env) for arg in args])
 
     def solutions(
-        self, sorts: tuple[str, ...], body: PlainTerm, wanted: bool, env: Environment
+        self, sorts: tuple[str, ...], body: TermNode, polarity: bool, env: Environment
     ) -> Iterator[Environment]:
-        """Yield each extension of `env` by values of `sorts` in which `body` has the `wanted` truth value.
+        """Yield each extension of `env` by values of `sorts` in which `body` evaluates to `polarity`.
 
-        Raises SampleUndecided at the end if there may be others.
+        Raises SampleUndecided after the last one if the enumeration may be incomplete.
         """
-        if self.work > self.limit:
+        if self.work > self.work_limit:
             raise SampleUndecided
         if not sorts:
-            if self.value(body, env) is wanted:
+            if self.evaluate(body, env) is polarity:
                 yield env
             return
         values, is_complete = self.domain(sorts[0])
         if not is_complete or len(sorts) > 2:
-            candidates = self.candidates(body, wanted, len(sorts) - 1, env + (None,) * len(sorts))
+            candidates = self.candidates(body, polarity, len(sorts) - 1, env + (None,) * len(sorts))
             if isinstance(candidates, set):
                 values, is_complete = sorted(candidates, key=hash if sorts[0] == "Int" else repr), True
-            elif candidates is not None and candidates[1] - candidates[0] <= MAX_INTERVAL:
+            elif candidates is not None and candidates[1] - candidates[0] <= MAX_INTERVAL_LENGTH:
                 values, is_complete = range(int(candidates[0]), int(candidates[1]) + 1), True
         for value in values:
-            yield from self.solutions(sorts[1:], body, wanted, (*env, value))
+            yield from self.solutions(sorts[1:], body, polarity, (*env, value))
         if not is_complete:
             raise SampleUndecided
 
-    def candidates(self, term: PlainTerm, wanted: bool, index: int, env: Environment) -> Candidates:
-        """Bound the values of variable `index` for which a formula can have the `wanted` truth value.
+    def candidates(self, term: TermNode, polarity: bool, index: int, env: Environment) -> Candidates:
+        """Over-approximate the values of variable `index` for which `term` can evaluate to `polarity`.
 
-        The variables up to and including `index` have no value in `env` yet.
+        The variables with de Bruijn indices up to and including `index` are still unassigned in `env`.
         """
         self.work += 1
         op, args = term.op, term.args
         if not term.free & ((2 << index) - 1):
-            return None if self.value(term, env) is wanted else set()
+            return None if self.evaluate(term, env) is polarity else set()
         if op == "not":
-            return self.candidates(args[0], not wanted, index, env)
+            return self.candidates(args[0], not polarity, index, env)
         if op in ("and", "or"):
-            is_conjunction = (op == "and") == wanted
+            is_conjunction = (op == "and") == polarity
             result: Candidates = None if is_conjunction else set()
             for arg in args:
-                part = self.candidates(arg, wanted, index, env)
+                part = self.candidates(arg, polarity, index, env)
                 result = _intersection(result, part) if is_conjunction else _union(result, part)
                 if result == (set() if is_conjunction else None):
                     break
             return result
         if op == "if":
-            return self._by_cases(args[0], args[1], args[2], wanted, index, env)
-        if op == ("exists" if wanted else "forall"):
-            return self.candidates(args[0], wanted, index + len(term.data), env + (None,) * len(term.data))
-        if op == "apply" and wanted:
-            return self._in_support(term, index, env)
-        if op in NEGATED and len(args) == 2:
-            return self._compared(op if wanted else NEGATED[op], args[0], args[1], index, env)
+            return self._ite_candidates(args[0], args[1], args[2], polarity, index, env)
+        if op == ("exists" if polarity else "forall"):
+            return self.candidates(args[0], polarity, index + len(term.data), env + (None,) * len(term.data))
+        if op == "apply" and polarity:
+            return self._table_candidates(term, index, env)
+        if op in NEGATED_RELATION and len(args) == 2:
+            return self._compare_candidates(op if polarity else NEGATED_RELATION[op], args[0], args[1], index, env)
         return None
 
-    def _by_cases(
-        self, test: PlainTerm, then: PlainTerm, other: PlainTerm, wanted: bool, index: int, env: Environment
+    def _ite_candidates(
+        self, test: TermNode, then: TermNode, otherwise: TermNode, polarity: bool, index: int, env: Environment
     ) -> Candidates:
-        if self.work > self.limit:
+        if self.work > self.work_limit:
             raise SampleUndecided
         result: Candidates = set()
-        for outcome, branch in ((True, then), (False, other)):
+        for outcome, branch in ((True, then), (False, otherwise)):
             taken = self.candidates(test, outcome, index, env)
             if taken != set():
-                result = _union(result, _intersection(taken, self.candidates(branch, wanted, index, env)))
+                result = _union(result, _intersection(taken, self.candidates(branch, polarity, index, env)))
         return result
 
-    def _compared(self, op: str, left: PlainTerm, right: PlainTerm, index: int, env: Environment) -> Candidates:
+    def _compare_candidates(self, op: str, left: TermNode, right: TermNode, index: int, env: Environment) -> Candidates:
         unbound = (2 << index) - 1
-        for relation, side, other in ((op, left, right), (MIRRORED[op], right, left)):
+        for relation, side, other in ((op, left, right), (SWAPPED_RELATION[op], right, left)):
             if not side.free & unbound:
                 continue
             if side.op == "if":
-                then, otherwise = (PlainTerm(relation, (branch, other)) for branch in side.args[1:])
-                return self._by_cases(side.args[0], then, otherwise, True, index, env)
+                then, otherwise = (TermNode(relation, (branch, other)) for branch in side.args[1:])
+                return self._ite_candidates(side.args[0], then, otherwise, True, index, env)
             if other.free & unbound:
                 continue
             if side.op == "variable" and side.data == index:
-                return _satisfying(relation, self.value(other, env))
+                return _solve_comparison(relation, self.evaluate(other, env))
             if side.op == "apply" and self.support(side.data) is not None:
-                return None if FUNCTIONS[relation](0, self.value(other, env)) else self._in_support(side, index, env)
+                return (
+                    None
+                    if BUILTINS[relation](0, self.evaluate(other, env))
+                    else self._table_candidates(side, index, env)
+                )
         if op == "distinct" and left.op in ("and", "or") and right.op in ("and", "or"):
             return _union(*(self.candidates(side, True, index, env) for side in (left, right)))
         return None
 
-    def _in_support(self, term: PlainTerm, index: int, env: Environment) -> Candidates:
-        """Bound a variable by the rows of a function's table that agree with the arguments that have a value."""
+    def _table_candidates(self, term: TermNode, index: int, env: Environment) -> Candidates:
+        """Return the variable's values in the rows of a function's table that match the assigned arguments."""
         rows = self.support(term.data)
         column = next((i for i, arg in enumerate(term.args) if arg.op == "variable" and arg.data == index), None)
         if rows is None or (rows and column is None):
             return None
         unbound = (2 << index) - 1
-        given = [(i, self.value(arg, env)) for i, arg in enumerate(term.args) if rows and not arg.free & unbound]
+        fixed = [(i, self.evaluate(arg, env)) for i, arg in enumerate(term.args) if rows and not arg.free & unbound]
         self.work += len(rows)
-        return {row[column or 0] for row in rows if all(row[i] == value for i, value in given)}
+        return {row[column or 0] for row in rows if all(row[i] == value for i, value in fixed)}
 
 
-def _satisfying(relation: str, bound: Any) -> Candidates:
+def _solve_comparison(relation: str, bound: Any) -> Candidates:
     match relation:
         case "==":
             return {bound}

@@ -1,4 +1,4 @@
-"""The intended meaning of the encoder's symbols in one native state of a small instance."""
+"""The intended interpretation of the encoder's symbols in one concrete state of a small instance."""
 
 from __future__ import annotations
 
@@ -8,53 +8,53 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.scalar_encodings import IN
-from quorate.analyses.prove.parameterized.signature import World
+from quorate.analyses.prove.parameterized.scalar_encodings import CONTENTS_PREFIX
+from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.validation.evaluator import (
     Candidates,
     Environment,
     FormulaEvaluator,
     SampleUndecided,
 )
-from quorate.analyses.prove.parameterized.validation.terms import PlainTerm, TermConverter
+from quorate.analyses.prove.parameterized.validation.terms import TermConverter, TermNode
 from quorate.analyses.prove.parameterized.validation.value_correspondence import ValueView
-from quorate.analyses.prove.parameterized.values import Value, fresh, numbered
+from quorate.analyses.prove.parameterized.values import Value, canonical_vars, fresh_var
 from quorate.language.model import Model
 from quorate.language.types import BagType, IntType, SetType, Type
 
-INTEGERS = tuple(range(-1, 7))
-"""The integers that are tried for a variable without bounds."""
-EXTREMES = tuple(sorted(range(-40, 130), key=abs))
-"""The integers among which a minimum or maximum is sought."""
-MAX_VALUES = 32
-"""The largest type of collections that a quantifier enumerates."""
+SAMPLE_INTEGERS = tuple(range(-1, 7))
+"""The values tried for an unbounded integer variable."""
+EXTREMUM_CANDIDATES = tuple(sorted(range(-40, 130), key=abs))
+"""The integers searched for a minimum or maximum, in order of magnitude."""
+MAX_ENUMERATED_VALUES = 32
+"""The largest cardinality of a collection type that a quantifier enumerates in full."""
 MAX_GUESSES = 64
 UNSEEN = "a collection that occurs nowhere in the sample"
 
 
-class Structure(FormulaEvaluator):
-    """Interprets state symbols by tables, and counts, totals, quorums and extremes by their real values."""
+class FiniteStructure(FormulaEvaluator):
+    """A first-order structure: state symbols are tables, and counts, sums, quorums and extrema are computed exactly."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: ModelTheory) -> None:
         super().__init__()
-        self.world, self.terms = world, TermConverter()
+        self.world, self.converter = world, TermConverter()
         self.tables: dict[str, dict[tuple[Any, ...], Any]] = {}
         self.guesses: dict[str, bool] = {}
-        """The values of the conditions that have no formula; one that is missing is set to True when it is read."""
-        self._defaults: dict[str, PlainTerm] = {}
+        """The guessed truth values of conditions that the encoder abstracts away. A missing one defaults to True."""
+        self._defaults: dict[str, TermNode] = {}
         self._sparse: set[str] = set()
         self._contents: dict[Type, ValueView] = {}
-        self._definitions: dict[str, tuple[str, Any, PlainTerm]] = {}
+        self._definitions: dict[str, tuple[str, Any, TermNode]] = {}
         self._collections: dict[str, dict[Any, None]] = {}
         self._types: dict[str, Type] = {}
         self._domains: dict[str, tuple[Collection[Any], bool]] = {}
         self._parameters: dict[str, Any] = {}
 
-    # -- loading a sample
-
-    def resize(self, model: Model, types: Iterable[tuple[Type, Type]]) -> None:
-        """Switch to an instance of the model. `types` pairs types of the encoding with those of the instance."""
-        self._parameters = {str(one): model.parameters_in_use[name] for name, one in self.world.sizes.symbols.items()}
+    def set_instance(self, model: Model, types: Iterable[tuple[Type, Type]]) -> None:
+        """Switch to an instance of the model. `types` pairs each type of the encoding with its concrete type."""
+        self._parameters = {
+            str(symbol): model.parameters_in_use[name] for name, symbol in self.world.params.symbols.items()
+        }
         self._types, self._domains, pending = {}, {}, list(types)
         while pending:
             general, concrete = pending.pop()
@@ -63,21 +63,20 @@ class Structure(FormulaEvaluator):
         self.clear()
 
     def clear(self) -> None:
-        """Forget the current sample."""
         self.tables, self.guesses, self.memo, self._collections = {}, {}, {}, {}
-        for sort, kind in list(self.world.wholes.items()):
+        for sort, kind in list(self.world.opaque_types.items()):
             concrete = self._types.get(sort)
-            if concrete is not None and _is_ranked(concrete) and concrete.cardinality <= MAX_VALUES:
+            if concrete is not None and _is_enumerable(concrete) and concrete.cardinality <= MAX_ENUMERATED_VALUES:
                 for native in concrete.values():
-                    self.collection(kind, native)
+                    self.add_collection(kind, native)
 
-    def unknown(self, kind: Type, value: Value, variables: Any = ()) -> ValueView:
-        """Return the view of an unknown value, whose functions `assign` can then interpret."""
-        view = ValueView(self.world, self.terms, kind, value, variables)
+    def declare(self, kind: Type, value: Value, variables: Any = ()) -> ValueView:
+        """Register the functions of a symbolic value, and return a view through which `assign` can interpret them."""
+        view = ValueView(self.world, self.converter, kind, value, variables)
         for leaf in view.leaves():
             assert leaf.term is not None
             if isinstance(leaf.kind, IntType):
-                self._defaults[leaf.term.data] = self.terms.of(self.world.sizes.term(leaf.kind.ends[0]))
+                self._defaults[leaf.term.data] = self.converter.convert(self.world.params.term(leaf.kind.bounds[0]))
         pending = [view]
         while pending:
             part = pending.pop()
@@ -87,55 +86,59 @@ class Structure(FormulaEvaluator):
         return view
 
     def assign(self, view: ValueView, native: Any, env: tuple[Any, ...] = ()) -> None:
-        """Interpret the functions of an unknown value so that it equals a native value."""
-        for term, values, scalar in view.scalars(native, lambda element: (), self.collection, env):
-            arguments = tuple([self.value(arg, values) for arg in term.args])
+        """Interpret the functions of a symbolic value so that it equals `native`."""
+        for term, values, scalar in view.scalars(native, lambda element: (), self.add_collection, env):
+            arguments = tuple([self.evaluate(arg, values) for arg in term.args])
             self.tables.setdefault(term.data, {})[arguments] = scalar
             self.work += 8
         self.memo = {}
 
-    def collection(self, kind: Type, native: Any) -> None:
-        """Make a native collection an element of the sort that encodes its type."""
+    def add_collection(self, kind: Type, native: Any) -> None:
+        """Add a native collection to the domain of the sort that encodes its type."""
         members = self._collections.setdefault(repr(kind), {})
         if native not in members:
             members[native] = None
             if kind not in self._contents:
-                whole = fresh("whole", z3.DeclareSort(repr(kind)))
-                self._contents[kind] = self.unknown(kind, self.world.of(kind).contents(whole), [whole])
-                self.define()
+                constant = fresh_var("whole", z3.DeclareSort(repr(kind)))
+                self._contents[kind] = self.declare(kind, self.world.encoding(kind).contents(constant), [constant])
+                self.load_definitions()
             self.assign(self._contents[kind], native, (native,))
 
-    def define(self) -> None:
-        """Read the definitions of the abstract symbols that the encoder has introduced so far."""
-        known, of, world = self._definitions, self.terms.of, self.world
-        for name, total in world.totals.known.items():
-            if name not in known:
-                things = [fresh("thing", sort) for sort in total.sorts]
-                known[name] = (
+    def load_definitions(self) -> None:
+        """Load the definitions of the abstract symbols that the encoder has introduced so far."""
+        defs, convert, world = self._definitions, self.converter.convert, self.world
+        for name, total in world.sums.by_name.items():
+            if name not in defs:
+                bound = [fresh_var("thing", sort) for sort in total.sorts]
+                defs[name] = (
                     "total",
-                    (total.counts, *map(self.terms.sort, total.sorts)),
-                    of(total.share(*things), things),
+                    (total.is_count, *map(self.converter.register_sort, total.sorts)),
+                    convert(total.summand(*bound), bound),
                 )
-        for claim, function in world.descriptions():
-            if function.name() not in known:
+        for claim, function in world.skolem_definitions():
+            if function.name() not in defs:
                 sorts = [function.range(), *map(function.domain, range(function.arity()))]
-                value, *around = numbered([fresh("part", sort) for sort in sorts])
-                known[function.name()] = "described", self.terms.sort(sorts[0]), of(claim, [*around, value])
-        for node, least, member, is_quorum in world.quorums():
-            if member.name() not in known:
-                known[member.name()] = "member", (member.domain(0).name(), node), of(least)
-                known[is_quorum.name()] = "quorum", None, of(least)
+                value, *args = canonical_vars([fresh_var("part", sort) for sort in sorts])
+                defs[function.name()] = (
+                    "described",
+                    self.converter.register_sort(sorts[0]),
+                    convert(claim, [*args, value]),
+                )
+        for node, min_size, member, is_quorum in world.quorums():
+            if member.name() not in defs:
+                defs[member.name()] = "member", (member.domain(0).name(), node), convert(min_size)
+                defs[is_quorum.name()] = "quorum", None, convert(min_size)
 
-    def interprets(self, name: str) -> bool:
-        """Return whether a function has its intended meaning in the current sample, and not just a default."""
+    def is_interpreted(self, name: str) -> bool:
+        """Return True if a function has its intended meaning in the current sample, not just a default value."""
         if name in self._definitions:
             meaning, sort, _ = self._definitions[name]
-            # a described collection may be out of range, and then has no native value
+            # A collection defined by a predicate may be out of range, and then has no native value.
             return meaning != "described" or sort == "Int"
         return name in self.tables
 
-    def each_guess(self) -> Iterator[None]:
-        """Set `guesses` to each combination of values, for the conditions that the caller's evaluations read."""
+    def enumerate_guesses(self) -> Iterator[None]:
+        """Yield once for each truth assignment to the abstracted conditions that the caller's evaluations read."""
         pending = [dict[str, bool]()]
         for _ in range(MAX_GUESSES):
             fixed = pending.pop()
@@ -147,7 +150,7 @@ class Structure(FormulaEvaluator):
                 return
         raise SampleUndecided
 
-    # -- the interpretation
+    # -- interpretation
 
     def apply(self, name: str, arguments: tuple[Any, ...]) -> Any:
         table = self.tables.get(name)
@@ -156,14 +159,14 @@ class Structure(FormulaEvaluator):
         if name in self._definitions:
             key = name, arguments
             if key not in self.memo:
-                self.memo[key] = self._defined(*self._definitions[name], arguments)
+                self.memo[key] = self._evaluate_definition(*self._definitions[name], arguments)
             return self.memo[key]
-        if name.startswith(IN) and arguments and arguments[0] is UNSEEN:
+        if name.startswith(CONTENTS_PREFIX) and arguments and arguments[0] is UNSEEN:
             raise SampleUndecided
         if name in self._sparse:
             return 0 if name in self._defaults else False
         if name in self._defaults:
-            return self.value(self._defaults[name])
+            return self.evaluate(self._defaults[name])
         if name in self._parameters:
             return self._parameters[name]
         match name.split(" "):
@@ -173,59 +176,59 @@ class Structure(FormulaEvaluator):
                 return int(number)
             case ["perhaps", _, _, _]:
                 return self.guesses.setdefault(name, True)
-        # unspecified, like the content of an absent option: any value must do
-        return 0 if self.terms.ranges[name] == "Int" else next(iter(self.domain(self.terms.ranges[name])[0]))
+        # The value is unspecified, like the content of an absent option, so any value must work.
+        return 0 if self.converter.ranges[name] == "Int" else next(iter(self.domain(self.converter.ranges[name])[0]))
 
-    def _defined(self, meaning: str, data: Any, body: PlainTerm, arguments: tuple[Any, ...]) -> Any:
+    def _evaluate_definition(self, meaning: str, data: Any, body: TermNode, arguments: tuple[Any, ...]) -> Any:
         match meaning:
             case "member":
                 return arguments[1] in arguments[0]
             case "quorum":
-                return len(arguments[0]) >= self.value(body)
+                return len(arguments[0]) >= self.evaluate(body)
             case "total":
-                counted = body if data[0] else PlainTerm("distinct", (body, PlainTerm("literal", data=0)))
-                return sum(self.value(body, env) for env in self.solutions(data[1:], counted, True, ()))
+                counted = body if data[0] else TermNode("distinct", (body, TermNode("literal", data=0)))
+                return sum(self.evaluate(body, env) for env in self.solutions(data[1:], counted, True, ()))
             case "described" if data == "Int":
-                for number in EXTREMES:
-                    if self.value(body, (*arguments, number)):
+                for number in EXTREMUM_CANDIDATES:
+                    if self.evaluate(body, (*arguments, number)):
                         return number
                 raise SampleUndecided
             case "described":
                 members = list(self._collections.get(data, ()))
-                return next((member for member in members if self.value(body, (*arguments, member))), UNSEEN)
+                return next((member for member in members if self.evaluate(body, (*arguments, member))), UNSEEN)
         raise NotImplementedError(meaning)
 
     def support(self, name: str) -> Collection[tuple[Any, ...]] | None:
-        if name not in self._sparse or name.startswith(IN):
+        if name not in self._sparse or name.startswith(CONTENTS_PREFIX):
             return None
         return self.tables.get(name, {}).keys()
 
-    def candidates(self, term: PlainTerm, wanted: bool, index: int, env: Environment) -> Candidates:
-        if wanted and term.op == "apply" and self._definitions.get(term.data, ("",))[0] == "member":
+    def candidates(self, term: TermNode, polarity: bool, index: int, env: Environment) -> Candidates:
+        if polarity and term.op == "apply" and self._definitions.get(term.data, ("",))[0] == "member":
             quorum, node = term.args
             if node.op == "variable" and node.data == index and not quorum.free & ((2 << index) - 1):
-                return set(self.value(quorum, env))
-        return super().candidates(term, wanted, index, env)
+                return set(self.evaluate(quorum, env))
+        return super().candidates(term, polarity, index, env)
 
     def domain(self, sort: str) -> tuple[Collection[Any], bool]:
-        if sort not in self.world.wholes:
+        if sort not in self.world.opaque_types:
             if sort not in self._domains:
-                self._domains[sort] = self._elements(sort)
+                self._domains[sort] = self._enumerate_sort(sort)
             return self._domains[sort]
         members, concrete = list(self._collections.get(sort, ())), self._types.get(sort)
         return members, concrete is not None and len(members) == concrete.cardinality
 
-    def _elements(self, name: str) -> tuple[Collection[Any], bool]:
-        sort = self.terms.sorts[name]
+    def _enumerate_sort(self, name: str) -> tuple[Collection[Any], bool]:
+        sort = self.converter.sorts[name]
         if sort.kind() == z3.Z3_INT_SORT:
-            return INTEGERS, False
+            return SAMPLE_INTEGERS, False
         if sort.kind() == z3.Z3_BOOL_SORT:
             return (False, True), True
         if sort.kind() == z3.Z3_DATATYPE_SORT:
             return [sort.constructor(i).name() for i in range(sort.num_constructors())], True
         for meaning, data, _ in self._definitions.values():
             if meaning == "member" and data[0] == name:
-                nodes = range(self.value(self.terms.of(self.world.sizes.size(data[1]))))
+                nodes = range(self.evaluate(self.converter.convert(self.world.params.node_count(data[1]))))
                 if len(nodes) > 10:
                     raise SampleUndecided
                 subsets = (itertools.combinations(nodes, size) for size in range(len(nodes), -1, -1))
@@ -235,5 +238,5 @@ class Structure(FormulaEvaluator):
         return range(self._types[name].cardinality), True
 
 
-def _is_ranked(kind: Type) -> bool:
-    return kind.has_order and all(map(_is_ranked, kind.parts))
+def _is_enumerable(kind: Type) -> bool:
+    return kind.has_order and all(map(_is_enumerable, kind.parts))

@@ -6,10 +6,10 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.values import term
-from quorate.smt.terms import truth
+from quorate.analyses.prove.parameterized.values import to_term
+from quorate.smt.terms import to_z3_bool
 
-OPERATORS = {
+OPERATOR_NAMES = {
     z3.Z3_OP_AND: "and",
     z3.Z3_OP_OR: "or",
     z3.Z3_OP_NOT: "not",
@@ -27,19 +27,19 @@ OPERATORS = {
     z3.Z3_OP_IDIV: "div",
     z3.Z3_OP_MOD: "mod",
 }
-"""All z3 operators that the encoder uses."""
+"""The names of all z3 operators that the encoder uses."""
 
 
-class PlainTerm:
-    """A term with de Bruijn indices: variable 0 is the innermost, and the last value of an environment.
+class TermNode:
+    """A term with de Bruijn indices: variable 0 is the innermost and maps to the last value of an environment.
 
-    `op` is one of `OPERATORS`, or "literal", "variable", "apply", "exists" or "forall". `data` holds the value, the
-    index, the function name, or the names of the bound sorts. `free` is the bit mask of the free variables.
+    `op` is one of `OPERATOR_NAMES`, or "literal", "variable", "apply", "exists" or "forall". `data` holds the value,
+    the index, the function name, or the names of the bound sorts. `free` is the bit mask of the free variables.
     """
 
     __slots__ = ("args", "data", "free", "op")
 
-    def __init__(self, op: str, args: tuple[PlainTerm, ...] = (), data: Any = None) -> None:
+    def __init__(self, op: str, args: tuple[TermNode, ...] = (), data: Any = None) -> None:
         self.op, self.args, self.data = op, args, data
         free = 1 << data if op == "variable" else 0
         for arg in args:
@@ -48,7 +48,7 @@ class PlainTerm:
 
 
 class TermConverter:
-    """A converter from z3 terms that preserves sharing. It records the sorts and function signatures that it meets."""
+    """A sharing-preserving converter from z3 terms to `TermNode`. It records the sorts and functions that occur."""
 
     def __init__(self) -> None:
         self.sorts: dict[str, Any] = {}
@@ -56,55 +56,54 @@ class TermConverter:
         """The name of each uninterpreted function's result sort."""
         self._context = z3.main_ctx()
         self._ref = self._context.ref()
-        self._terms: dict[int, PlainTerm] = {}
+        self._terms: dict[int, TermNode] = {}
         self._functions: dict[int, tuple[str, Any]] = {}
-        self._roots: list[Any] = []  # z3 reuses the address of a term that is freed
+        self._roots: list[Any] = []  # keeps terms alive, because z3 reuses the addresses of freed terms
 
     def __len__(self) -> int:
         return len(self._terms)
 
-    def of(self, value: Any, variables: Any = ()) -> PlainTerm:
-        """Convert a z3 term or Python constant. Its `variables` become the positions of an environment, in order."""
+    def convert(self, value: Any, variables: Any = ()) -> TermNode:
+        """Convert a z3 term or Python constant, binding `variables` to the positions of an environment in order."""
         if isinstance(value, int):
-            return PlainTerm("literal", data=value)
-        root = term(truth(value))
+            return TermNode("literal", data=value)
+        root = to_term(to_z3_bool(value))
         if variables:
             root = z3.Lambda(list(variables), root).body()
         self._roots.append(root)
         return self._convert(root.as_ast())
 
-    def sort(self, sort: Any) -> str:
-        """Record a z3 sort and return its name."""
+    def register_sort(self, sort: Any) -> str:
         name: str = sort.name()
         self.sorts[name] = sort
         return name
 
-    def _convert(self, ast: Any) -> PlainTerm:
+    def _convert(self, ast: Any) -> TermNode:
         converted = self._terms.get(ast.value)
         if converted is None:
-            converted = self._terms[ast.value] = self._new(ast)
+            converted = self._terms[ast.value] = self._build_node(ast)
         return converted
 
-    def _new(self, ast: Any) -> PlainTerm:
+    def _build_node(self, ast: Any) -> TermNode:
         ref = self._ref
         match z3.Z3_get_ast_kind(ref, ast):
             case z3.Z3_APP_AST:
-                op, data = self._function(z3.Z3_get_app_decl(ref, ast))
+                op, data = self._decode_function(z3.Z3_get_app_decl(ref, ast))
                 count = z3.Z3_get_app_num_args(ref, ast)
-                return PlainTerm(op, tuple([self._convert(z3.Z3_get_app_arg(ref, ast, i)) for i in range(count)]), data)
+                return TermNode(op, tuple([self._convert(z3.Z3_get_app_arg(ref, ast, i)) for i in range(count)]), data)
             case z3.Z3_NUMERAL_AST:
-                return PlainTerm("literal", data=int(z3.Z3_get_numeral_string(ref, ast)))
+                return TermNode("literal", data=int(z3.Z3_get_numeral_string(ref, ast)))
             case z3.Z3_VAR_AST:
-                return PlainTerm("variable", data=z3.Z3_get_index_value(ref, ast))
+                return TermNode("variable", data=z3.Z3_get_index_value(ref, ast))
             case z3.Z3_QUANTIFIER_AST:
                 quantifier = z3.QuantifierRef(ast, self._context)
-                sorts = tuple(self.sort(quantifier.var_sort(i)) for i in range(quantifier.num_vars()))
+                sorts = tuple(self.register_sort(quantifier.var_sort(i)) for i in range(quantifier.num_vars()))
                 body = self._convert(z3.Z3_get_quantifier_body(ref, ast))
-                return PlainTerm("forall" if quantifier.is_forall() else "exists", (body,), sorts)
+                return TermNode("forall" if quantifier.is_forall() else "exists", (body,), sorts)
             case kind:
                 raise NotImplementedError(f"z3 term of kind {kind}")
 
-    def _function(self, pointer: Any) -> tuple[str, Any]:
+    def _decode_function(self, pointer: Any) -> tuple[str, Any]:
         if pointer.value not in self._functions:
             function = z3.FuncDeclRef(pointer, self._context)
             meaning: tuple[str, Any]
@@ -115,8 +114,8 @@ class TermConverter:
                     meaning = "literal", function.name()
                 case z3.Z3_OP_UNINTERPRETED:
                     meaning = "apply", function.name()
-                    self.ranges[function.name()] = self.sort(function.range())
+                    self.ranges[function.name()] = self.register_sort(function.range())
                 case _:
-                    meaning = OPERATORS[kind], None
+                    meaning = OPERATOR_NAMES[kind], None
             self._functions[pointer.value] = meaning
         return self._functions[pointer.value]

@@ -12,307 +12,307 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, NoReturn
 
-from quorate.analyses.prove.parameterized.expressions import AnyEvaluator
-from quorate.analyses.prove.parameterized.query_solver import AnyAsker
-from quorate.analyses.prove.parameterized.statements import AnyStep
+from quorate.analyses.prove.parameterized.expressions import ParameterizedEvaluator
+from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
+from quorate.analyses.prove.parameterized.statements import ParameterizedStep
 from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
-from quorate.analyses.prove.parameterized.validation.samples import InstanceSamples, Skewed, instance_of_size
-from quorate.analyses.prove.parameterized.validation.structure import Structure
-from quorate.analyses.prove.parameterized.validation.terms import PlainTerm
+from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom, InstanceSampler, instance_of_size
+from quorate.analyses.prove.parameterized.validation.structure import FiniteStructure
+from quorate.analyses.prove.parameterized.validation.terms import TermNode
 from quorate.analyses.prove.parameterized.validation.value_correspondence import ValueView
-from quorate.analyses.prove.parameterized.values import exists, open_variables
+from quorate.analyses.prove.parameterized.values import exists, free_variables
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
 from quorate.compiler.lowering.bodies import packed_variables
-from quorate.data.errors import REPORT, InternalError
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 from quorate.language.types import BagValue, Compound, SetValue, Type
 from quorate.smt.terms import or_
 from quorate.smt.values import CannotEncode
 
-SIZES = (3, 5, 2, 4, 1, 7, 5, 3, 6, 4)
-"""The numbers of nodes, one round each. The first `REQUIRED_ROUNDS` always run, the others while `WORK` lasts."""
+ROUND_SIZES = (3, 5, 2, 4, 1, 7, 5, 3, 6, 4)
+"""The node count of each round. The first `REQUIRED_ROUNDS` always run, the rest while the work budget lasts."""
 REQUIRED_ROUNDS = 2
 RETRY_SIZES = (3, 2, 1)
-"""The sizes at which actions and invariants without any comparison are tried again."""
-WORK = 60_000
-"""The budget in evaluation steps, about 0.1 s. It is not in seconds, so that each run checks the same samples."""
+"""The node counts at which actions and invariants that were never compared are retried."""
+WORK_BUDGET = 60_000
+"""The budget in evaluation steps (about 0.1 s). Counting steps makes every run check the same samples."""
 WORK_PER_CHECK = 20_000
 STATES_PER_ROUND = 8
-ATTEMPTS, RETRY_ATTEMPTS = 12, 30
-"""How many states a round tries to find an enabled step of an action in."""
+STEP_ATTEMPTS, RETRY_ATTEMPTS = 12, 30
+"""The number of states that a round tries when searching for an enabled step of an action."""
 AXIOM_INSTANCES = 6
 MAX_PROBES = 32
 """A set or bag with at most this many possible elements is compared at all of them."""
 
 
-def validate(asker: AnyAsker, model: Model, goals: Sequence[int], *, seed: int = 0, work: int = WORK) -> Counter[str]:
-    """Test the encoding of `model` and of the properties numbered `goals`. Raises InternalError for a mismatch.
+def validate_encoding(
+    solver: ParameterizedSolver, model: Model, goals: Sequence[int], *, seed: int = 0, budget: int = WORK_BUDGET
+) -> Counter[str]:
+    """Test the encoding of `model` and of the properties indexed by `goals`. Raises InternalError on a mismatch.
 
     Returns the number of comparisons for each subject, such as "action send" or "axioms".
     """
-    validator = Validator(asker, goals, Skewed(seed), work)
-    free, rounds = list(asker.world.sizes.symbols), 0
-    for size in itertools.chain.from_iterable(itertools.repeat(SIZES, max(1, work // WORK))):
-        if rounds >= REQUIRED_ROUNDS and validator.structure.work > work:
+    validator = EncodingValidator(solver, goals, BiasedRandom(seed), budget)
+    free, rounds = list(solver.theory.params.symbols), 0
+    for size in itertools.chain.from_iterable(itertools.repeat(ROUND_SIZES, max(1, budget // WORK_BUDGET))):
+        if rounds >= REQUIRED_ROUNDS and validator.structure.work > budget:
             break
         if (instance := instance_of_size(model, free, size, validator.random)) is not None:
-            validator.round(instance)
+            validator.run_round(instance)
             rounds += 1
     if not rounds:
-        validator.round(model)
+        validator.run_round(model)
     for size in RETRY_SIZES:
         if (
             not validator.is_complete()
             and (instance := instance_of_size(model, free, size, validator.random)) is not None
         ):
-            validator.complete(instance)
-    return validator.checked
+            validator.check_missing(instance)
+    return validator.counts
 
 
-class Validator:
-    """Compares one encoding with instances of its model."""
+class EncodingValidator:
+    """A differential tester of one parameterized encoding against concrete instances of its model."""
 
     model: Model
 
-    def __init__(self, asker: AnyAsker, goals: Sequence[int], random: Skewed, budget: int) -> None:
-        self.asker, self.goals, self.random, self.budget = asker, goals, random, budget
-        self.world, self.structure = asker.world, Structure(asker.world)
-        self.checked: Counter[str] = Counter()
-        self._kinds = [kind for _, kind in asker.system.variables]
-        self._before = list(map(self.structure.unknown, self._kinds, asker.before))
-        self._inits = compile_inits(asker.model).actions
+    def __init__(self, solver: ParameterizedSolver, goals: Sequence[int], random: BiasedRandom, budget: int) -> None:
+        self.solver, self.goals, self.random, self.budget = solver, goals, random, budget
+        self.world, self.structure = solver.theory, FiniteStructure(solver.theory)
+        self.counts: Counter[str] = Counter()
+        self._kinds = [kind for _, kind in solver.system.variables]
+        self._before = list(map(self.structure.declare, self._kinds, solver.before))
+        self._inits = compile_inits(solver.model).actions
         self._cache: dict[Any, Any] = {}
-        self._invariants = [goal for goal in goals if asker.properties[goal].kind == "invariant"]
+        self._invariants = [goal for goal in goals if solver.properties[goal].kind == "invariant"]
         self._next_invariant = itertools.cycle(self._invariants)
 
-    def round(self, model: Model) -> None:
-        """Check the initial states, one step of each action, and the properties and axioms in some states."""
-        self.model, samples = model, InstanceSamples(model, self.random)
-        self.structure.resize(model, self._types())
-        for start in samples.starts:
-            self._check_start(start)
-        for number, action in enumerate(self.asker.system.actions):
-            if (found := samples.step(action, ATTEMPTS)) is not None:
-                self._check_step(number, *found)
-            if id(action) in samples.failing:
-                self._check_failure(number, *samples.failing[id(action)])
+    def run_round(self, model: Model) -> None:
+        """Check the initial states, one step of each action, and the properties and axioms in sampled states."""
+        self.model, samples = model, InstanceSampler(model, self.random)
+        self.structure.set_instance(model, self._types())
+        for start in samples.initial_steps:
+            self._check_initial_step(start)
+        for index, action in enumerate(self.solver.system.actions):
+            if (sample := samples.sample_step(action, STEP_ATTEMPTS)) is not None:
+                self._check_step(index, *sample)
+            if id(action) in samples.failing_steps:
+                self._check_failure(index, *samples.failing_steps[id(action)])
         self._check_states(samples, self._invariants)
         self.structure.work += samples.work
 
     def is_complete(self) -> bool:
-        """Return whether each action and invariant has been compared at least once."""
+        """Return True if every action and invariant has been compared at least once."""
         return not self._missing_actions() and not self._missing_invariants()
 
-    def complete(self, model: Model) -> None:
+    def check_missing(self, model: Model) -> None:
         """Check the actions and invariants that have not been compared yet."""
-        self.model, samples = model, InstanceSamples(model, self.random)
-        self.structure.resize(model, self._types())
-        for number in self._missing_actions():
-            found = samples.step(self.asker.system.actions[number], RETRY_ATTEMPTS) or samples.solved_step(number)
-            if found is not None:
-                self._check_step(number, *found)
+        self.model, samples = model, InstanceSampler(model, self.random)
+        self.structure.set_instance(model, self._types())
+        for i in self._missing_actions():
+            sample = samples.sample_step(self.solver.system.actions[i], RETRY_ATTEMPTS) or samples.solve_step(i)
+            if sample is not None:
+                self._check_step(i, *sample)
         self._check_states(samples, self._missing_invariants())
 
     def _missing_actions(self) -> list[int]:
-        return [number for number, action in enumerate(self.asker.system.actions) if not self.checked[_subject(action)]]
+        return [i for i, action in enumerate(self.solver.system.actions) if not self.counts[_action_label(action)]]
 
     def _missing_invariants(self) -> list[int]:
-        return [goal for goal in self._invariants if not self.checked[f"property {self.asker.properties[goal].name}"]]
+        return [goal for goal in self._invariants if not self.counts[f"property {self.solver.properties[goal].name}"]]
 
-    def _check_states(self, samples: InstanceSamples, invariants: Sequence[int]) -> None:
-        for number in range(STATES_PER_ROUND if invariants else 0):
-            state = samples.state() if number else samples.states[0]
-            self._load(state)
+    def _check_states(self, samples: InstanceSampler, invariants: Sequence[int]) -> None:
+        for index in range(STATES_PER_ROUND if invariants else 0):
+            state = samples.sample_state() if index else samples.states[0]
+            self._load_state(state)
             for goal in invariants:
                 self._check_property(goal, None, state, state)
-            if number < 2:
+            if index < 2:
                 self._check_axioms(state)
 
     def _types(self) -> Iterator[tuple[Type, Type]]:
-        general, concrete = self.asker.model, self.model
+        general, concrete = self.solver.model, self.model
         yield from zip(self._kinds, (kind for _, kind in packed_variables(concrete)), strict=True)
         yield from zip(general.types.values(), concrete.types.values(), strict=True)
-        for one, other in zip(general.actions, concrete.actions, strict=True):
-            yield from zip(one.arguments.values(), other.arguments.values(), strict=True)
+        for action, concrete_action in zip(general.actions, concrete.actions, strict=True):
+            yield from zip(action.arguments.values(), concrete_action.arguments.values(), strict=True)
 
     def _cached(self, key: Any, make: Callable[[], Any]) -> Any:
         if key not in self._cache:
-            size = len(self.structure.terms)
+            size = len(self.structure.converter)
             self._cache[key] = make()
-            self.structure.define()
-            self.structure.work += 10 * (len(self.structure.terms) - size)
+            self.structure.load_definitions()
+            self.structure.work += 10 * (len(self.structure.converter) - size)
         return self._cache[key]
 
-    def _load(self, state: State | None) -> None:
-        self.structure.limit = float("inf")
-        self.structure.define()
+    def _load_state(self, state: State | None) -> None:
+        self.structure.work_limit = float("inf")
+        self.structure.load_definitions()
         self.structure.clear()
         for view, native in zip(self._before, state._values, strict=True) if state is not None else ():
             self.structure.assign(view, native)
 
     @contextmanager
-    def _checking(self, subject: str) -> Iterator[None]:
-        """Count a comparison, or skip it if the evaluator cannot decide it."""
-        self.structure.limit = self.structure.work + WORK_PER_CHECK
+    def _comparison(self, subject: str) -> Iterator[None]:
+        """Count the enclosed comparison under `subject`, or as undecided if it cannot be evaluated."""
+        self.structure.work_limit = self.structure.work + WORK_PER_CHECK
         try:
             yield
         except (SampleUndecided, CannotEncode):
-            self.checked[f"undecided {subject}"] += 1
+            self.counts[f"undecided {subject}"] += 1
         else:
-            self.checked[subject] += 1
-        self.structure.limit = float("inf")
+            self.counts[subject] += 1
+        self.structure.work_limit = float("inf")
 
-    def _mismatch(self, what: str, state: State | None) -> NoReturn:
-        message = f"the encoding for any number disagrees with Python on {self.model}: {what}, in the state {state!r}"
-        raise InternalError(message, hint=REPORT)
+    def _fail(self, detail: str, state: State | None) -> NoReturn:
+        message = f"the encoding for any number disagrees with Python on {self.model}: {detail}, in the state {state!r}"
+        raise InternalError(message, hint=BUG_REPORT_HINT)
 
-    # -- steps
-
-    def _check_start(self, start: Transition) -> None:
-        number = next((number for number, init in enumerate(self._inits) if init.name == start.action), 0)
-        self._load(None)
-        with self._checking("initial states"):
+    def _check_initial_step(self, start: Transition) -> None:
+        index = next((index for index, init in enumerate(self._inits) if init.name == start.action), 0)
+        self._load_state(None)
+        with self._comparison("initial states"):
             if self._inits:
-                self._assign_arguments(self._inits[number], number, start)
-            if (difference := self._difference(self.asker.beginnings[number], None, start)) is not None:
-                self._mismatch(f"the initial condition {difference}", start.state)
+                self._assign_arguments(self._inits[index], index, start)
+            if (difference := self._compare_step(self.solver.initial_steps[index], None, start)) is not None:
+                self._fail(f"the initial condition {difference}", start.state)
 
-    def _check_step(self, number: int, state: State, step: Transition) -> None:
+    def _check_step(self, index: int, state: State, step: Transition) -> None:
         assert step.state is not None
-        action = self.asker.system.actions[number]
-        self._load(state)
-        self._assign_arguments(action, number, step)
-        with self._checking(_subject(action)):
-            if (difference := self._difference(self.asker.step(number), state, step)) is not None:
-                self._mismatch(f"the step {step.action}{dict(step.arguments)} {difference}", state)
-            # Encoding a property after a step is costly, so each step gets one invariant in turn.
+        action = self.solver.system.actions[index]
+        self._load_state(state)
+        self._assign_arguments(action, index, step)
+        with self._comparison(_action_label(action)):
+            if (difference := self._compare_step(self.solver.transition(index), state, step)) is not None:
+                self._fail(f"the step {step.action}{dict(step.arguments)} {difference}", state)
+            # Encoding a property after a step is costly, so the invariants are checked round-robin, one per step.
             invariant = next(self._next_invariant, None) if self.structure.work < self.budget else None
             for goal in self.goals:
-                if goal == invariant or self.asker.properties[goal].kind == "step_invariant":
-                    self._check_property(goal, number, state, step.state)
+                if goal == invariant or self.solver.properties[goal].kind == "step_invariant":
+                    self._check_property(goal, index, state, step.state)
             self._check_axioms(state)
 
-    def _check_failure(self, number: int, state: State, step: Transition) -> None:
+    def _check_failure(self, index: int, state: State, step: Transition) -> None:
         """Check that a failing native step satisfies one of the action's failure conditions."""
-        structure, failures = self.structure, self.asker.step(number).failures
-        self._load(state)
-        self._assign_arguments(self.asker.system.actions[number], number, step)
-        with self._checking("failures"):
+        structure, failures = self.structure, self.solver.transition(index).failures
+        self._load_state(state)
+        self._assign_arguments(self.solver.system.actions[index], index, step)
+        with self._comparison("failures"):
             fails = self._cached(
-                ("failures", number),
-                lambda: structure.terms.of(or_(*(exists(open_variables(when), when) for _, when in failures))),
+                ("failures", index),
+                lambda: structure.converter.convert(or_(*(exists(free_variables(when), when) for _, when in failures))),
             )
-            if not any(structure.value(fails) for _ in structure.each_guess()):
-                self._mismatch(f"the step {step.action}{dict(step.arguments)} fails, but not in its formula", state)
+            if not any(structure.evaluate(fails) for _ in structure.enumerate_guesses()):
+                self._fail(f"the step {step.action}{dict(step.arguments)} fails, but not in its formula", state)
 
-    def _assign_arguments(self, action: ir.ActionIR, number: int, step: Transition) -> None:
+    def _assign_arguments(self, action: ir.ActionIR, index: int, step: Transition) -> None:
         for choice in action.choices:
-            kind, name = choice.domain.type, f"{action.name} {number}.{choice.name}"
+            kind, name = choice.domain.type, f"{action.name} {index}.{choice.name}"
             if name not in self._cache:
-                self._cache[name] = self.structure.unknown(kind, self.world.of(kind).unknown(name))
-                self.structure.define()
+                self._cache[name] = self.structure.declare(kind, self.world.encoding(kind).unknown(name))
+                self.structure.load_definitions()
             self.structure.assign(self._cache[name], step.arguments[choice.name])
 
-    def _difference(self, encoded: AnyStep, state: State | None, step: Transition) -> str | None:
-        """Describe how an encoded step differs from a native one. Return None if it matches for some guesses."""
+    def _compare_step(self, encoded: ParameterizedStep, state: State | None, step: Transition) -> str | None:
+        """Describe how an encoded step differs from a native one, or return None if they match under some guess."""
         structure, difference = self.structure, None
-        enabled = self._cached((id(encoded), "enabled"), lambda: structure.terms.of(encoded.enabled))
-        expected = list(self._expected(encoded, state, step))
-        for _ in structure.each_guess():
-            wrong = (name for name, term, env, value in expected if structure.value(term, env) != value)
-            if not structure.value(enabled):
+        enabled = self._cached((id(encoded), "enabled"), lambda: structure.converter.convert(encoded.enabled))
+        expected = list(self._expected_scalars(encoded, state, step))
+        for _ in structure.enumerate_guesses():
+            differing = (name for name, term, env, value in expected if structure.evaluate(term, env) != value)
+            if not structure.evaluate(enabled):
                 difference = "is disabled"
-            elif (variable := next(wrong, None)) is not None:
+            elif (variable := next(differing, None)) is not None:
                 difference = f"gives {variable} a different value"
             else:
                 return None
         return difference
 
-    def _expected(
-        self, encoded: AnyStep, state: State | None, step: Transition
-    ) -> Iterator[tuple[str, PlainTerm, Any, Any]]:
+    def _expected_scalars(
+        self, encoded: ParameterizedStep, state: State | None, step: Transition
+    ) -> Iterator[tuple[str, TermNode, Any, Any]]:
         """Yield the variable, term, environment and native value of each scalar in the successor state."""
         assert step.state is not None
         for index, (name, native) in enumerate(zip(self.model.variables, step.state._values, strict=True)):
             symbolic, old = encoded.after[index], None if state is None else state._values[index]
-            if symbolic is self.asker.before[index] and native == old:
+            if symbolic is self.solver.before[index] and native == old:
                 continue
             view = self._cached(
                 (id(encoded), index),
-                lambda: ValueView(self.world, self.structure.terms, self._kinds[index], symbolic),  # noqa: B023
+                lambda: ValueView(self.world, self.structure.converter, self._kinds[index], symbolic),  # noqa: B023
             )
-            others = [*_elements(old), *_elements(native), *step.arguments.values()]
-            for scalar in view.scalars(native, lambda kind: self._probes(kind, others), self.structure.collection):  # noqa: B023
+            others = [*_nested_elements(old), *_nested_elements(native), *step.arguments.values()]
+            for scalar in view.scalars(native, lambda kind: self._probes(kind, others), self.structure.add_collection):  # noqa: B023
                 self.structure.work += 8
                 yield name, *scalar
 
     def _probes(self, kind: Type, others: list[Any]) -> list[Any]:
-        """Return the elements at which a set or bag is compared, besides those that it has."""
+        """Return the values at which to compare a set or bag, in addition to its own elements."""
         if kind.cardinality <= MAX_PROBES and kind.is_scalar:
             return list(kind.values())
-        return [*(kind.check(value) for value in others if value in kind), *(self.random.value(kind) for _ in range(4))]
-
-    # -- properties and axioms
+        return [*(kind.check(value) for value in others if value in kind), *(self.random.draw(kind) for _ in range(4))]
 
     def _check_property(self, goal: int, action: int | None, old: State, new: State) -> None:
-        """Compare a property in the loaded state `old`, or after the step of `action` to `new`."""
-        prop, asker, structure = self.asker.properties[goal], self.asker, self.structure
+        """Compare a property with its encoding in the loaded state `old`, or after `action` leads to `new`."""
+        prop, solver, structure = self.solver.properties[goal], self.solver, self.structure
         is_step = prop.kind == "step_invariant"
-        after = asker.before if action is None else asker.step(action).after
+        after = solver.before if action is None else solver.transition(action).after
         try:
             native = bool(prop(self.model.at(old), self.model.at(new)) if is_step else prop(self.model.at(new)))
         except Exception:  # noqa: BLE001 - a property that fails does not hold
             native = False
 
-        def encode() -> PlainTerm:
+        def encode() -> TermNode:
             holds = (
-                asker.assumed(goal) if action is None else asker.holds(goal, after, asker.before if is_step else None)
+                solver.hypothesis(goal)
+                if action is None
+                else solver.encode_property(goal, after, solver.before if is_step else None)
             )
-            return structure.terms.of(holds)
+            return structure.converter.convert(holds)
 
-        def faults() -> list[PlainTerm]:
-            evaluator = AnyEvaluator(self.world, asker.system, [after, asker.before if is_step else after])
-            evaluator.value(asker.system.properties[goal].condition)
-            return [structure.terms.of(condition) for _, condition in evaluator.faults]
+        def encode_faults() -> list[TermNode]:
+            evaluator = ParameterizedEvaluator(self.world, solver.system, [after, solver.before if is_step else after])
+            evaluator.evaluate(solver.system.properties[goal].condition)
+            return [structure.converter.convert(condition) for _, condition in evaluator.faults]
 
-        with self._checking(f"property {prop.name}"):
-            encoded = structure.value(self._cached((goal, action), encode))
-            # the formula is false if any element of a comprehension fails, even one that Python does not reach
+        with self._comparison(f"property {prop.name}"):
+            encoded = structure.evaluate(self._cached((goal, action), encode))
+            # The formula is false if any element of a comprehension fails, even one that Python does not reach.
             if encoded != native and (
-                encoded or not any(map(structure.value, self._cached((goal, action, 0), faults)))
+                encoded or not any(map(structure.evaluate, self._cached((goal, action, 0), encode_faults)))
             ):
-                self._mismatch(f"{prop.name} is {native}, but its formula is {encoded}", new)
+                self._fail(f"{prop.name} is {native}, but its formula is {encoded}", new)
 
     def _check_axioms(self, state: State) -> None:
-        """Evaluate the axioms about the symbols that the current sample interprets."""
+        """Check the axioms whose symbols are all interpreted in the current sample."""
         structure = self.structure
-        for about, axiom in self.world.axioms():
-            if all(map(structure.interprets, about)):
-                with self._checking("axioms"):
-                    term = self._cached(("axiom", id(axiom)), lambda: structure.terms.of(axiom))  # noqa: B023
+        for symbols, axiom in self.world.all_axioms():
+            if all(map(structure.is_interpreted, symbols)):
+                with self._comparison("axioms"):
+                    term = self._cached(("axiom", id(axiom)), lambda: structure.converter.convert(axiom))  # noqa: B023
                     if not self._holds_for_samples(term):
-                        self._mismatch(f"the axiom {axiom} is false", state)
+                        self._fail(f"the axiom {axiom} is false", state)
 
-    def _holds_for_samples(self, axiom: PlainTerm) -> bool:
-        """Evaluate an axiom; a universal one for a few values of its variables."""
+    def _holds_for_samples(self, axiom: TermNode) -> bool:
+        """Evaluate an axiom, instantiating a universal one with a few random values."""
         if axiom.op != "forall":
-            return bool(self.structure.value(axiom))
+            return bool(self.structure.evaluate(axiom))
         domains = [list(self.structure.domain(sort)[0]) for sort in axiom.data]
         instances = {tuple(map(self.random.choice, domains)): None for _ in range(AXIOM_INSTANCES) if all(domains)}
-        return all(self.structure.value(axiom.args[0], env) for env in instances)
+        return all(self.structure.evaluate(axiom.args[0], env) for env in instances)
 
 
-def _subject(action: ir.ActionIR) -> str:
+def _action_label(action: ir.ActionIR) -> str:
     message = "" if action.receives is None else f" of {action.choices[0].domain.type.name} from {action.receives}"
     return f"action {action.name}{message}"
 
 
-def _elements(value: Any) -> Iterator[Any]:
+def _nested_elements(value: Any) -> Iterator[Any]:
     """Yield the elements of all sets and bags in a native value."""
     if isinstance(value, SetValue | BagValue):
         yield from value
     elif isinstance(value, Compound):
         for part in value._items:
-            yield from _elements(part)
+            yield from _nested_elements(part)

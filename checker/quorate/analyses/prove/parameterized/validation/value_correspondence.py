@@ -7,11 +7,11 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.prove.parameterized.collection_encodings import HOW_OFTEN
-from quorate.analyses.prove.parameterized.signature import World
+from quorate.analyses.prove.parameterized.collection_encodings import UNBOUNDED_COUNT
+from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.validation.evaluator import Environment
-from quorate.analyses.prove.parameterized.validation.terms import PlainTerm, TermConverter
-from quorate.analyses.prove.parameterized.values import Value, each_kind, fresh
+from quorate.analyses.prove.parameterized.validation.terms import TermConverter, TermNode
+from quorate.analyses.prove.parameterized.values import Value, fresh_var, variants
 from quorate.language.types import (
     BagType,
     BoolType,
@@ -27,26 +27,26 @@ from quorate.language.types import (
     UnionType,
 )
 
-Scalar = tuple[PlainTerm, Environment, Any]
-"""A term, the values of its variables, and the value that it should have."""
-Probes = Callable[[Type], Sequence[Any]]
-"""Returns native values of an element type at which to read a set or bag, besides its own elements."""
-OnCollection = Callable[[Type, Any], None]
-"""Is called for each native collection that is used as a key or element, and so is a value of a z3 sort."""
+ExpectedScalar = tuple[TermNode, Environment, Any]
+"""A term, the values of its variables, and its expected value."""
+ProbeSource = Callable[[Type], Sequence[Any]]
+"""A function that returns extra values of an element type at which to compare a set or bag."""
+CollectionCallback = Callable[[Type, Any], None]
+"""A callback for each native collection that is used as a key or element, and so is a value of a z3 sort."""
 
 
 class ValueView:
-    """A symbolic value of a type, with a variable for each key and position in it. It is built once for all samples."""
+    """A symbolic value decomposed into scalar terms, with a variable per key and index. All samples share it."""
 
     def __init__(
-        self, world: World, terms: TermConverter, kind: Type, value: Value, variables: Sequence[Any] = ()
+        self, world: ModelTheory, converter: TermConverter, kind: Type, value: Value, variables: Sequence[Any] = ()
     ) -> None:
         self.world, self.kind = world, kind
 
-        def view(part: Type, symbolic: Value, more: Sequence[Any] = ()) -> ValueView:
-            return ValueView(world, terms, part, symbolic, [*variables, *more])
+        def view(part: Type, symbolic: Value, bound: Sequence[Any] = ()) -> ValueView:
+            return ValueView(world, converter, part, symbolic, [*variables, *bound])
 
-        self.term: PlainTerm | None = None
+        self.term: TermNode | None = None
         self.parts: list[ValueView] = []
         self.keys: list[Value] = []
         """For a map, set or bag, the symbolic key of each part. For a union, the position of each part's type."""
@@ -54,42 +54,43 @@ class ValueView:
             return  # the content of an option that is always None
         match kind:
             case BoolType() | IntType() | EnumType() | NodeType():
-                self.term = terms.of(value, variables)
+                self.term = converter.convert(value, variables)
             case OptionType():
                 self.parts = [view(BoolType(), value.present), view(kind.of, value.value)]
             case RecordType():
                 self.parts = [view(*field) for field in zip(kind.fields.values(), value, strict=True)]
             case UnionType():
-                self.parts = [view(HOW_OFTEN, value.kind)]
-                for _, position, fields in each_kind(value):
+                self.parts = [view(UNBOUNDED_COUNT, value.kind)]
+                for _, position, fields in variants(value):
                     self.keys.append(position)
                     self.parts.append(view(kind.options[position], fields))
             case SeqType():
-                place = fresh("place", z3.IntSort())
-                self.parts = [view(HOW_OFTEN, value.length), view(kind.element, value.at(place), [place])]
+                index = fresh_var("place", z3.IntSort())
+                self.parts = [view(UNBOUNDED_COUNT, value.length), view(kind.element, value.at(index), [index])]
             case MapType() | SetType() | BagType():
-                keys, values = _signature(kind)
-                for more, _, key in world.of(keys).every():
+                keys, values = _function_signature(kind)
+                for bound, _, key in world.encoding(keys).shapes():
                     self.keys.append(key)
-                    self.parts.append(view(values, value(key), more))
+                    self.parts.append(view(values, value(key), bound))
             case _:
                 raise NotImplementedError(kind)
 
     def leaves(self) -> Iterator[ValueView]:
-        """Yield the scalar parts."""
         if self.term is not None:
             yield self
         for part in self.parts:
             yield from part.leaves()
 
-    def scalars(self, native: Any, probes: Probes, found: OnCollection, env: Environment = ()) -> Iterator[Scalar]:
-        """Yield what each term must evaluate to if the symbolic value equals a native one.
+    def scalars(
+        self, native: Any, probes: ProbeSource, register: CollectionCallback, env: Environment = ()
+    ) -> Iterator[ExpectedScalar]:
+        """Yield the value that each term must have for the symbolic value to equal `native`.
 
-        A tag, a length or a presence flag precedes the parts that exist only if it is right.
+        A tag, length or presence flag is yielded before the parts that are meaningful only if it matches.
         """
         kind, parts = self.kind, self.parts
         if self.term is not None:
-            yield self.term, env, _scalar(kind, native)
+            yield self.term, env, _to_scalar(kind, native)
             return
         pairs: list[tuple[ValueView, Any, Environment]] = []
         match kind:
@@ -98,31 +99,31 @@ class ValueView:
             case RecordType():
                 pairs = [(part, field, ()) for part, field in zip(parts, native._items, strict=True)]
             case UnionType():
-                position = kind.position(native._type.name)
+                position = kind.variant_index(native._type.name)
                 pairs = [(parts[0], position, ())]
                 pairs += [(part, native, ()) for key, part in zip(self.keys, parts[1:], strict=True) if key == position]
             case SeqType():
                 pairs = [(parts[0], len(native), ()), *((parts[1], item, (i,)) for i, item in enumerate(native))]
             case MapType() | SetType() | BagType():
-                keys = _signature(kind)[0]
-                for key, value in _entries(kind, native, probes):
-                    matches = (self._match(keys, symbolic, key, found) for symbolic in self.keys)
+                keys = _function_signature(kind)[0]
+                for key, value in _native_entries(kind, native, probes):
+                    matches = (self._match_key(keys, symbolic, key, register) for symbolic in self.keys)
                     pairs.append(next((p, value, m) for p, m in zip(parts, matches, strict=True) if m is not None))
             case _:
                 raise NotImplementedError(kind)
-        for part, value, more in pairs:
-            yield from part.scalars(value, probes, found, env + more)
+        for part, value, bindings in pairs:
+            yield from part.scalars(value, probes, register, env + bindings)
 
-    def _match(self, kind: Type, symbolic: Value, native: Any, found: OnCollection) -> Environment | None:
-        """Return the values of a symbolic key's variables that make it a native key, or None if the shapes differ."""
+    def _match_key(self, kind: Type, symbolic: Value, native: Any, register: CollectionCallback) -> Environment | None:
+        """Return the variable values that make a symbolic key equal a native key, or None if their shapes differ."""
         parts: list[tuple[Type, Value, Any]]
         match kind:
             case IntType() | NodeType():
-                return (_scalar(kind, native),)
+                return (_to_scalar(kind, native),)
             case BoolType():
                 return () if symbolic is native else None
             case EnumType():
-                return () if symbolic is self.world.of(kind).members[kind.rank(native)] else None
+                return () if symbolic is self.world.encoding(kind).members[kind.rank(native)] else None
             case OptionType():
                 if symbolic.present is (native is None):
                     return None
@@ -133,36 +134,36 @@ class ValueView:
                 if kind.options[symbolic.kind].name != native._type.name:
                     return None
                 parts = [(kind.options[symbolic.kind], symbolic.fields, native)]
-            case SeqType() if self.world.of(kind).is_short:
+            case SeqType() if self.world.encoding(kind).is_short:
                 if symbolic.length != len(native):
                     return None
-                parts = [(kind.element, symbolic.at(place), item) for place, item in enumerate(native)]
+                parts = [(kind.element, symbolic.at(index), item) for index, item in enumerate(native)]
             case SeqType() | MapType() | SetType() | BagType():
-                found(kind, native)
+                register(kind, native)
                 return (native,)
             case _:
                 raise NotImplementedError(kind)
         env: Environment = ()
         for part in parts:
-            if (more := self._match(*part, found)) is None:
+            if (bindings := self._match_key(*part, register)) is None:
                 return None
-            env += more
+            env += bindings
         return env
 
 
-def _signature(kind: MapType | SetType | BagType) -> tuple[Type, Type]:
+def _function_signature(kind: MapType | SetType | BagType) -> tuple[Type, Type]:
     """Return the argument and result type of the function that encodes a collection."""
     if isinstance(kind, MapType):
         return kind.key_type, kind.value_type
-    return kind.element, BoolType() if isinstance(kind, SetType) else HOW_OFTEN
+    return kind.element, BoolType() if isinstance(kind, SetType) else UNBOUNDED_COUNT
 
 
-def _entries(kind: MapType | SetType | BagType, native: Any, probes: Probes) -> list[tuple[Any, Any]]:
+def _native_entries(kind: MapType | SetType | BagType, native: Any, probes: ProbeSource) -> list[tuple[Any, Any]]:
     if isinstance(kind, MapType):
         return list(zip(native, native._items, strict=True))
     items = dict.fromkeys([*native, *probes(native._type.element)])
     return [(item, item in native._items if isinstance(kind, SetType) else native.count(item)) for item in items]
 
 
-def _scalar(kind: Type, native: Any) -> Any:
+def _to_scalar(kind: Type, native: Any) -> Any:
     return native.index if isinstance(kind, NodeType) else native.name if isinstance(kind, EnumType) else native

@@ -1,0 +1,146 @@
+"""Replaying the output of `quorate show --format sql` on a real server yields the same rows as the model."""
+
+import random
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
+
+import pytest
+
+from quorate import F, Int, IntegrityError, Model, MySQL, Node, Postgres, Record, Var, autocommit, table, transaction
+from quorate.execution.sql_sessions import build_sessions
+from quorate.language.database.sql import sql_literal
+
+psycopg = pytest.importorskip("psycopg")
+pymysql = pytest.importorskip("pymysql")
+
+
+class Shop(Model):
+    """All kinds of statements, with waits, deadlocks, savepoints and failures."""
+
+    Client = Node(2)
+    Item = Record(stock=Int(0, 2), name=Int(0, 3))
+    items = table(Item, id=Int(1, 2), rows={1: Item(stock=1, name=1), 2: Item(stock=1, name=2)}, unique=["name"])
+    Order = Record(customer=Client | None, item=Int(1, 2))
+    orders = table(Order, count=3, rows=None)
+    sold = Var(Int(0, 9), init=0)
+
+    @transaction(c=Client, item=Int(1, 2))
+    def buy(self, c, item):
+        one = self.items.get(id=item)
+        if one.stock > 0:
+            one.update(stock=one.stock - 1)
+            self.sold = min(self.sold + 1, 9)
+            self.orders.create(customer=c, item=item)
+
+    @transaction(c=Client)
+    def give_back(self, c):
+        order = self.orders.filter(customer=c).select_for_update(skip_locked=True).first()
+        if order is not None:
+            self.items.filter(id=order.item, stock__lt=2).update(stock=F("stock") + 1)
+            order.delete()
+
+    @transaction(c=Client)
+    def rename(self, c):
+        try:
+            with self.db.atomic():
+                self.items.filter(id=2).update(name=1)
+        except IntegrityError:
+            self.items.filter(id=2).update(name=3)
+        self.items.filter(id=1).update(stock=2)
+
+    @autocommit(c=Client)
+    def count(self, c):
+        self.orders.exclude(customer=c).update(customer=None)
+
+
+def walk(model, draw, length):
+    """Return a random execution, truncated at the last state in which no transaction is open."""
+    [state] = model.initial_states()
+    steps, last, waits = [], 0, {}
+    while len(steps) < length and (choices := model.successors(state)):
+        # A blocked client resumes as soon as it can.
+        places = {repr(client): place.name for client, place in state["_doing"].items()}
+        first = [one for one in choices if places[repr(one.arguments["c"])].endswith("_waits")]
+        # In a deadlock, the client that blocked last detects it.
+        step = min(first, key=lambda one: waits[repr(one.arguments["c"])]) if first else draw.choice(choices)
+        waits[repr(step.arguments["c"])] = -len(steps)
+        state = step.state
+        steps.append(step)
+        if all(place.name == "idle" for place in state["_doing"].values()):
+            last = len(steps)
+    return steps[:last]
+
+
+def rows(model, state, name):
+    """Return the rows of a table as tuples of SQL literals."""
+    columns = model.variables[name].value_type.of.fields
+    found = [
+        (key, *(getattr(row, column) for column in columns)) for key, row in state[name].items() if row is not None
+    ]
+    return [tuple(map(sql_literal, row)) for row in found]
+
+
+LEVELS = ["read committed", "repeatable read", "serializable"]
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("level", LEVELS)
+def test_exported_sql_replays_on_postgres(postgres, level):
+    compare(Postgres(level), lambda: psycopg.connect(postgres, autocommit=True))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "level", ["repeatable read", *(pytest.param(level, marks=pytest.mark.full) for level in LEVELS[::2])]
+)
+def test_exported_sql_replays_on_mariadb(mariadb, level):
+    def connect():
+        return pymysql.connect(unix_socket=mariadb, autocommit=True, ssl_disabled=True, database="typed")
+
+    with pymysql.connect(unix_socket=mariadb, ssl_disabled=True) as first:
+        first.cursor().execute("CREATE DATABASE IF NOT EXISTS typed")
+    compare(MySQL(level), connect)
+
+
+def compare(system, connect):
+    """Replay random executions on a server and assert that it ends with the same rows as the model."""
+    kind = type("Shop", (Shop,), {"db": system, "__module__": __name__})
+    waits = statements = 0
+    for seed in range(12):
+        model = kind()
+        steps = walk(model, random.Random(seed), 40)
+        # MariaDB chooses the deadlock victim itself.
+        if not steps or (isinstance(system, MySQL) and any("deadlock" in step.title for step in steps)):
+            continue
+        sessions = build_sessions(model, model.initial_states()[0], steps)
+        with ExitStack() as stack:
+            # One thread per client, because a statement may block.
+            typists = {client: stack.enter_context(ThreadPoolExecutor(1)) for client in sessions.clients}
+            clients = {client: stack.enter_context(closing(connect())) for client in sessions.clients}
+            first = stack.enter_context(closing(connect()))
+            for statement in ("DROP TABLE IF EXISTS orders, items", *sessions.setup):
+                first.cursor().execute(statement)
+            answers = {}
+            for line in sessions.lines:
+                if line.client in answers:
+                    # The client's blocked statement resumes here.
+                    answers.pop(line.client).result(10)
+                if line.sql:
+                    answers[line.client] = typists[line.client].submit(type_in, clients[line.client], line.sql)
+                    waits, statements = waits + line.blocks, statements + 1
+                    if not line.blocks:
+                        answers.pop(line.client).result(10)
+            for name in sessions.tables:
+                with closing(first.cursor()) as cursor:
+                    cursor.execute(f"SELECT * FROM {name} ORDER BY id")
+                    found = [tuple(map(sql_literal, row)) for row in cursor.fetchall()]
+                assert found == rows(model, steps[-1].state, name), (seed, name)
+    assert statements > 50
+    assert waits
+
+
+def type_in(connection, line):
+    """Execute a line of SQL, ignoring errors because some executions include failing statements."""
+    for statement in line.split("; "):
+        with closing(connection.cursor()) as cursor, suppress(psycopg.Error, pymysql.Error):
+            cursor.execute(statement)

@@ -1,0 +1,29 @@
+"""Bounded model checking with z3 finds counterexamples as short as those of breadth-first search."""
+
+import pytest
+
+from quorate import bounded_check, check
+from quorate.language.loading.finder import find_model
+
+FAST = [
+    "two-phase-commit:EagerCommit",
+    "two-phase-commit:AbortAfterPrepared",
+    "paxos:HalfIsEnough",
+    "gossip:OverwritingGossip",
+    "lock-server:ImpatientServer",
+    "raft-election:ForgetfulVoter",
+]
+# These take seconds to half a minute each; the last has a 26-state trace and takes minutes.
+SLOW = ["paxos:ForgetfulAcceptor", "paxos:EarliestVote", "raft-tla:DoubleVote", "raft-tla:VoteWithoutLog"]
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("name", [*FAST, *(pytest.param(name, marks=pytest.mark.full) for name in SLOW)])
+def test_bmc_counterexample_is_as_short_as_bfs(name):
+    model = find_model(name)
+    property_name = model.expected.property
+    explored = check(model(**model.expected.found_at), properties=[property_name])
+    length = len(explored.verdict.trace.steps)
+    unrolled = bounded_check(model(**model.expected.found_at), properties=[property_name], max_depth=length + 2)
+    assert unrolled.verdict.name == "violated"
+    assert len(unrolled.verdict.trace.steps) == length

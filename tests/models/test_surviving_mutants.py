@@ -1,0 +1,27 @@
+"""The explanations of surviving mutants refer to mutants that still exist, and appear in the documentation."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.analyses.mutation.mutants import generate_mutants
+from quorate.language.loading.finder import find_model, installed_model_names
+from quorate_reports.commands.mutation.survivors import mutant_key, read_survivors
+
+ROOT = Path(__file__).parents[2]
+FILES = sorted((ROOT / "benchmarks" / "survivors").glob("*.toml"))
+PAGE = (ROOT / "docs" / "reference" / "mutation-scores.md").read_text()
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
+def test_survivor_reasons_are_current_and_documented(path):
+    survivors = read_survivors(path)
+    changes = {mutant_key(mutant) for mutant in generate_mutants(find_model(path.stem))}
+    assert [change for change in survivors.reasons if change not in changes] == []
+    assert [reason for reason in survivors.reasons.values() if reason not in PAGE] == []
+
+
+def test_every_shipped_model_has_a_documented_mutation_score():
+    assert {path.stem for path in FILES} <= set(installed_model_names())
+    assert [name for name in installed_model_names() if f"| `{name}` | " not in PAGE] == []
