@@ -1,6 +1,6 @@
 """Mends the shipped broken variants: `python benchmarks/mending.py RESULTS [VARIANT …]`, as Markdown.
 
-`docs/reference/mended-variants.md` is what it prints for all of them. What was measured stands in the file RESULTS, a
+`benchmarks/repaired-variants.md` is what it prints for all of them. What was measured stands in the file RESULTS, a
 line each; a variant that is there is measured again only if it is named. `--table` measures none.
 
 Each is a model of its own here: the sound text that it breaks is in no class that it builds on, but for methods that it

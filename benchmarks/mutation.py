@@ -1,6 +1,6 @@
 """Measures the mutation scores of the shipped models: `python benchmarks/mutation.py [MODEL …]`, as Markdown.
 
-`docs/reference/mutation-scores.md` is what it prints for all models. Of each some mutants are tried, spread over its
+`benchmarks/mutation-scores.md` is what it prints for all models. Of each some mutants are tried, spread over its
 text, at the parameters that its file in `survivors/` names (otherwise its defaults). That file also explains the
 survivors that teach something. `quorate mutate MODEL` tries all.
 """

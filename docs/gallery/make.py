@@ -23,7 +23,7 @@ HEAD = """\
 
 The shortest counterexample of every broken variant of the library, at the smallest bounds that find it, as
 `quorate check` draws it. `make gallery` makes this page; what each protocol promises is told in
-[protocols.md](../reference/protocols.md). The report and the explorer are shown at the end.
+[protocols.md](../reference/protocols/index.md). The report and the explorer are shown at the end.
 
 **Two-phase commit**, if the coordinator does not wait for all:
 

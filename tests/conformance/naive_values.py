@@ -1,4 +1,4 @@
-"""The types and values of the reference interpreter, written from docs/reference/language.md.
+"""The types and values of the reference interpreter, written from docs/reference/language/index.md.
 
 Values are immutable. A value read from the state carries a write-back callback, so `self.log[i].append(e)` builds a new
 sequence and stores it where the old one was read. `make` converts a Python value to a value of a type.

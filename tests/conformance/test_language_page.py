@@ -17,7 +17,7 @@ from quorate.data.errors import QuorateError
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_model
 
-PAGE = Path(__file__).parents[2] / "docs" / "reference" / "language.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "language" / "index.md"
 PREAMBLE = "from enum import Enum\nfrom quorate import *\n"
 EXAMPLES = re.findall(r"```python\n(# (\d+) states.*?)```", PAGE.read_text(), re.DOTALL)
 

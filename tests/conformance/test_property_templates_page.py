@@ -11,7 +11,7 @@ import quorate_invariants
 from quorate.data.verdict import Holds, Violated
 from quorate.language.loading.finder import find_model
 
-PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "promises.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "property-templates.md").read_text()
 PREAMBLE = "from quorate import *\nfrom quorate_invariants import *\n"
 EXAMPLES = re.findall(r"```python\n(# (\d+) states: ([^\n]*)\nclass (\w+).*?)```", PAGE, re.DOTALL)
 PROMISES = quorate_invariants.__all__

@@ -23,7 +23,7 @@ from quorate.data.errors import LoadError
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Violated
 
-PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "language.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "language" / "index.md").read_text()
 EXAMPLES = re.sub("#.*", "", " ".join(re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)))
 # Documented constructs that are excluded: those for variants and for analyses other than `check`.
 UNKNOWN = {"with_faults", "violates", "chance", "expected", "refines"}
@@ -262,7 +262,7 @@ any all sum min max len abs range int set super require within
 
 @pytest.mark.slow
 def test_random_models_cover_the_whole_language(probe, programs, folder):
-    """They use every name, method and construct in docs/reference/language.md, and every operator."""
+    """They use every name, method and construct in docs/reference/language/index.md, and every operator."""
     methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGE))
     assert {"issubset", "pop", "items", "send"} <= methods
     missing = {*methods, *BODIES.split(), *LANGUAGE}

@@ -10,7 +10,7 @@ from quorate_reports.commands.mutation.survivors import mutant_key, read_survivo
 
 ROOT = Path(__file__).parents[2]
 FILES = sorted((ROOT / "benchmarks" / "survivors").glob("*.toml"))
-PAGE = (ROOT / "docs" / "reference" / "mutation-scores.md").read_text()
+PAGE = (ROOT / "benchmarks" / "mutation-scores.md").read_text()
 
 
 @pytest.mark.slow_after_first

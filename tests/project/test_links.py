@@ -23,7 +23,7 @@ def test_files_mentioned_in_docs_exist(repository):
     files = [f"/{name}" for name in listed.stdout.splitlines()]
     suffixes = {name[at:] for name in files for at in range(len(name)) if name[at] == "/"}
     folders = {name[: at + 1] for name in suffixes for at in range(1, len(name)) if name[at] == "/"}
-    pages = [repository / name for name in ("CONTRIBUTING.md", "docs/architecture.md", "docs/warts.md")]
+    pages = [repository / name for name in ("CONTRIBUTING.md", "docs/architecture.md", "docs/limitations.md")]
     pages += (repository / "docs" / "decisions").glob("*.md")
     mentions = [(page, name) for page in pages for name in NAMED.findall(page.read_text())]
     assert len(mentions) > 100

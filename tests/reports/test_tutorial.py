@@ -15,20 +15,20 @@ from reader import BLOCK, take_over
 
 PAGES = [
     "tutorial.md",
-    "how-to/model-your-protocol.md",
-    "how-to/write-a-process.md",
-    "how-to/read-a-failure.md",
-    "how-to/mend.md",
-    "how-to/nothing-happens.md",
-    "how-to/chance.md",
+    "how-to/write-a-model.md",
+    "how-to/model-processes.md",
+    "how-to/read-a-counterexample.md",
+    "how-to/automatic-repair.md",
+    "how-to/debug-vacuous-checks.md",
+    "how-to/probabilistic-checking.md",
     # These two pages run a service 300 times.
-    pytest.param("how-to/test-real-code.md", marks=pytest.mark.full),
+    pytest.param("how-to/simulation-testing.md", marks=pytest.mark.full),
     pytest.param("how-to/test-a-job-queue.md", marks=pytest.mark.full),
     "how-to/test-threaded-code.md",
-    "how-to/random-walks.md",
+    "how-to/random-simulation.md",
     "how-to/coding-agents.md",
     # tests/checker/language/database/ covers the same anomaly at every isolation level.
-    pytest.param("how-to/model-a-database.md", marks=pytest.mark.full),
+    pytest.param("how-to/model-transactions.md", marks=pytest.mark.full),
 ]
 TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
 """The elapsed time at the end of a check's statistics line."""

@@ -193,8 +193,8 @@ def test_examples_json_lists_parameters_and_variants(quorate, models):
 
 @pytest.mark.slow
 def test_examples_are_grouped_like_protocol_reference(quorate, repository):
-    """Each shipped model is listed once, under the same heading as in docs/reference/protocols.md."""
-    page = (repository / "docs/reference/protocols.md").read_text()
+    """Each shipped model is listed once, under the same heading as in docs/reference/protocols/index.md."""
+    page = (repository / "docs/reference/protocols/index.md").read_text()
     sections = dict(re.findall(r"^## ([^\n]+)\n(.*?)(?=^## |\Z)", page, re.MULTILINE | re.DOTALL))
     listed: dict[str, list[str]] = {}
     for line in quorate("examples").out.splitlines()[:-1]:

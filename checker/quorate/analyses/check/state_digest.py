@@ -2,7 +2,7 @@
 
 The digest is the sum of the states' hashes. Symmetric nodes are hashed by their signatures
 (`quorate.search.symmetry.signatures_codegen`), so permuting them does not change a hash. See
-`docs/decisions/0008-digest-of-values.md` for the differences that it cannot detect.
+`docs/decisions/0008-state-set-digest.md` for the differences that it cannot detect.
 """
 
 from __future__ import annotations

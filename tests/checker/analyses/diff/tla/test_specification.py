@@ -185,7 +185,7 @@ PROPERTIES Live
 
 
 def test_documented_port_matches_tlc_state_count(repository, tmp_path):
-    page = (repository / "docs/how-to/from-tla.md").read_text()
+    page = (repository / "docs/how-to/port-from-tla.md").read_text()
     port = tmp_path / "jugs.py"
     port.write_text(re.search(r"```python\n(.*?)```", page, re.DOTALL)[1])
     # The count comes from TLC with MCDieHarder.cfg.
