@@ -195,8 +195,13 @@ def contains(kind: Type, coll: Value, item: Value) -> BoolTerm:
     """Return the condition that `item` is in a set, bag or network."""
     if isinstance(kind, SetType) and kind.has_bits:
         return in_bitset(kind.element, coll, item)
+    return or_(*_element_matches(kind, coll, item))
+
+
+def _element_matches(kind: Type, coll: Value, item: Value) -> list[BoolTerm]:
+    """Return, for each possible element, the condition that it is present and equal to `item`."""
     element = element_type(kind)
-    return or_(*(and_(guard, encoder_for(element).equal(other, item)) for guard, other in iter_elements(kind, coll)))
+    return [and_(guard, encoder_for(element).equal(other, item)) for guard, other in iter_elements(kind, coll)]
 
 
 def element_type(kind: Type) -> Type:
@@ -206,10 +211,7 @@ def element_type(kind: Type) -> Type:
 
 
 def count_occurrences(kind: Type, coll: Value, item: Value) -> IntTerm:
-    element = element_type(kind)
-    return count_true(
-        [and_(guard, encoder_for(element).equal(other, item)) for guard, other in iter_elements(kind, coll)]
-    )
+    return count_true(_element_matches(kind, coll, item))
 
 
 def length(kind: Type, coll: Value) -> IntTerm:
@@ -254,28 +256,17 @@ def add_element(kind: SetType | BagType, coll: Value, item: Value) -> tuple[Valu
     prefix_stays: BoolTerm = True  # all slots so far hold elements <= item
     previous: Maybe | None = None
     for slot in coll:
-        stays = prefix_stays
-        if slot.present is False:
-            stays = False
-        elif slot.present is not False:
+        stays: BoolTerm = False
+        if slot.present is not False:
             stays = and_(prefix_stays, slot.present, not_(encoder_for(element).precedes(item, slot.value)))
-        shifted = Maybe(True, item) if previous is None else _item_or_slot(prefix_stays, item, previous)
-        slots.append(_merge_slots(stays, slot, shifted))
+        shifted = Maybe(True, item) if previous is None else merge(prefix_stays, Maybe(True, item), previous)
+        slots.append(merge(stays, slot, shifted))
         prefix_stays, previous = stays, slot
     full = coll[-1].present if coll else True
     if is_duplicate is False:
         return tuple(slots), full
-    result = tuple(_merge_slots(is_duplicate, old, new) for old, new in zip(coll, slots, strict=True))
+    result = tuple(merge(is_duplicate, old, new) for old, new in zip(coll, slots, strict=True))
     return result, and_(full, not_(is_duplicate))
-
-
-def _item_or_slot(condition: BoolTerm, item: Value, otherwise: Maybe) -> Maybe:
-    return _merge_slots(condition, Maybe(True, item), otherwise)
-
-
-def _merge_slots(condition: BoolTerm, then: Maybe, otherwise: Maybe) -> Maybe:
-    merged: Maybe = merge(condition, then, otherwise)
-    return merged
 
 
 def discard_element(kind: SetType | BagType, coll: Value, item: Value) -> Value:
@@ -284,13 +275,10 @@ def discard_element(kind: SetType | BagType, coll: Value, item: Value) -> Value:
         return set_bit(kind.element, coll, item, True, False)
     slots, removed = [], False
     for index, slot in enumerate(coll):
-        removed = (
-            or_(removed, and_(slot.present, encoder_for(kind.element).equal(slot.value, item)))
-            if slot.present is not False
-            else removed
-        )
+        if slot.present is not False:
+            removed = or_(removed, and_(slot.present, encoder_for(kind.element).equal(slot.value, item)))
         next_slot = coll[index + 1] if index + 1 < len(coll) else Maybe(False, None)
-        slots.append(_merge_slots(removed, next_slot, slot))
+        slots.append(merge(removed, next_slot, slot))
     return tuple(slots)
 
 

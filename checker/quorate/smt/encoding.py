@@ -66,14 +66,9 @@ class ModelEncoding:
 
     def decode_state(self, state: Sequence[Value], solution: Any) -> State:
         """Return the concrete state that a z3 model assigns to a symbolic state."""
-        kinds = self.model.variables
-        return State(
-            kinds,
-            tuple(
-                encoder_for(kind).decode(value, solution)
-                for (_, kind), value in zip(self.system.variables, state, strict=True)
-            ),
-        )
+        pairs = zip(self.system.variables, state, strict=True)
+        values = tuple(encoder_for(kind).decode(value, solution) for (_, kind), value in pairs)
+        return State(self.model.variables, values)
 
     def encode_step(self, action: int, before: list[Value], prefix: str) -> SymbolicStep:
         return encode_action(self.system, action, before, prefix)

@@ -111,14 +111,15 @@ def _parameter_uses(model: Model, parts: tuple[Any, ...]) -> Iterator[str]:
     """Yield a parameter's name once for each use in the IR, as a node count or as an initial value."""
     for node in walk_ir(parts):
         if isinstance(node, ir.Const):
-            yield from _parameter_names(node.source)
+            yield from parameter_names(node.source)
     for declared in model._declared.values():
-        yield from _parameter_names(declared.n if isinstance(declared, Node) else declared.init)
+        yield from parameter_names(declared.n if isinstance(declared, Node) else declared.init)
 
 
-def _parameter_names(constant: Any) -> list[str]:
+def parameter_names(constant: Any) -> list[str]:
+    """Return the name of each parameter that occurs in a constant expression."""
     if isinstance(constant, BinaryExpression):
-        return [*_parameter_names(constant.left), *_parameter_names(constant.right)]
+        return [*parameter_names(constant.left), *parameter_names(constant.right)]
     return [str(constant)] if isinstance(constant, Param) else []
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.proof_cache import PROVED_STATUSES, proof_cache_path, read_proofs, write_proofs
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
-from quorate.data.reasons.unproved import BackgroundProofTimedOut, NotEncodable, ReachableFailure
+from quorate.data.reasons.unproved import BackgroundProofTimedOut, NotEncodable, ReachableFailure, SolverDied
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.processes import ChildProcess, is_readable, lower_priority, start_child
@@ -30,22 +30,18 @@ STARTUP_SECONDS = 10.0
 
 
 class BackgroundProver:
-    """A child process that proves a model's invariants. It is launched by `start_child`, or lazily by `wait_for_proofs`.
+    """A child process that proves a model's invariants. It is launched by `start`, or lazily by `wait_for_proofs`.
 
     `started` is the start time of the enclosing check (default: now). Results of earlier checks come from the cache.
     """
 
-    def __init__(
-        self,
-        build: ModelBuild,
-        properties: Sequence[Property],
-        started: float | None = None,
-    ) -> None:
+    def __init__(self, build: ModelBuild, properties: Sequence[Property], started: float | None = None) -> None:
         self.build = build
         self.goals = [prop for prop in non_temporal_properties(properties) if prop.kind != "reachable"]
         self.started = time.perf_counter() if started is None else started
         self._process: ChildProcess | None = None
         self._pipe: Connection | None = None
+        self._crashed = False
         self._cache_path = proof_cache_path(build, properties)
         self._cached = read_proofs(self._cache_path)
         self._unsettled = [prop.name for prop in self.goals if self._cached.is_unsettled(prop.name)]
@@ -76,13 +72,14 @@ class BackgroundProver:
             if self._cache_path is not None:
                 write_proofs(self._cache_path, self._cached)
         error = self._cached.refused
-        unknown = Proof("unknown", why=BackgroundProofTimedOut() if error is None else NotEncodable(error))
+        unanswered = SolverDied() if self._crashed else BackgroundProofTimedOut()
+        unknown = Proof("unknown", why=unanswered if error is None else NotEncodable(error))
         return {prop.name: self._cached.proofs.get(prop.name, unknown) for prop in self.goals}
 
     def _receive_proofs(self, timeout: float) -> None:
         """Record the results that the child process sends within `timeout` seconds."""
         assert self._pipe is not None
-        cached = self._cached
+        cached, pending = self._cached, set(self._unsettled)
         wait = timeout if timeout > cached.waited else 0.0
         if wait:
             is_readable(self._pipe, STARTUP_SECONDS)
@@ -91,6 +88,7 @@ class BackgroundProver:
             try:
                 message = self._pipe.recv()
             except (EOFError, OSError):
+                self._crashed = bool(pending)
                 break
             if isinstance(message, QuorateError):
                 raise message
@@ -101,9 +99,10 @@ class BackgroundProver:
                 break
             name, proof = message
             cached.proofs[name] = proof
+            pending.discard(name)
         if any(not cached.is_unsettled(name) for name in self._unsettled):
             cached.waited = 0.0
-        elif wait:
+        elif wait and not self._crashed:
             cached.waited = wait
 
     def close(self) -> None:
@@ -141,13 +140,10 @@ def _prove_each(build: ModelBuild, goals: Sequence[Property], names: Sequence[st
     lemmas = [lemma for lemma in build.model.model_lemmas() if lemma not in goals]
     prover = Prover(build, [*goals, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, minimize_core=False)
     solver = prover.make_solver()
-    pool, assumptions = (
-        InProcessPool(solver),
-        unchecked_assumptions(build.model, solver.encoding.system, solver.encoding.action_steps),
-    )
+    assumptions = unchecked_assumptions(build.model, solver.encoding.system, solver.encoding.action_steps)
     indices = {prop.name: index for index, prop in enumerate(goals)}
     for name in names:
-        prover.run(pool, [indices[name]], 1)
+        prover.run(InProcessPool(solver), [indices[name]], 1)
         yield name, assumptions.annotate(prover.proof_of(indices[name]))
 
 

@@ -17,6 +17,7 @@ from typing import Any
 from quorate.analyses.prove.assumptions import unchecked_assumptions
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.induction import Prover
+from quorate.analyses.prove.queries import unknown_reason
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, QuorateError, UsageError
@@ -27,7 +28,7 @@ from quorate.data.reasons.inconclusive import (
     SolverStopped,
     StoppedAtViolation,
 )
-from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, SolverDied, SolverGaveUp
+from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, QueryTimedOut, SolverDied
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
@@ -39,7 +40,6 @@ from quorate.language.properties.base import Property
 from quorate.search.replay import find_step_fault
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 
-TIMEOUT_REASONS = ("timeout", "canceled")
 POLL_SECONDS = 0.1
 GRACE_SECONDS = 1.0
 """The time that the solver process gets after the time limit to report its results."""
@@ -127,10 +127,10 @@ class _BmcProgress:
 def _bmc_main(model: Model, goals: Sequence[Property], max_depth: int, seconds: float | None, pipe: Connection) -> None:
     """Run in the child process: unroll the model and send the results after each depth."""
     search = _BmcUnroller(model, goals, seconds)
-    pipe.send(search.found)
-    search.run(max_depth, lambda: pipe.send(search.found))
-    search.found.finished = True
-    pipe.send(search.found)
+    pipe.send(search.progress)
+    search.run(max_depth, lambda: pipe.send(search.progress))
+    search.progress.finished = True
+    pipe.send(search.progress)
 
 
 def _await_results(
@@ -181,7 +181,7 @@ class _BmcUnroller:
         self.proved = sorted(prover.proved())
         assumptions = unchecked_assumptions(model, self.queries.encoding.system, self.queries.encoding.action_steps)
         proofs = {props[index].name: assumptions.annotate(prover.proof_of(index)) for index in self.proved}
-        self.found = _BmcProgress(proofs=proofs)
+        self.progress = _BmcProgress(proofs=proofs)
 
     def _should_stop_proving(self) -> bool:
         now = time.perf_counter()
@@ -202,24 +202,22 @@ class _BmcUnroller:
             queries.add(solver, *(queries.holds_at(goal, depth) for goal in self.proved))
             if self._check_depth(solver, depth, is_last=depth + 1 == max_depth):
                 return
-            self.found.depth = depth + 1
+            self.progress.depth = depth + 1
             on_depth()
 
     def _check_depth(self, solver: Any, depth: int, *, is_last: bool) -> bool:
         """Check the state at `depth` and the steps from it. Return True if the search should stop."""
         for goal, prop in enumerate(self.goals):
-            if prop.kind == "step_invariant" or prop.name in self.found.traces or goal in self.proved:
+            if prop.kind == "step_invariant" or prop.name in self.progress.traces or goal in self.proved:
                 continue
             holds = self.queries.holds_at(goal, depth)
             solution = self._solve(solver, holds if prop.kind == "reachable" else not_(holds))
             if solution is not None:
                 states = self.queries.decode_path(solution, depth)
-                self.found.traces[prop.name] = replay_trace(self.model, prop, None, states)
-            if self.found.stop_reason or (solution is not None and prop.kind != "reachable"):
+                self.progress.traces[prop.name] = replay_trace(self.model, prop, None, states)
+            if self.progress.stop_reason or (solution is not None and prop.kind != "reachable"):
                 return True
-        if is_last:
-            return False
-        return self._check_steps(solver, depth)
+        return not is_last and self._check_steps(solver, depth)
 
     def _check_steps(self, solver: Any, depth: int) -> bool:
         queries = self.queries
@@ -230,15 +228,15 @@ class _BmcUnroller:
                     solution = self._solve(solver, and_(step.enabled, not_(queries.holds_after(goal, action, depth))))
                     if solution is not None:
                         states = (*queries.decode_path(solution, depth), queries.state_data(step.after, solution))
-                        self.found.traces[prop.name] = replay_trace(self.model, prop, None, states)
-                    if solution is not None or self.found.stop_reason:
+                        self.progress.traces[prop.name] = replay_trace(self.model, prop, None, states)
+                    if solution is not None or self.progress.stop_reason:
                         return True
             if self._solve(solver, queries.encoding.overflow_condition(step)) is not None:
-                self.found.stop_reason = NumberMayOverflow()
+                self.progress.stop_reason = NumberMayOverflow()
             solution = self._solve(solver, or_(*(fails for _, fails in step.faults)))
             if solution is not None:
-                self.found.fault = self._fault_trace(step.action.name, queries.decode_path(solution, depth))
-            if solution is not None or self.found.stop_reason:
+                self.progress.fault = self._fault_trace(step.action.name, queries.decode_path(solution, depth))
+            if solution is not None or self.progress.stop_reason:
                 return True
         return False
 
@@ -246,7 +244,7 @@ class _BmcUnroller:
         """Return a z3 model of the unrolling that satisfies `condition`, or None. Record the reason if z3 gives up."""
         import z3
 
-        if condition is False or self.found.stop_reason:
+        if condition is False or self.progress.stop_reason:
             return None
         solver.push()
         self.queries.add(solver, condition)
@@ -255,9 +253,10 @@ class _BmcUnroller:
                 solver.set("timeout", max(1, int((self.deadline - time.perf_counter()) * 1000)))
             status = solver.check()
             if status == z3.unknown:
-                reason = solver.reason_unknown()
-                limit = None if reason not in TIMEOUT_REASONS else self.seconds
-                self.found.stop_reason = SolverGaveUp(reason) if limit is None else LimitReached("time", limit)
+                reason = unknown_reason(solver, "unknown")
+                if isinstance(reason, QueryTimedOut) and self.seconds is not None:
+                    reason = LimitReached("time", self.seconds)
+                self.progress.stop_reason = reason
             return solver.model() if status == z3.sat else None
         finally:
             solver.pop()
@@ -267,11 +266,8 @@ class _BmcUnroller:
         fault = find_step_fault(self.model, action, self.model.state_from_data(dict(states[-1])))
         if fault is None:
             raise InternalError("native Python takes the step at which z3 finds a fault", hint=BUG_REPORT_HINT)
-        return dataclasses.replace(self._replay_states(states), kind="fault", property=None, fault=fault)
-
-    def _replay_states(self, states: Sequence[Any]) -> Trace:
-        false_invariant = Property("invariant", _always_false)
-        return dataclasses.replace(replay_trace(self.model, false_invariant, None, states), reasons=(), decided_by=())
+        trace = replay_trace(self.model, Property("invariant", _always_false), None, states)
+        return dataclasses.replace(trace, kind="fault", property=None, fault=fault, reasons=(), decided_by=())
 
 
 def _always_false(model: Any) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Protocol
 
@@ -63,7 +64,14 @@ class Prover:
 
     @functools.cached_property
     def initial_states(self) -> list[State]:
-        return _list_initial_states(self.model)
+        """The initial states that satisfy the constraints. Raises ParameterError above `MAX_INITIAL`."""
+        states = list(itertools.islice(constrained_initial_states(self.model), MAX_INITIAL + 1))
+        if len(states) > MAX_INITIAL:
+            raise ParameterError(
+                f"{type(self.model).__name__} has more than {MAX_INITIAL:,} initial states, too many to enumerate",
+                hint="choose smaller parameters",
+            )
+        return states
 
     def make_solver(self) -> FiniteSolver:
         return FiniteSolver(self.build, self.properties, self.initial_states)
@@ -235,16 +243,3 @@ def constrained_initial_states(model: Model) -> Iterator[State]:
     for state in iter_initial_states(model):
         if all(satisfies_initially(model, constraint, state) for constraint in model.constraints()):
             yield state
-
-
-def _list_initial_states(model: Model) -> list[State]:
-    """List the constrained initial states. Raises ParameterError above `MAX_INITIAL`."""
-    states = []
-    for state in constrained_initial_states(model):
-        states.append(state)
-        if len(states) > MAX_INITIAL:
-            raise ParameterError(
-                f"{type(model).__name__} has more than {MAX_INITIAL:,} initial states, which are looked at one by one",
-                hint="choose smaller parameters",
-            )
-    return states

@@ -240,6 +240,9 @@ class ProofSession:
     def should_stop(self, deadline: float | None) -> bool:
         return self.spaces.interrupted() or (deadline is not None and time.perf_counter() > deadline)
 
+    def stopped(self) -> bool:
+        return self.should_stop(self.deadline)
+
     def attempt(
         self, build: ModelBuild, required: Sequence[str], optional: Sequence[str], explore_time: float
     ) -> ProofAttempt:
@@ -247,18 +250,14 @@ class ProofSession:
         general = self.prove_general(build, required, optional) if self.goals else ParameterizedResult()
         by_name = {result.name: result for result in general.goals}
         unproved = [prop for prop in self.goals if prop.name not in by_name]
-        lemma_results, verdict = (
-            general.lemmas,
-            _parameterized_verdict(general, build, partial(self.should_stop, self.deadline)),
-        )
-        assumptions = general.assumptions
+        verdict = _parameterized_verdict(general, build, self.stopped)
+        lemma_results, assumptions = general.lemmas, general.assumptions
         if unproved or not by_name:
             if general.parameters and not general.unsupported:
                 build = self.find_failing_instance(build, general.parameters, unproved) or build
             results, lemmas, fixed_assumptions = self.prove_instance(build, unproved, explore_time)
             assumptions |= fixed_assumptions
-            stopped = partial(self.should_stop, self.deadline)
-            vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), stopped)
+            vacuity = _vacuity_reason(build.model, constrained_initial_states(build.model), self.stopped)
             by_name |= {result.name: result for result in results}
             lemma_results = tuple({result.name: result for result in (*lemmas, *lemma_results)}.values())
             verdict = _combine_verdicts([result.verdict for result in by_name.values()], vacuity)
@@ -281,8 +280,7 @@ class ProofSession:
         return explore_time if self.deadline is None else min(explore_time, self.deadline - time.perf_counter())
 
     def prove_general(self, build: ModelBuild, required: Sequence[str], optional: Sequence[str]) -> ParameterizedResult:
-        """Prove the goals for all values of the `required` and `optional` parameters, or else of the `required`
-        ones."""
+        """Prove the goals for all values of the `required` and `optional` parameters, or else of `required` alone."""
         result, started = ParameterizedResult(), time.perf_counter()
         attempts = [tuple(dict.fromkeys([*required, *optional])), *([tuple(required)] if required and optional else [])]
         # The fixed-size encoding cannot represent unbounded integers.
@@ -307,9 +305,8 @@ class ProofSession:
     ) -> ModelBuild | None:
         """Return the smallest instance in which a search finds a violation of `goals`, or None."""
         # Vary only named node counts: other parameters may be related (quorum sizes), and Node(2) may mean exactly two.
-        fixed = {*generalizable_parameters(build.model)} - {*node_count_parameters(build.model)} | {
-            *build.model._node_counts()
-        }
+        fixed = {*generalizable_parameters(build.model)} - {*node_count_parameters(build.model)}
+        fixed.update(build.model._node_counts())
         sizes = [name for name in parameters if name not in fixed]
         if not sizes:
             return None
@@ -325,20 +322,17 @@ class ProofSession:
             proved = {name for name, result in attempt.goal_results.items() if isinstance(result.verdict, Proved)}
         goals = [prop for prop in self.goals if prop.name not in proved]
         is_violated = any(isinstance(result.verdict, Violated) for result in attempt.goal_results.values())
-        if not goals or is_violated or self.should_stop(self.deadline):
+        if not goals or is_violated or self.stopped():
             return None
         # Imported lazily because inference has dependencies that a plain proof does not need.
         from quorate.analyses.prove.lemmas.inference import LemmaInference
 
         free = dict.fromkeys([*attempt.general.parameters, *node_count_parameters(build.model)])
         others = [prop for prop in self.candidates if prop not in goals and prop.kind == "invariant"]
-        limit = Deadline(
-            None if self.deadline is None else self.deadline - time.perf_counter(), self.spaces.interrupted
-        )
-        inference = LemmaInference(
-            build, goals, others, () if attempt.general.unsupported else tuple(free), self.spaces, WorkBudget(seconds, limit),
-            self.log,
-        )  # fmt: skip
+        time_left = None if self.deadline is None else self.deadline - time.perf_counter()
+        budget = WorkBudget(seconds, Deadline(time_left, self.spaces.interrupted))
+        parameters = () if attempt.general.unsupported else tuple(free)
+        inference = LemmaInference(build, goals, others, parameters, self.spaces, budget, self.log)
         inference.run()
         return inference
 
@@ -346,8 +340,7 @@ class ProofSession:
         self, build: ModelBuild, goals: Sequence[Property], explore_time: float
     ) -> tuple[tuple[PropertyResult, ...], tuple[PropertyResult, ...], ProofAssumptions]:
         """Prove the goals at the model's parameter values. Return (goal results, lemma results, assumptions)."""
-        stopped = partial(self.should_stop, self.deadline)
-        prover = Prover(build, self.candidates, self.query_time, stopped, self.log)
+        prover = Prover(build, self.candidates, self.query_time, self.stopped, self.log)
         system = build.system(self.candidates)
         targets = [index for index in prover.indices if self.candidates[index] in goals]
         with open_solver_pool(prover.make_solver, self.workers) as pool:

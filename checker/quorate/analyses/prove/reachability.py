@@ -51,7 +51,7 @@ class ReachableSet:
 
     def first_violated(self, names: Container[str]) -> str | None:
         """Return the first property in `names` that the search finds violated, or None."""
-        violated = _violation_traces(self._to_the_first)
+        violated = _violation_traces(self._first_violation_search)
         if violated and not any(name in names for name in violated):
             # One of the named properties may be violated deeper in the state space.
             violated = self._step_violations | _violation_traces(self._full_exploration)
@@ -78,12 +78,12 @@ class ReachableSet:
         return self.is_complete and not any(violation.kind == "fault" for violation in self.search.stats.violations)
 
     @cached_property
-    def _to_the_first(self) -> Exploration:
+    def _first_violation_search(self) -> Exploration:
         return self._explore(self.properties, keep_going=False)
 
     @cached_property
     def _full_exploration(self) -> Exploration:
-        run: Exploration | None = vars(self).get("_to_the_first")
+        run: Exploration | None = vars(self).get("_first_violation_search")
         if run is None or run.search.stats.violations:
             run = self._explore(self.properties, keep_going=True)
         # A violated step invariant aborts the search, so restart without that property.

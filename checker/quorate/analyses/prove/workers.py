@@ -6,10 +6,11 @@ import math
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 
+from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
 from quorate.data.errors import QuorateError
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
@@ -134,12 +135,6 @@ class InProcessPool:
     def __init__(self, solver: QuerySolver) -> None:
         self._solver = solver
 
-    def __enter__(self) -> InProcessPool:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        """Do nothing: there are no processes to stop."""
-
     def answers(self, queries: Sequence[Query], stopped: Callable[[], bool]) -> Iterator[tuple[Query, QueryAnswer]]:
         """Yield (query, answer) in order. Once `stopped` returns True, the remaining answers are unknown."""
         for query in queries:
@@ -147,6 +142,8 @@ class InProcessPool:
             yield query, timed_out if stopped() else self._solver.answer(query)
 
 
-def open_solver_pool(make_solver: Callable[[], QuerySolver], count: int) -> SolverProcessPool | InProcessPool:
+def open_solver_pool(make_solver: Callable[[], QuerySolver], count: int) -> AbstractContextManager[SolverPool]:
     """Return a pool of `count` processes, or an in-process pool in the browser, which has no subprocesses."""
-    return InProcessPool(make_solver()) if sys.platform == "emscripten" else SolverProcessPool(make_solver, count)
+    if sys.platform == "emscripten":
+        return nullcontext(InProcessPool(make_solver()))
+    return SolverProcessPool(make_solver, count)

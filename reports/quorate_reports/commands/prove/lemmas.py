@@ -19,7 +19,6 @@ from quorate_reports.text.wording import format_assumptions, format_duration, fo
 
 if TYPE_CHECKING:
     from quorate import LemmaSearch
-    from quorate.data.results import ProofResult
     from quorate.language.model import Model
 
 
@@ -66,9 +65,8 @@ def write_lemma_search(
 
 def lemma_search_exit_code(search: LemmaSearch) -> Exit:
     """Return the exit code of the resulting proof or, without a proof, one that shows whether lemmas were found."""
-    proof: ProofResult | None = search.proof
-    if proof is not None:
-        return proof.exit_code
+    if search.proof is not None:
+        return search.proof.exit_code
     return Exit.HOLDS if search.found else Exit.INCONCLUSIVE
 
 

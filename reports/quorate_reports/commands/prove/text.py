@@ -52,11 +52,9 @@ def proof_to_text(result: ProofResult, *, reproduce: str = "", files: Sequence[P
 def write_proof(page: TextPage, result: ProofResult, *, reproduce: str = "", files: Sequence[Path] = ()) -> None:
     """Write a full proof report, starting with the verdict and ending with the command that reproduces it."""
     write_proof_headline(page, result)
-    if result.parameters:
-        free = result.unbounded if is_fully_parameterized(result) else ()
-        bounded = {name: value for name, value in result.parameters.items() if name not in free}
-        if bounded:
-            page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
+    free = result.unbounded if is_fully_parameterized(result) else ()
+    if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
+        page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
     if result.tried and not isinstance(result.verdict, Violated):
         if result.unbounded and not isinstance(result.verdict, Proved):
             page.line(

@@ -693,6 +693,16 @@ def test_no_property_is_compiled_when_nothing_is_provable(tmp_path, monkeypatch)
     assert None not in compiled
 
 
+def test_crashed_background_prover_is_retried(tmp_path):
+    properties = Wheel.model_properties()
+    crashed = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
+    crashed.start()
+    crashed._process.kill()
+    assert type(crashed.wait_for_proofs(30.0)["not_bad"].why).__name__ == "SolverDied"
+    retried = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
+    assert retried.wait_for_proofs(30.0)["not_bad"].status != "unknown"
+
+
 def test_settled_proof_resets_cached_wait_time(tmp_path):
     properties = Wheel.model_properties()
     BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)

@@ -137,7 +137,7 @@ class BoundVariables:
         """Return the index types of the sequences that none of the model's own integer types can index."""
         keys = [kind for kind in parts if isinstance(kind, IntType) and self._is_key_type(kind)]
         sequences = [kind for kind in parts if isinstance(kind, DeclaredSeq) and kind.max_len > 1]
-        return [seq.places for seq in sequences if not any(_can_index(kind, seq) for kind in keys)]
+        return [seq.indices for seq in sequences if not any(_can_index(kind, seq) for kind in keys)]
 
     def _is_key_type(self, kind: IntType) -> bool:
         """Return True if `kind` occurs in the state as a map key, a collection element, or a record or message
@@ -181,7 +181,7 @@ def _range_source(declared: Int) -> str:
 
 
 def _can_index(kind: Type, seq: DeclaredSeq) -> bool:
-    return isinstance(kind, IntType) and kind.lo == 0 and kind.hi >= seq.places.hi and is_same_sort(kind, seq.lengths)
+    return isinstance(kind, IntType) and kind.lo == 0 and kind.hi >= seq.indices.hi and is_same_sort(kind, seq.lengths)
 
 
 def _class_attributes(model: Model) -> dict[str, Any]:

@@ -40,7 +40,7 @@ class ClauseFinder:
         self._word_columns = np.ascontiguousarray(self._rows.T)
         self._cti_columns, self._cti_masks = [0] * len(self.atoms), list[int]()
         """For each atom, the bit set of the CTI rows in which it is true; for each CTI, the bit set of its rows."""
-        self._before = [{name for name in atom.names if f"[{name} - 1]" in atom.text} for atom in self.atoms]
+        self._shifted_names = [{name for name in atom.names if f"[{name} - 1]" in atom.text} for atom in self.atoms]
         self._verified = set[Clause]()
         self._canonical: dict[Clause, Clause] = {}
 
@@ -68,9 +68,9 @@ class ClauseFinder:
     def _has_index_triggers(self, clause: Clause) -> bool:
         """Return False if a clause mentions `seq[n - 1]` but uses `n` nowhere else. A simpler clause exists, and z3
         would have no term with which to instantiate `n`."""
-        shifted = set().union(*(self._before[atom] for atom, _ in clause))
+        shifted = set().union(*(self._shifted_names[atom] for atom, _ in clause))
         return not shifted or shifted <= {
-            name for atom, _ in clause for name in self.atoms[atom].names if name not in self._before[atom]
+            name for atom, _ in clause for name in self.atoms[atom].names if name not in self._shifted_names[atom]
         }
 
     def _start_search(self, cti: NDArray[np.uint64], allowed: NDArray[np.uint64]) -> _HittingSetSearch | None:

@@ -25,11 +25,11 @@ class DeclaredInt(IntType):
 
 
 class DeclaredSeq(SeqType):
-    """A sequence type that also carries the integer sorts of its indices (`places`) and of its `lengths`."""
+    """A sequence type that also carries the integer sorts of its `indices` and of its `lengths`."""
 
-    def __init__(self, base: SeqType, places: IntType, lengths: IntType) -> None:
+    def __init__(self, base: SeqType, indices: IntType, lengths: IntType) -> None:
         super().__init__(base.element, base.max_len)
-        self.places, self.lengths = places, lengths
+        self.indices, self.lengths = indices, lengths
 
 
 class SortResolver(Resolver):

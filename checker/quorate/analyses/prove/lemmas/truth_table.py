@@ -72,8 +72,8 @@ class TruthTable:
         self._functions = compile_truth_functions(replace(self.compiled.system, actions=()), sample.build.cache_dir)
         states = sample.states[: min(MAX_TABLE_STATES, MAX_TABLE_VALUES // max(1, self._starts[-1]) + 1)]
         budget.spend(len(states) * self._starts[-1], NATIVE_EVAL_RATE)
-        self._values = self._evaluate(states)
-        fails = self._values.max(axis=0, initial=0) == EVALUATION_FAILED
+        self._atom_values = self._evaluate(states)
+        fails = self._atom_values.max(axis=0, initial=0) == EVALUATION_FAILED
         broken = {
             shape for shape in range(len(self._dims)) if fails[self._starts[shape] : self._starts[shape + 1]].any()
         }
@@ -100,8 +100,8 @@ class TruthTable:
     def _gather_rows(self, states: NDArray[np.int64], assignments: Assignments) -> TruthArray:
         offsets = (assignments.astype(np.float32) @ self._strides.astype(np.float32)).astype(np.int32)
         offsets += self._offsets.astype(np.int32)
-        offsets += (states * self._values.shape[1]).astype(np.int32)[:, None]
-        rows: TruthArray = self._values.ravel().take(offsets) & np.uint8(1)
+        offsets += (states * self._atom_values.shape[1]).astype(np.int32)[:, None]
+        rows: TruthArray = self._atom_values.ravel().take(offsets) & np.uint8(1)
         return rows
 
     @property
@@ -111,7 +111,7 @@ class TruthTable:
 
     def sample_rows(self, rng: np.random.Generator) -> TruthArray:
         """Return all rows, or `MAX_SAMPLED_ROWS` random ones if there are more."""
-        chosen = _sample_indices((len(self._values), *self._sizes.values()), rng)
+        chosen = _sample_indices((len(self._atom_values), *self._sizes.values()), rng)
         return self._gather_rows(chosen[:, 0], chosen[:, 1:])
 
     def refuting_row(self, clause: Clause) -> TruthArray | None:
@@ -129,7 +129,7 @@ class TruthTable:
         """Return bit sets of the states that falsify a literal, with one leading array axis per bound variable."""
         if (atom, sign) not in self._literals:
             shape, names = self.vocabulary.shape_uses[atom]
-            values = self._values[:, self._starts[shape] : self._starts[shape + 1]].T
+            values = self._atom_values[:, self._starts[shape] : self._starts[shape + 1]].T
             bits = np.packbits(values != sign, axis=1, bitorder="little").reshape(*self._dims[shape], -1)
             order = sorted(range(len(names)), key=lambda axis: self._names.index(names[axis]))
             axes = [size if name in names else 1 for name, size in self._sizes.items()]

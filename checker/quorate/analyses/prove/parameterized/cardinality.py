@@ -15,12 +15,11 @@ from quorate.analyses.prove.parameterized.values import (
     for_all,
     free_variables,
     fresh_copies,
-    implies,
     ite,
     substitute,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, or_
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_
 from quorate.smt.values import CannotEncode
 
 CountGroup = tuple[list[Any], BoolTerm, IntTerm]

@@ -26,12 +26,11 @@ from quorate.analyses.prove.parameterized.values import (
     equal_terms,
     for_all,
     fresh_var,
-    implies,
     ite,
     to_term,
 )
 from quorate.language.types import BagType, BoolType, IntType, MapType, SeqType, SetType, Type
-from quorate.smt.terms import BoolTerm, and_, or_
+from quorate.smt.terms import BoolTerm, and_, implies, or_
 
 UNBOUNDED_COUNT = IntType(0, 2**61)
 """The type of message multiplicities in a bag and of the lengths of unbounded sequences."""

@@ -29,7 +29,6 @@ from quorate.analyses.prove.parameterized.values import (
     for_all,
     free_variables,
     fresh_var,
-    implies,
     ite,
     substitute,
     to_term,
@@ -52,7 +51,7 @@ from quorate.language.types import (
     UnionType,
 )
 from quorate.smt.statements import SymbolicExecutor
-from quorate.smt.terms import BoolTerm, and_, apply_operator, int_lt, not_, or_
+from quorate.smt.terms import BoolTerm, and_, apply_operator, implies, int_lt, not_, or_
 from quorate.smt.values import CannotEncode, Maybe
 
 SWAPPED_COMPARISON = {"lt": "gt", "gt": "lt", "le": "ge", "ge": "le", "eq": "eq"}

@@ -17,11 +17,10 @@ from quorate.analyses.prove.parameterized.values import (
     for_all_triggered,
     free_variables,
     fresh_var,
-    implies,
     to_term,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, to_z3_bool
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
 

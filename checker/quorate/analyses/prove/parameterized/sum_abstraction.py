@@ -24,13 +24,12 @@ from quorate.analyses.prove.parameterized.values import (
     for_all_triggered,
     free_variables,
     fresh_var,
-    implies,
     ite,
     subterms,
     to_term,
 )
 from quorate.language.types import NodeType
-from quorate.smt.terms import BoolTerm, IntTerm, and_, not_, or_, to_z3_bool
+from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, not_, or_, to_z3_bool
 
 Summand: TypeAlias = Any
 """The contribution of one element to a sum: an integer term, or a Boolean for a cardinality."""

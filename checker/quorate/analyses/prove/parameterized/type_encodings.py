@@ -1,7 +1,7 @@
-"""The table of first-order encoding classes, by type.
+"""The table of first-order encoding classes, by type. A subclass uses the row of its base class.
 
 A scalar is a z3 term or a constant, a record a tuple of its fields, an option a `Maybe`, a network message a
-`TaggedRecord`, and a sequence an `SymbolicSeq`. Maps, sets and bags are Python functions from a key to its value,
+`TaggedRecord`, and a sequence a `SymbolicSeq`. Maps, sets and bags are Python functions from a key to its value,
 membership or multiplicity.
 """
 
@@ -31,11 +31,9 @@ from quorate.analyses.prove.parameterized.scalar_encodings import (
 from quorate.language.types import (
     BagType,
     BoolType,
-    EndlessType,
     EnumType,
     IntType,
     MapType,
-    MessageType,
     NodeType,
     OptionType,
     RecordType,
@@ -48,12 +46,10 @@ from quorate.language.types import (
 ENCODING_BY_TYPE: dict[type[Type], Callable[[EncodingRegistry, Any], FirstOrderEncoding]] = {
     BoolType: FirstOrderBool,
     IntType: FirstOrderInt,
-    EndlessType: FirstOrderInt,
     EnumType: FirstOrderEnum,
     NodeType: lambda theory, kind: (SymmetricNodeEncoding if kind.symmetric else OrderedNodeEncoding)(theory, kind),
     OptionType: FirstOrderOption,
     RecordType: FirstOrderRecord,
-    MessageType: FirstOrderRecord,
     UnionType: FirstOrderUnion,
     MapType: FirstOrderMap,
     SetType: FirstOrderSet,

@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 
 import z3
 
-from quorate.smt.terms import BoolTerm, and_, bool_ite, not_, or_, to_z3_bool
+from quorate.smt.terms import BoolTerm, and_, bool_ite, implies, to_z3_bool
 from quorate.smt.values import Maybe
 
 Value: TypeAlias = Any
@@ -249,7 +249,3 @@ def equal_terms(a: Any, b: Any) -> BoolTerm:
     if a.eq(b):
         return True
     return a == b
-
-
-def implies(condition: BoolTerm, consequence: BoolTerm) -> BoolTerm:
-    return or_(not_(condition), consequence)

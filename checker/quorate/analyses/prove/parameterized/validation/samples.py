@@ -10,12 +10,12 @@ from typing import Any
 
 import z3
 
+from quorate.analyses.prove.assumptions import parameter_names
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.language.declarations import Node
 from quorate.language.model import Model
-from quorate.language.params import BinaryExpression, Param
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType, Type
 from quorate.language.types.sampling import sample_value
@@ -55,7 +55,7 @@ class BiasedRandom(Random):
 def instance_of_size(model: Model, free: Sequence[str], size: int, random: Random) -> Model | None:
     """Instantiate the model with `size` nodes and small values for its other free parameters, or return None."""
     declared = {**model.parameters(), **model._node_counts()}
-    counts = {name for kind in model._declared.values() if isinstance(kind, Node) for name in _param_names(kind.n)}
+    counts = {name for kind in model._declared.values() if isinstance(kind, Node) for name in parameter_names(kind.n)}
     scalable = [name for name in free if name in counts] or list(free)
     for attempt in range(6):
         scaled, values = random.choice(scalable) if scalable else None, dict(model.parameters_in_use)
@@ -72,12 +72,6 @@ def instance_of_size(model: Model, free: Sequence[str], size: int, random: Rando
             continue
         return instance
     return None
-
-
-def _param_names(constant: Any) -> list[str]:
-    if isinstance(constant, BinaryExpression):
-        return _param_names(constant.left) + _param_names(constant.right)
-    return [str(constant.name)] if isinstance(constant, Param) else []
 
 
 class InstanceSampler:
