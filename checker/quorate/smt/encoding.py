@@ -44,7 +44,7 @@ class ModelEncoding:
         try:
             self.pre_state = self.fresh_state("s0")
         except CannotEncode as error:
-            message = f"{type(self.model).__name__} has states without a formula: {error}"
+            message = f"cannot encode the state of {type(self.model).__name__} for z3: {error}"
             raise LoadError(message, diagnostics=tuple(self._unsupported_variables())) from None
         self.action_steps: list[SymbolicStep] = []
         self.property_terms: list[BoolTerm] = []
@@ -96,7 +96,7 @@ class ModelEncoding:
             except CannotEncode as error:
                 location = find_declaration(type(self.model), name)
                 yield Diagnostic(
-                    "Q801", f"{name} has no formula: {error}", None if location is None else location.span()
+                    "Q801", f"cannot encode {name}: {error}", None if location is None else location.span()
                 )
 
     def _encode_all(self, *, with_steps: bool) -> None:
@@ -114,7 +114,7 @@ class ModelEncoding:
                 errors.append(unsupported_diagnostic(error, self.system, prop))
         if errors:
             raise LoadError(
-                f"{type(self.model).__name__} has {len(errors)} part{'s' * (len(errors) > 1)} that z3 cannot be given",
+                f"cannot encode {len(errors)} part{'s' * (len(errors) > 1)} of {type(self.model).__name__} for z3",
                 diagnostics=tuple(errors),
             )
 
@@ -152,4 +152,4 @@ def unsupported_diagnostic(error: CannotEncode, system: ir.System, part: ir.Acti
     """Return the Q801 diagnostic that says where and why an action or property cannot be encoded."""
     sites = [error.site, *(getattr(node, "site", None) for node in walk_ir(part))]
     span = next((system.sites[site].span for site in sites if site is not None), None)
-    return Diagnostic("Q801", f"{part.name} has no formula: {error}", span)
+    return Diagnostic("Q801", f"cannot encode {part.name}: {error}", span)

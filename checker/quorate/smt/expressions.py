@@ -330,7 +330,7 @@ class SymbolicEvaluator:
         start_term, stop_term = self.evaluate(start), self.evaluate(stop)
         low, high = int_bounds(start.type)[0], int_bounds(stop.type)[1]
         if high - low > MAX_ELEMENTS:
-            raise CannotEncode("a loop over a range of numbers without a small end")
+            raise CannotEncode("a loop over a range() is too long to unroll")
         for number in range(low, high):
             included = and_(not_(int_lt(number, start_term)), int_lt(number, stop_term))
             if included is not False:

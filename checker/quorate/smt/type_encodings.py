@@ -436,7 +436,7 @@ def encoder_for(kind: Type) -> TypeEncoder:
 def reject_version_types(kind: Type) -> None:
     """Raise CannotEncode if the type contains a `Version` counter, which has no SMT encoding."""
     for version in version_types(kind):
-        raise CannotEncode(f"there is no formula for {version.noun_phrase()}: `quorate check` goes through all states")
+        raise CannotEncode(f"proofs do not support {version.noun_phrase()}; use `quorate check`")
 
 
 def inject(kind: UnionType, message: RecordType, fields: Value) -> TaggedUnion:
@@ -465,5 +465,5 @@ def fit_to_type(kind: Type, value: IntTerm) -> IntTerm:
 def all_values(kind: Type) -> tuple[Value, ...]:
     """Return every value of a type, encoded and in rank order. Raises CannotEncode above `MAX_ELEMENTS` values."""
     if kind.cardinality > MAX_ELEMENTS:
-        raise CannotEncode(f"{kind.describe()} has too many values to go through one by one")
+        raise CannotEncode(f"{kind.describe()} has too many values to enumerate")
     return tuple(map(encoder_for(kind).encode, kind.values()))

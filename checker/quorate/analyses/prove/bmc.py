@@ -265,7 +265,7 @@ class _BmcUnroller:
         """Return the trace through `states`, after confirming natively that `action` fails in the last one."""
         fault = find_step_fault(self.model, action, self.model.state_from_data(dict(states[-1])))
         if fault is None:
-            raise InternalError("native Python takes the step at which z3 finds a fault", hint=BUG_REPORT_HINT)
+            raise InternalError("z3 found a failing step that succeeds in native Python", hint=BUG_REPORT_HINT)
         trace = replay_trace(self.model, Property("invariant", _always_false), None, states)
         return dataclasses.replace(trace, kind="fault", property=None, fault=fault, reasons=(), decided_by=())
 

@@ -28,11 +28,11 @@ def replay_trace(model: Model, prop: Property, action: str | None, states: Seque
     for index, state in enumerate(successors, 1):
         step = find_step_between(model, run.last_state, state, action if index == len(successors) else None)
         if step is None:
-            raise InternalError("z3 takes a step that native Python does not", hint=BUG_REPORT_HINT)
+            raise InternalError("z3 found a step that native Python cannot replay", hint=BUG_REPORT_HINT)
         run = run.extended(step)
     views = [model.at(state) for state in run.states[-2 if prop.kind == "step_invariant" else -1 :]]
     if holds_natively(prop, *views) != (prop.kind == "reachable"):
-        raise InternalError(f"native Python and z3 differ about {prop.name} in the last state", hint=BUG_REPORT_HINT)
+        raise InternalError(f"native Python and z3 disagree on {prop.name} in the last state", hint=BUG_REPORT_HINT)
     reason = None if prop.kind == "reachable" else explain_property(prop, *views)
     kind = "induction" if action is not None else prop.kind
     return Participants(model).trace(kind, prop.name, run, reason=reason)

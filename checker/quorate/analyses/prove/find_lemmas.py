@@ -73,7 +73,7 @@ def find_lemmas(
     started, build = time.perf_counter(), as_build(model, cache_dir)
     goals = [prop for prop in select_properties(build.model, properties, temporal=False) if prop.kind == "invariant"]
     if not goals:
-        raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to look for lemmas of")
+        raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to infer lemmas for")
     with (
         DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stopped,
         StateSpaceCache(goals, stopped) as spaces,

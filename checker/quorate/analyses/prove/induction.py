@@ -81,7 +81,7 @@ class Prover:
         targets = set(goals)
         for k in range(1, max_k + 1):
             if k > 1:
-                self.log(f"hypotheses about {k} states")
+                self.log(f"trying {k}-induction")
             self._run_houdini(pool, targets, k)
             if targets <= self.proved():
                 return
@@ -220,7 +220,9 @@ class ProofExplainer:
         """Return the trace of a violation within the first k states."""
         model = self.prover.model
         if model.state_from_data(dict(answer.states[0])) not in model.initial_states():
-            raise InternalError("z3 begins in a state that native Python does not", hint=BUG_REPORT_HINT)
+            raise InternalError(
+                "z3's trace starts in a state that is not initial in native Python", hint=BUG_REPORT_HINT
+            )
         return replay_trace(model, self.prover.properties[goal], None, answer.states)
 
     def explain_cti(self, goal: int, action: int, answer: QueryAnswer) -> Induction:

@@ -392,7 +392,7 @@ def _check_lemma_names(model: Model, names: Sequence[str], props: Sequence[Prope
         if name not in {prop.name for prop in props}:
             raise ParameterError(
                 f"{type(model).__name__} has no lemma {name}",
-                hint=did_you_mean(name, [p.name for p in props]) or f"there are {', '.join(p.name for p in props)}",
+                hint=did_you_mean(name, [p.name for p in props]) or f"choose from {', '.join(p.name for p in props)}",
             )
 
 

@@ -6,13 +6,14 @@ from __future__ import annotations
 def describe_cti(name: str, reachable: bool | None, contradicts: tuple[str, ...]) -> str:
     """Explain a CTI for `name`, given whether its first state is `reachable` and which invariants it `contradicts`."""
     invariants, verb = " and ".join(contradicts), "excludes" if len(contradicts) == 1 else "exclude"
+    start = "The counterexample to induction starts in"
     match reachable:
         case True:
-            return f"The first state is reachable: {name} is false, or true only within the bounds."
+            return f"{start} a reachable state: {name} is violated, or holds only within the bounds."
         case False if contradicts:
-            return f"The first state cannot be reached: {invariants} {verb} it, and would have to be proved along."
+            return f"{start} an unreachable state: {invariants} {verb} it, but must be proved too."
         case False:
-            return "The first state cannot be reached, and an invariant is missing that says why."
+            return f"{start} an unreachable state; a lemma that excludes it is missing."
     if contradicts:
-        return f"Whether the first state is reachable is not known; {invariants} would exclude it."
-    return "Whether the first state is reachable is not known: the search for it did not end within its budget."
+        return f"{start} a state that may be unreachable; {invariants} would exclude it."
+    return f"{start} a state that may be unreachable; the search for it stopped at a limit."

@@ -36,11 +36,11 @@ ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved
 def describe_gap(gap: ProofGap) -> str:
     match gap:
         case InitiationUnproved(name, reason):
-            return f"{name} at the start ({inconclusive.describe_reason(reason)})"
+            return f"{name} in the initial states ({inconclusive.describe_reason(reason)})"
         case ConsecutionUnproved(name, action, reason):
             return f"{name} after {action} ({inconclusive.describe_reason(reason)})"
         case LemmaUnproved(name):
-            return f"{name}, which rests on a lemma without a proof"
+            return f"{name}, which depends on an unproved lemma"
         case _:
             assert_never(gap)
 
@@ -80,16 +80,13 @@ InferenceFailure: TypeAlias = NoLemmaBlocksCti | NotGeneralized | LemmasTimedOut
 def describe_failure(failure: InferenceFailure) -> str:
     match failure:
         case NoLemmaBlocksCti(name, action, _):
-            return f"nothing in the model's own words rules out a state in which {action} breaks {name}"
+            return f"no candidate lemma excludes a state from which {action} violates {name}"
         case NotGeneralized(name, model, action):
-            return f"{name} is proved for {model}, and not for any number: {_describe_step(action)} stands in the way"
+            obligation = f"the inductive step for {action}" if action else "the base case"
+            return f"{name} is proved for {model}, but the parameterized proof fails in {obligation}"
         case LemmasTimedOut():
-            return "the search for what else is always true took all its time"
+            return "lemma inference ran out of time or was interrupted"
         case LemmasUnconfirmed():
-            return "what was found does not prove the properties in the time given"
+            return "the inferred lemmas did not prove the properties within the time limit"
         case _:
             assert_never(failure)
-
-
-def _describe_step(action: str) -> str:
-    return f"the step {action}" if action else "the initial state"

@@ -114,34 +114,36 @@ def describe_reason(reason: UnprovedReason) -> str:
         case NoTimeLeft():
             return "no time was left"
         case QueryTimedOut():
-            return "the time for one question ran out"
+            return "a solver query timed out"
         case BackgroundProofTimedOut():
-            return "it ran out of time"
+            return "the proof timed out"
         case SolverDied():
-            return "the solver's process ended by itself"
+            return "the solver process exited unexpectedly"
         case SolverGaveUp(text):
-            return f"z3 says: {text}"
+            return f"z3 gave up: {text}"
         case NotEncodable(message):
             return message
         case NumberMayOverflow():
-            return "a number may go beyond 2**61"
+            return "an integer may exceed 2**61"
         case PossibleCti():
-            return "z3 finds a state that may break it"
+            return "z3 found a possible counterexample to induction"
         case OtherStepNotInductive():
-            return "another step breaks it, or may"
+            return "skipped because another action may violate the property"
         case QuerySkipped():
-            return "not asked"
+            return "not checked"
         case DependsOnUnproved():
-            return "it rests on what is not proved"
+            return "the proof depends on an unproved invariant"
         case BaseCaseFails():
-            return "an initial state, or one near it, violates it"
+            return "the base case fails: the property is violated in or shortly after an initial state"
         case ReachableFailure():
             return "a step fails"
         case NotInductive(action):
-            return f"not inductive: {action} breaks it from a state that the invariants and lemmas allow"
+            return (
+                f"not inductive: {action} violates the property from a state that satisfies the invariants and lemmas"
+            )
         case ProvedForInstance(model, unbounded):
-            return f"proved for {model}, but not for any {join_names(unbounded)}"
+            return f"proved for {model}, but not for all values of {join_names(unbounded)}"
         case DepthBoundReached(depth):
-            return f"runs of more than {depth} states were not looked at"
+            return f"runs of more than {depth} states were not checked"
         case _:
             assert_never(reason)

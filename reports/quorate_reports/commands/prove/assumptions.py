@@ -11,14 +11,14 @@ from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 
 FAILURE_DESCRIPTIONS = {
-    "assert": "an assert",
+    "assert": "a failed assert",
     "range": "a value out of range",
     "index": "an index out of range",
     "key": "a missing key",
     "none": "a use of None",
     "capacity": "an exceeded capacity",
     "division": "a division by zero",
-    "empty": "min() or max() of nothing",
+    "empty": "min() or max() of an empty collection",
     "overflow": "an integer overflow",
 }
 PROPERTY_KIND_LABELS = {"reachable": "reachability", "refines": "refinement"}
@@ -41,9 +41,9 @@ def skipped_lines(skipped: Sequence[SkippedProperty]) -> list[str]:
 
 def _bound_lines(bounds: Sequence[ProofBound]) -> Iterator[str]:
     if restricting := [_format_bound(bound) for bound in bounds if not bound.lifted_by]:
-        yield f"Bounds, beyond which nothing is proved: {join_names(restricting)}"
+        yield f"The proof holds only within these bounds: {join_names(restricting)}"
     if lifted := [_format_bound(bound) for bound in bounds if bound.lifted_by]:
-        yield f"Bounds proved for every value, so no restriction: {join_names(lifted)}"
+        yield f"These bounds do not restrict the proof, which covers all their values: {join_names(lifted)}"
 
 
 def _format_bound(bound: ProofBound) -> str:
@@ -52,9 +52,9 @@ def _format_bound(bound: ProofBound) -> str:
 
 def _failure_lines(result: ProofResult) -> Iterator[str]:
     if failures := [_format_failure(failure) for failure in result.possible_failures if failure.variable is None]:
-        yield f"Not proved that no step fails: z3 does not exclude {join_names(failures)}"
+        yield f"Not proved that no step fails: z3 cannot rule out {join_names(failures)}"
     if variables := [failure.variable for failure in result.possible_failures if failure.variable is not None]:
-        yield f"Capacities are not checked for any number: {join_names(variables)}"
+        yield f"The parameterized proof does not check the capacity of {join_names(variables)}"
 
 
 def _format_failure(failure: PossibleFailure) -> str:

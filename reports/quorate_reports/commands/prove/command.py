@@ -64,8 +64,8 @@ class ProveOptions:
     Missing lemmas are searched for automatically, for 20 s or for --max-time. If the proof is still incomplete, the
     counterexample to induction is saved with its diagram.
 
-    Exit code: 0 proved, 10 there is nothing to prove, 12 violated, 20 not proved;
-    75, 14 a step fails, 150 it does not load, 151 bad parameter, 2 usage, 255 internal.
+    Exit code: 0 proved, 10 nothing to prove, 12 violated, 20 not proved;
+    75, 14 a step fails, 150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 
     model: str = argument("MODEL", MODEL_HELP)
@@ -75,33 +75,35 @@ class ProveOptions:
     )
     with_lemmas: tuple[str, ...] = option(
         "--with",
-        "Let this invariant help too: one of the model, pkg.mod:name or file.py:name; repeatable.",
+        "Also use this invariant as a lemma: its name in the model, pkg.mod:name or file.py:name; repeatable.",
         default=(),
         metavar="LEMMA",
     )
-    without: tuple[str, ...] = option("--without", "Do without this one; repeatable.", default=(), metavar="LEMMA")
+    without: tuple[str, ...] = option(
+        "--without", "Leave out this lemma or property; repeatable.", default=(), metavar="LEMMA"
+    )
     k: str | None = option("--k", "Use k-induction with k up to N.  [default: 1]", metavar="N", group=ENGINE)
     query_time: str | None = option(
-        "--query-time", "The solver's time for one question.  [default: 60s]", metavar="TIME", group=LIMITS
+        "--query-time", "Time limit for each solver query.  [default: 60s]", metavar="TIME", group=LIMITS
     )
     max_time: str | None = max_time_option()
     engine: str = option(
         "--engine",
-        "Prove by induction, or search all runs up to a depth (bmc).",
+        "Prove by induction, or use bounded model checking (bmc).",
         default="induction",
         choices=("induction", "bmc"),
         group=ENGINE,
     )
     max_depth: str | None = option(
-        "--max-depth", "With bmc: runs of up to K states.  [default: 10]", metavar="K", group=LIMITS
+        "--max-depth", "With bmc: check runs of up to K states.  [default: 10]", metavar="K", group=LIMITS
     )
-    find_lemmas: bool = option("--find-lemmas", "Look for lemmas, though there is a proof.", default=False)
+    find_lemmas: bool = option("--find-lemmas", "Infer lemmas, ignoring those that the model declares.", default=False)
     save: Path | None = option(
-        "--save", "Write the lemmas that were found to this Python file.", metavar="FILE", type=Path, rerun=False
+        "--save", "Write the inferred lemmas to this Python file.", metavar="FILE", type=Path, rerun=False
     )
     workers: str | None = option(
         "--workers",
-        "Processes that ask the solver.  [default: one per processor]",
+        "Number of solver processes.  [default: one per processor]",
         metavar="N",
         group=ENGINE,
         rerun=False,
@@ -155,11 +157,11 @@ class ProveCommand:
         if points.swept:
             raise UsageError(
                 f"a proof takes one value of each parameter, not a sweep over {', '.join(points.swept)}",
-                hint="-p NAME=any is for every number at once",
+                hint="use -p NAME=any to prove all values at once",
             )
         instance = model(**points.points[0])
         if self.unbounded and self.mode != "--engine induction":
-            raise UsageError(f"{self.mode} does not take -p {self.unbounded[0]}=any", hint="give it a number")
+            raise UsageError(f"{self.mode} does not take -p {self.unbounded[0]}=any", hint="give the parameter a value")
         free = self._free_parameters(instance)
         in_use = {name: value for name, value in instance.parameter_values.items() if name not in free}
         in_use |= dict.fromkeys(self.unbounded, "any")
@@ -310,7 +312,7 @@ def _resolve_lemma(instance: Model, spec: str) -> Property:
     by_name = {prop.name: prop for prop in declared if prop.kind == "invariant"}
     if spec not in by_name:
         listing = (
-            f"it has {', '.join(by_name)}" if by_name else "one of another module is named pkg.mod:name or file.py:name"
+            f"choose from {', '.join(by_name)}" if by_name else "use pkg.mod:name or file.py:name for another module"
         )
         raise ParameterError(
             f"{type(instance).__name__} has no lemma or invariant {spec}", hint=did_you_mean(spec, by_name) or listing
@@ -321,11 +323,11 @@ def _resolve_lemma(instance: Model, spec: str) -> Property:
 def _reject_unsupported_options(options: ProveOptions, mode: str) -> None:
     """Raise UsageError if an option does not apply to the selected mode."""
     if options.find_lemmas and options.engine == "bmc":
-        raise UsageError("--find-lemmas looks for proofs by induction, not by bmc")
+        raise UsageError("--find-lemmas cannot be combined with --engine bmc")
     for name, flag in OPTION_FLAGS.items():
         if getattr(options, name) and name not in MODE_OPTIONS[mode]:
             others = " or ".join(other for other, names in MODE_OPTIONS.items() if name in names)
-            raise UsageError(f"{mode} does not take {flag}", hint=f"{flag} is for {others}")
+            raise UsageError(f"{mode} does not take {flag}", hint=f"use {flag} with {others}")
 
 
 def _parse_numeric_options(options: ProveOptions) -> dict[str, Any]:

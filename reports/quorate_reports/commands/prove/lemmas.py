@@ -36,8 +36,8 @@ def write_lemma_search(
         write_model_line(page, type(instance).__name__, instance.parameter_values)
         page.line(
             ("tried   ", DIM),
-            f"{pluralize(search.candidates, 'candidate')}: {search.survived:,} true in all states reached, "
-            f"{search.inductive:,} inductive together, in {pluralize(search.rounds, 'round')}",
+            f"{pluralize(search.candidates, 'candidate')}: {search.survived:,} true in all sampled states, "
+            f"{search.inductive:,} jointly inductive, in {pluralize(search.rounds, 'round')}",
         )
     for lemma in search.lemmas:
         page.blank()

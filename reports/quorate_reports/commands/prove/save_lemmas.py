@@ -22,9 +22,9 @@ GENERATED_PREFIX = '"""What is always true of '
 def validate_save_path(file: Path) -> None:
     """Raise UsageError if `file` lacks the `.py` suffix, or exists and is not a generated lemma file."""
     if file.suffix != ".py":
-        raise UsageError(f"lemmas are Python, and {file} is none", hint=f"--save {file.with_suffix('.py').name}")
+        raise UsageError(f"--save needs a .py file, not {file}", hint=f"use --save {file.with_suffix('.py').name}")
     if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(GENERATED_PREFIX):
-        raise UsageError(f"{file} exists already", hint="choose another name")
+        raise UsageError(f"{file} already exists and is not a generated lemma file", hint="choose another name")
 
 
 def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:

@@ -40,7 +40,7 @@ from quorate_reports.text.wording import (
 )
 
 SKIPPED = Proof("skipped")
-SMALLEST_NOTE = "; a search finds no failure with smaller numbers"
+SMALLEST_NOTE = "; a search found no violation in smaller instances"
 
 
 def proof_to_text(result: ProofResult, *, reproduce: str = "", files: Sequence[Path] = (), width: int = 80) -> str:
@@ -136,17 +136,17 @@ def _explain_not_parameterized(result: ProofResult) -> str:
     if not result.refused:
         gap = f": {printable(result.missing[0])}" if result.missing else ""
         rest = f", and {len(result.missing) - 1} more" if len(result.missing) > 1 else ""
-        return f"z3 found no proof for any number{gap}{rest}"
+        return f"z3 found no parameterized proof{gap}{rest}"
     first = result.refused[0]
     location = f"{Path(first.span.path).name}:{first.span.line}: " if first.span else ""
-    return printable(f"not for any number: {location}{first.message}")
+    return printable(f"no parameterized proof: {location}{first.message}")
 
 
 def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
     """Write the inferred lemmas that the proof uses, and the reason if inference failed."""
     if result.found:
         page.blank()
-        page.line(f"It rests on {pluralize(len(result.found), 'fact')}, found by search:", indent=2)
+        page.line(f"The proof uses {pluralize(len(result.found), 'inferred lemma')}:", indent=2)
         for lemma in result.found:
             page.blank()
             page.line(printable(lemma.sentence), indent=2, hang=2)
@@ -165,8 +165,8 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult) -> None:
 def _inference_hint(failure: NotGeneralized | LemmasTimedOut | LemmasUnconfirmed) -> str:
     """Suggest a next step after lemma inference has failed."""
     if isinstance(failure, NotGeneralized) and failure.action:
-        return f"What does {printable(failure.action)} rely on? Say it as an invariant, and list it in `lemmas`."
-    return "A longer `--max-time` lets it find more."
+        return f"Write an invariant for what {printable(failure.action)} relies on, and add it to `lemmas`."
+    return "Raise `--max-time` to search for more lemmas."
 
 
 def write_proof_body(page: TextPage, result: ProofResult) -> None:
@@ -201,7 +201,7 @@ def _write_proof_table(page: TextPage, result: ProofResult) -> None:
         name = f"{numbers[item.name]:>2}  {printable(item.name)}"
         status = (proof_label(proof), proof_style(proof))
         rows.append([name, status, format_duration(proof.seconds), _format_dependencies(proof, numbers)])
-    page.table(["    property", "proof", "time", "rests on"], rows, indent=1, align="llr")
+    page.table(["    property", "proof", "time", "depends on"], rows, indent=1, align="llr")
 
 
 def _format_dependencies(proof: Proof, numbers: Mapping[str, int]) -> str:
@@ -259,12 +259,12 @@ def _write_unproved(page: TextPage, item: PropertyResult) -> None:
 
 def _cti_prompt(cti: Induction) -> str:
     """Return the sentence that introduces a counterexample to induction, depending on whether it is reachable."""
-    advice = "say why as an invariant, and list it in `lemmas`:"
+    advice = "add an invariant that excludes it to `lemmas`:"
     if cti.reachable is None:
-        return f"Can this happen? If not, {advice}"
+        return f"Counterexample to induction. If its first state is unreachable, {advice}"
     if cti.reachable or cti.contradicts:
-        return "This step stands in the way:"
-    return f"This never happens, and no fact that is known rules it out. To have it proved, {advice}"
+        return "Counterexample to induction:"
+    return f"Counterexample to induction. Its first state is unreachable, so {advice}"
 
 
 def _status_label(item: PropertyResult, proof: Proof) -> str:

@@ -131,9 +131,9 @@ class ClauseSearch:
         if len(self.lemmas) <= self._reported:
             return
         self._reported = len(self.lemmas)
-        name = self.properties[claim].name if isinstance(claim, int) else "one of them"
-        status = f"{len(self.lemmas)} found, {self.checker.action_names[action]} still breaks {name}"
-        self.on_progress(f"looking for what else is always true: {status}")
+        name = self.properties[claim].name if isinstance(claim, int) else "a lemma"
+        status = f"{len(self.lemmas)} found, {self.checker.action_names[action]} does not yet preserve {name}"
+        self.on_progress(f"inferring lemmas: {status}")
 
     def _first_non_inductive(self, claims: Sequence[Claim]) -> Claim | None:
         """Return the first claim that is not inductive relative to all of `claims`, or None."""

@@ -74,7 +74,7 @@ class LemmaInference:
                 yield name
 
     def _try_vocabularies(self) -> None:
-        self.on_progress("looking for what else is always true")
+        self.on_progress("inferring lemmas")
         previous: ClauseSearch | None = None
         for samples, vocab, sliced in vocabulary_schedule(self.build, self.fixed, self.spaces, self.budget):
             goals = range(len(self.goals))

@@ -39,10 +39,10 @@ class CountExpr:
             if not self.groups:
                 return other.plus(self)
             if self.factor != other.factor:
-                raise CannotEncode("a sum of counts, of which one is multiplied")
+                raise CannotEncode("unsupported sum of counts with different multipliers")
             return CountExpr(self.groups + other.groups, self.offset + other.offset, self.factor)
         if not isinstance(other, int | CountExpr):
-            raise CannotEncode("a count is added to a number that is not known")
+            raise CannotEncode("unsupported sum of a count and a non-constant integer")
         return CountExpr(self.groups, self.offset + (other if isinstance(other, int) else other.offset), self.factor)
 
     def scaled(self, factor: int) -> CountExpr:
@@ -53,7 +53,7 @@ class CountExpr:
         if condition is True:
             return self
         if self.factor != 1:
-            raise CannotEncode("a count that is multiplied only in some cases")
+            raise CannotEncode("unsupported multiple of a count under a condition")
         groups = tuple((variables, and_(condition, guard), weight) for variables, guard, weight in self.groups)
         return CountExpr((*groups, ([], condition, self.offset)) if self.offset else groups)
 
@@ -79,7 +79,7 @@ def compare_count(theory: ModelTheory, operator: str, count: CountExpr, number: 
             return not_(encode_at_least(theory, count, number + 1))
         case "eq":
             return and_(encode_at_least(theory, count, number), not_(encode_at_least(theory, count, number + 1)))
-    raise CannotEncode("arithmetic over how many there are")
+    raise CannotEncode("unsupported arithmetic on a count")
 
 
 def encode_at_least(theory: ModelTheory, count: CountExpr, number: IntTerm) -> BoolTerm:
@@ -166,7 +166,7 @@ def encode_sum(theory: ModelTheory, variables: list[Any], guard: BoolTerm, summa
     else:
         total = theory.sums.sum_of(variables, guard, summand)
     if total is None:
-        raise CannotEncode("a number of things, or their sum, that differs from one turn to the next")
+        raise CannotEncode("unsupported count or sum that depends on a loop variable")
     return total
 
 

@@ -96,9 +96,9 @@ class ParameterizedEvaluator(SymbolicExecutor):
         """Unroll a loop into the guard and item of each iteration, or raise CannotEncode."""
         for variables, guard, item, copies in self._domain_shapes(domain):
             if variables:
-                raise CannotEncode("a `for` loop")
+                raise CannotEncode("unsupported `for` loop over an unbounded domain")
             if not isinstance(copies, int) or copies != 1:
-                raise CannotEncode("a `for` loop over a bag")
+                raise CannotEncode("unsupported `for` loop over a bag")
             yield guard, item
 
     # -- expressions
@@ -188,7 +188,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                     "difference": lambda x: and_(a(x), not_(b(x))),
                 }
                 return operations[node.operator]
-        raise CannotEncode(f"`{node.operator}` of {kind.describe()}")
+        raise CannotEncode(f"unsupported operator `{node.operator}` on {kind.describe()}")
 
     def _contains(self, kind: Type, container: Value, item: Value) -> BoolTerm:
         if isinstance(kind, BagType):
@@ -244,7 +244,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
         spec = OPERATORS[node.operator]
         constants = [value for value in values if isinstance(value, int)]
         if spec.bitwise and len(constants) < len(values):
-            raise CannotEncode(f"`{spec.symbol}` looks at the bits of a number")
+            raise CannotEncode(f"unsupported bitwise operator `{spec.symbol}`")
         if spec.fault_kind is not None:
             undefined = int_lt(values[1], 0) if spec.fault_kind == "shift" else equal_terms(values[1], 0)
             self.fail_if(undefined, node.site or 0)
@@ -285,7 +285,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 return self.theory.encoding(target).unknown(f"nothing at {site}") if variant is None else variant[1]
             case MessageType(), UnionType():
                 return TaggedRecord(next(i for i, alt in enumerate(target.options) if alt.name == source.name), value)
-        raise CannotEncode(f"{source.describe()} where {target.describe()} is needed")
+        raise CannotEncode(f"unsupported conversion of {source.describe()} to {target.describe()}")
 
     def eval_display(self, node: ir.Display) -> Value:
         kind = node.type
@@ -328,7 +328,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 elif isinstance(inner_copies, int) and inner_copies == 1:
                     total_copies = copies
                 else:
-                    raise CannotEncode("loops over two bags")
+                    raise CannotEncode("unsupported nested loops over two bags")
                 yield [*variables, *inner_variables], and_(*guards, inner_guard), total_copies
             del self.path[depth:]
             self.loop_depth -= 1
@@ -339,7 +339,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
         match domain:
             case ir.AllOf(kind):
                 if not _is_enumerable(self.theory, kind):
-                    raise CannotEncode(f"a loop over all values of {kind.describe()}")
+                    raise CannotEncode(f"unsupported loop over all values of {kind.describe()}")
                 yield from ((v, c, x, 1) for v, c, x in self.theory.encoding(kind).shapes())
             case ir.Range(_, start, stop):
                 number = fresh_var("turn", z3.IntSort())
@@ -404,7 +404,7 @@ class ParameterizedEvaluator(SymbolicExecutor):
                 return self._dict_comprehension(node)
             case "seq":
                 return self._list_comprehension(node)
-        raise CannotEncode(f"{kind.describe()} is made")
+        raise CannotEncode(f"unsupported comprehension that builds {kind.describe()}")
 
     def _list_comprehension(self, node: ir.Fold) -> SymbolicSeq | UnorderedList:
         """Encode a list comprehension. It keeps its order only if it maps every element of one sequence or range."""
@@ -458,14 +458,14 @@ class ParameterizedEvaluator(SymbolicExecutor):
     def _dict_comprehension(self, node: ir.Fold) -> Value:
         entries = [(v, self.storable(node.element)) for v, _, _ in self.iterations(node.loops)]
         if len(entries) != 1 or len(entries[0][0]) != 1:
-            raise CannotEncode("a map whose keys are no nodes or numbers is made")
+            raise CannotEncode("unsupported dict comprehension whose keys are not nodes or integers")
         [([key], value)], kind = entries, node.loops[0].domain.type
 
         def lookup(other: Value) -> Value:
             match list(self.theory.encoding(kind).cases(other)):
                 case [(_, _, [part])]:
                     return substitute(value, [(key, part)])
-            raise CannotEncode(f"a dict comprehension over {kind.describe()}")
+            raise CannotEncode(f"unsupported dict comprehension over {kind.describe()}")
 
         return lookup
 

@@ -64,9 +64,9 @@ def require_order_independence(node: ir.For, outer_locals: Mapping[int, Any]) ->
     body = list(walk_ir(node.body))
     labels = {node.label, *(child.label for child in body if isinstance(child, ir.Block | ir.For))}
     if any(isinstance(child, ir.Leave) and child.label not in labels for child in body):
-        raise CannotEncode("a `for` loop that may end early")
+        raise CannotEncode("unsupported `for` loop that may exit early")
     if any(isinstance(child, ir.Assign) and child.slot in outer_locals for child in body):
-        raise CannotEncode("a `for` loop in which one turn builds on another")
+        raise CannotEncode("unsupported `for` loop in which one iteration depends on another")
 
 
 def state_reads(root: Any) -> Iterator[tuple[int, list[ir.Expr]]]:
@@ -145,7 +145,7 @@ def _scalar_at(keys: tuple[Value, ...], position: KeyPosition) -> Any:
     value = keys[index]
     for step in steps:
         if isinstance(value, SymbolicUnion):
-            raise CannotEncode("a key of one type or of another")
+            raise CannotEncode("unsupported key of a union type in a `for` loop")
         if isinstance(value, TaggedRecord):
             if step != f"kind {value.kind}":
                 return None
@@ -187,5 +187,5 @@ def write_keys(kind: Type, path: Sequence[Any], element: Sequence[Value]) -> tup
             case SeqType():
                 return tuple(keys)
             case _:
-                raise CannotEncode(f"a write into a part of {kind.describe()}")
+                raise CannotEncode(f"unsupported assignment to a part of {kind.describe()}")
     return (*keys, *element)

@@ -87,7 +87,7 @@ class ParameterizedSolver:
             if (error := _encoding_error(partial(self.transition, number))) is not None:
                 yield unsupported_diagnostic(error, self.system, action)
         if (error := _encoding_error(lambda: self.initial_steps)) is not None:
-            yield Diagnostic("Q801", f"the initial states have no formula: {error}")
+            yield Diagnostic("Q801", f"cannot encode the initial states: {error}")
 
     def property_error(self, goal: int) -> Diagnostic | None:
         error = _encoding_error(partial(self.hypothesis, goal))
@@ -317,5 +317,5 @@ def _encoding_error(encode: Callable[[], Any]) -> CannotEncode | None:
     except CannotEncode as refusal:
         return refusal
     except z3.Z3Exception as error:
-        return CannotEncode(f"z3 says: {error}")
+        return CannotEncode(f"z3 error: {error}")
     return None

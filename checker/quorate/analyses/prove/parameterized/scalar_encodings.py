@@ -45,22 +45,22 @@ class FirstOrderEncoding:
 
     def unknown(self, name: str, keys: Sequence[Any] = ()) -> Value:
         """Declare an unconstrained value, built from uninterpreted functions of the enclosing collections' `keys`."""
-        raise CannotEncode(f"{self.kind.describe()} has no formula")
+        raise CannotEncode(f"unsupported type {self.kind.describe()}")
 
     def literal(self, value: Any) -> Value:
         """Encode a constant, which is given as its rank, or as its value for integers."""
-        raise CannotEncode(f"a constant of {self.kind.describe()}")
+        raise CannotEncode(f"unsupported constant of {self.kind.describe()}")
 
     def initial(self, init: Any) -> Value:
-        raise CannotEncode(f"an initial value of {self.kind.describe()}")
+        raise CannotEncode(f"unsupported initial value of {self.kind.describe()}")
 
     def cases(self, value: Value) -> Iterator[ShapeCase]:
         """Yield the shapes that `value` may have when it is used in a message, key or element."""
-        raise CannotEncode(f"{self.kind.describe()} is part of a message, a key or an element")
+        raise CannotEncode(f"unsupported use of {self.kind.describe()} in a message, key or element")
 
     def shapes(self) -> Iterator[ValueShape]:
         """Yield shapes over fresh variables that together cover all values of the type."""
-        raise CannotEncode(f"{self.kind.describe()} is part of a message, a key or an element")
+        raise CannotEncode(f"unsupported use of {self.kind.describe()} in a message, key or element")
 
     def equal(self, a: Value, b: Value) -> BoolTerm:
         return equal_terms(a, b)

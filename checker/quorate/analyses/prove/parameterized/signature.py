@@ -44,7 +44,7 @@ class ModelTheory(EncodingRegistry):
         threshold = z3.simplify(to_term(threshold))
         if free_variables(threshold):
             # The quorum predicate would depend on a quantified variable.
-            raise CannotEncode("it counts to a number that differs from one thing to the next")
+            raise CannotEncode("unsupported comparison of a count with a threshold that depends on a loop variable")
         key = node, threshold.get_id()
         if key not in self._quorums:
             nodes, name = self.encoding(node).sort(), f"{node.describe()} {threshold.sexpr()}"

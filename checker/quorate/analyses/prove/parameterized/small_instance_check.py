@@ -97,4 +97,6 @@ def cross_check_proof(
     if violation is not None:
         small, name = violation
         sizes = " and ".join(bounds)
-        raise InternalError(f"z3 proves {name} for every {sizes}, but {small.model} violates it", hint=BUG_REPORT_HINT)
+        raise InternalError(
+            f"z3 proved {name} for all values of {sizes}, but {small.model} violates it", hint=BUG_REPORT_HINT
+        )

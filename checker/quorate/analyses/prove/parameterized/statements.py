@@ -113,7 +113,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             super().exec_loop(node)
             return
         if len(shapes) > 1 or z3.is_ast(shapes[0][3]):
-            raise CannotEncode("a `for` loop over things of several kinds")
+            raise CannotEncode("unsupported `for` loop over a bag or over elements of several types")
         [(variables, guard, item, _)] = shapes
         require_order_independence(node, self.locals)
         outer_locals, before, sound = dict(self.locals), list(self.states[0]), self.running
@@ -139,7 +139,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             locations = [*reads, *(write.keys for write in writes)]
             shared = [set.intersection(*(find_key_positions(keys, var) for keys in locations)) for var in variables]
             if not all(shared):
-                raise CannotEncode("a `for` loop whose turns read or write the same places")
+                raise CannotEncode("unsupported `for` loop whose iterations read or write the same locations")
             summary = ParallelLoopSummary(variables, [min(positions, key=str) for positions in shared])
             self.states[0][changed] = summary.final_value(kind, before[changed], iterated)
 
@@ -183,7 +183,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
             index = self.checked_index(value, key, index_type, site)
             return sequences.replace_at(value, index, self._replace_at_path(kind.element, value.at(index), rest, new))
         if not isinstance(kind, MapType):
-            raise CannotEncode(f"a write into a part of {kind.describe()}")
+            raise CannotEncode(f"unsupported assignment to a part of {kind.describe()}")
         cell = self._replace_at_path(kind.value_type, value(key), rest, new)
         return lambda other: ite(self.theory.encoding(kind.key_type).equal(other, key), cell, value(other))
 
@@ -196,7 +196,7 @@ class ParameterizedExecutor(ParameterizedEvaluator):
                 return lambda item: 0 if isinstance(kind, BagType) else False
             case SetType() | BagType(), "add" | "discard":
                 return self.add_or_discard(kind, old, arguments[0], add=node.operator == "add")
-        raise CannotEncode(f"`{node.operator}` on {kind.describe()}")
+        raise CannotEncode(f"unsupported update `{node.operator}` of {kind.describe()}")
 
     def _update_sequence(self, kind: SeqType, node: ir.Update, old: SymbolicSeq, arguments: list[Value]) -> SymbolicSeq:
         if node.operator == "append":
@@ -238,7 +238,7 @@ def encode_action(theory: ModelTheory, system: ir.System, number: int, before: l
                 preconditions.append(is_head)
                 continue
             if not isinstance(kind, SetType | BagType):
-                raise CannotEncode("an argument out of a sequence")
+                raise CannotEncode("unsupported action argument drawn from a sequence")
             preconditions.append(int_lt(0, container(element)) if isinstance(kind, BagType) else container(element))
             if position == 0 and action.receives is not None and isinstance(kind, BagType):
                 executor.states[0][action.receives] = executor.add_or_discard(kind, container, element, add=False)

@@ -137,7 +137,7 @@ class SymbolicParameters(Resolver):
             operator.fault_kind is not None
             and self.constant_bounds(constant.right)[0] <= 0 <= self.constant_bounds(constant.right)[1]
         ):
-            raise CannotEncode(f"{constant} divides by what may be 0")
+            raise CannotEncode(f"the divisor in {constant} may be 0")
         return apply_operator(operator.name, operands, *self.constant_bounds(constant))
 
     def is_valid(self, claim: BoolTerm) -> bool:
@@ -160,7 +160,7 @@ class SymbolicParameters(Resolver):
 
     def resolve_int(self, value: Any, role: str) -> int:
         if self.is_symbolic(value):
-            raise CannotEncode(f"{role} is {value}, which has no value")
+            raise CannotEncode(f"{role} must not depend on a free parameter, but is {value}")
         return super().resolve_int(value, role)
 
     def type(self, declaration: Declaration) -> Type:
@@ -231,11 +231,11 @@ def parameterize_model(model: Model, names: Sequence[str]) -> tuple[Model, Symbo
         if name not in declared:
             raise unknown_parameter(type(model).__name__, name, declared)
         if declared[name].choices is not None:
-            raise ParameterError(f"the parameter {name} is no number: it is {declared[name].allowed()}")
+            raise ParameterError(f"the parameter {name} is not an integer: it is {declared[name].allowed()}")
     params = SymbolicParameters(dict(model.parameters_in_use), {name: declared[name] for name in names})
     diagnostics = tuple(_declaration_errors(model, params))
     if diagnostics:
-        raise LoadError(f"{type(model).__name__} is not proved for any number", diagnostics=diagnostics)
+        raise LoadError(f"cannot encode {type(model).__name__} for a parameterized proof", diagnostics=diagnostics)
     clone = copy.copy(model)
     clone._resolve(params)
     return clone, params
@@ -257,7 +257,7 @@ def _declaration_errors(model: Model, params: SymbolicParameters) -> Iterator[Di
                 reject_version_types(params.type(part))
         except (CannotEncode, ParameterError) as error:
             location = find_declaration(type(model), name)
-            yield Diagnostic("Q801", f"{name} has no formula: {error}", None if location is None else location.span())
+            yield Diagnostic("Q801", f"cannot encode {name}: {error}", None if location is None else location.span())
 
 
 def node_count_parameters(model: Model) -> tuple[str, ...]:

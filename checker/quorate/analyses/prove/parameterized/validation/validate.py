@@ -167,7 +167,7 @@ class EncodingValidator:
         self.structure.work_limit = float("inf")
 
     def _fail(self, detail: str, state: State | None) -> NoReturn:
-        message = f"the encoding for any number disagrees with Python on {self.model}: {detail}, in the state {state!r}"
+        message = f"the parameterized encoding disagrees with Python on {self.model}: {detail}, in the state {state!r}"
         raise InternalError(message, hint=BUG_REPORT_HINT)
 
     def _check_initial_step(self, start: Transition) -> None:
@@ -205,7 +205,9 @@ class EncodingValidator:
                 lambda: structure.converter.convert(or_(*(exists(free_variables(when), when) for _, when in failures))),
             )
             if not any(structure.evaluate(fails) for _ in structure.enumerate_guesses()):
-                self._fail(f"the step {step.action}{dict(step.arguments)} fails, but not in its formula", state)
+                self._fail(
+                    f"the step {step.action}{dict(step.arguments)} fails in Python, but not in the encoding", state
+                )
 
     def _assign_arguments(self, action: ir.ActionIR, index: int, step: Transition) -> None:
         for choice in action.choices:
@@ -283,7 +285,7 @@ class EncodingValidator:
             if encoded != native and (
                 encoded or not any(map(structure.evaluate, self._cached((goal, action, 0), encode_faults)))
             ):
-                self._fail(f"{prop.name} is {native}, but its formula is {encoded}", new)
+                self._fail(f"{prop.name} is {native}, but its encoding is {encoded}", new)
 
     def _check_axioms(self, state: State) -> None:
         """Check the axioms whose symbols are all interpreted in the current sample."""
