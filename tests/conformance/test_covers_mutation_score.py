@@ -59,7 +59,7 @@ def caught(kind, folder, **parameters):
     count, survivors = 0, []
     for number, mutant in enumerate(generate_mutants(kind)):
         path = folder / f"mutant_{number}.py"
-        path.write_text(mutant.source())
+        path.write_text(mutant.after())
         spec = importlib.util.spec_from_file_location(path.stem, path)
         module = sys.modules[path.stem] = importlib.util.module_from_spec(spec)
         try:

@@ -103,7 +103,7 @@ def run_mutation_tests(
     max_mutants: int | None = None,
     tracked: Iterable[str] = (),
     min_seconds: float = MIN_MUTANT_SECONDS,
-    on_result: Callable[[MutantResult], None] = lambda judged: None,
+    on_result: Callable[[MutantResult], None] = lambda result: None,
     interrupted: Callable[[], bool] = lambda: False,
 ) -> MutationScore:
     """Check all mutants of a model, `workers` at a time, each in its own process.
@@ -118,33 +118,18 @@ def run_mutation_tests(
     with ModelBuild(setup.load_model(setup.spec), setup.cache_dir) as build:
         result = setup.check(build, interrupted=interrupted)
         baseline = _MutationBaseline(build, result, min_seconds)
-        runner = _MutantRunner(setup, baseline, interrupted, set(tracked))
-        return _score_mutants(setup, result, runner, workers, max_mutants, on_result)
-
-
-def _score_mutants(
-    setup: CheckSetup,
-    result: CheckResult,
-    runner: _MutantRunner,
-    workers: int,
-    max_mutants: int | None,
-    on_result: Callable[[MutantResult], None],
-) -> MutationScore:
-    """Check the mutants of a model whose own check gave `result` and whose build is still open for comparisons."""
-    if exit_code(result.verdict) != 0:
-        hint = "mutation asks whether good properties notice bad changes: begin with a model that holds"
-        raise UsageError(f"the check of {setup.spec} ends {result.verdict.name}", hint=hint)
-    mutants = generate_mutants(find_model(setup.spec))
-    sample = mutants if max_mutants is None else mutants[:: max(1, -(-len(mutants) // max_mutants))]
-    if not sample:
-        raise NothingCheckedError(f"{setup.spec} has no step whose text could be changed")
-    outcomes = []
-    for outcome in runner.run(sample, workers):
-        on_result(outcome)
-        outcomes.append(outcome)
-    order = {mutant: index for index, mutant in enumerate(sample)}
-    outcomes.sort(key=lambda outcome: order[outcome.mutant])
-    return MutationScore(setup.spec, result.parameters, tuple(outcomes), len(mutants) - len(sample))
+        if exit_code(result.verdict) != 0:
+            hint = "mutation testing needs a model whose properties hold; fix the model first"
+            raise UsageError(f"the verdict for the unmutated {setup.spec} is {result.verdict.name}", hint=hint)
+        mutants = generate_mutants(find_model(setup.spec))
+        sample = mutants if max_mutants is None else mutants[:: max(1, -(-len(mutants) // max_mutants))]
+        if not sample:
+            raise NothingCheckedError(f"{setup.spec} has no action that can be mutated")
+        outcomes = {}
+        for outcome in _MutantRunner(setup, baseline, interrupted, set(tracked)).run(sample, workers):
+            on_result(outcome)
+            outcomes[outcome.mutant] = outcome
+    return MutationScore(setup.spec, result.parameters, tuple(outcomes[m] for m in sample), len(mutants) - len(sample))
 
 
 class _MutationBaseline:

@@ -27,7 +27,7 @@ def model_source_files(model: type[Model]) -> list[Path]:
 
 def digest_files(files: Iterable[Path]) -> Mapping[str, str]:
     """Return the SHA-256 of each file, keyed by its path relative to the working directory."""
-    return {display_path(file): file_sha256(file) or "" for file in sorted(set(files))}
+    return {relative_path(file): file_sha256(file) or "" for file in sorted(set(files))}
 
 
 def file_sha256(file: Path) -> str | None:
@@ -36,7 +36,3 @@ def file_sha256(file: Path) -> str | None:
         return hashlib.sha256(file.read_bytes()).hexdigest()
     except OSError:
         return None
-
-
-def display_path(file: Path) -> str:
-    return relative_path(file)

@@ -12,7 +12,7 @@ from quorate.data.errors import UsageError
 from quorate.data.reasons.receipt_caveats import NoKillsInSample
 from quorate.data.reasons.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding
 
-FIRST = 20
+FIRST_SAMPLE_SIZE = 20
 """The size of the first sample of mutants. If none violates a property, the rest are tried until one does."""
 MIN_SECONDS = 1.0
 
@@ -53,12 +53,13 @@ def run_mutation_stage(
             return False
         return not score.skipped
 
-    exhausted = run_sample(FIRST, interrupted)
+    exhausted = run_sample(FIRST_SAMPLE_SIZE, interrupted)
     if not exhausted and len(unviolated()) == len(props):
         exhausted = run_sample(None, should_stop)
     counted = [result for result in results.values() if result.status not in ("equivalent", "invalid")]
     # Report the first survivor in source order, because completion order is nondeterministic.
-    missed = min((result for result in counted if result.status == "survived"), key=_source_order, default=None)
+    survivors = (result for result in counted if result.status == "survived")
+    missed = min(survivors, key=lambda result: result.mutant.source_order, default=None)
     summary = MutationSummary(sum(result.status == "killed" for result in counted), len(counted), missed)
     vacuous = unviolated() if len(unviolated()) == len(props) else [name for name in unviolated() if not props[name]]
     others = tuple(name for name in unviolated() if name not in vacuous)
@@ -68,7 +69,3 @@ def run_mutation_stage(
         names, tries = tuple(vacuous), len(counted)
         findings.append(KillsNoMutants(names, tries) if is_certain else MutationTimedOut(names, tries))
     return summary, findings, [NoKillsInSample(others, len(counted))] if others else []
-
-
-def _source_order(result: MutantResult) -> tuple[str, int, int, str]:
-    return str(result.mutant.path), result.mutant.start, result.mutant.end, result.mutant.replacement

@@ -231,10 +231,9 @@ def _findings_from_check(model: Model, result: CheckResult) -> Iterator[ReceiptF
 
 def _untested_faults(setup: CheckSetup, build: ModelBuild) -> Iterator[FaultNotModeled]:
     """Yield a caveat for each kind of fault that applies to the model, provided that no faults were injected."""
-    for kind in FAULT_CAVEATS:
-        if not setup.faults:
-            try:
-                with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)
-            except QuorateError:
-                continue
-            yield FaultNotModeled(kind)
+    for kind in () if setup.faults else FAULT_CAVEATS:
+        try:
+            with_faults(type(build.model), **{kind: 1})(**build.model.parameters_in_use)
+        except QuorateError:
+            continue
+        yield FaultNotModeled(kind)

@@ -43,8 +43,7 @@ class CallSampler:
     def __init__(self, model: Model, methods: Mapping[str, EditableMethod]) -> None:
         self.model = model
         self.actions = {action.name: action for action in model.actions if action.kind != "init"}
-        self.of: CallLog = {}
-        """All recorded samples, by method name."""
+        self.samples: CallLog = {}
         self._good_count = 0
         self._good_step: int | None = None
         # Helpers are wrapped to record their own calls; `_run_step` records the actions.
@@ -62,7 +61,7 @@ class CallSampler:
         return recording_call  # type: ignore[return-value]
 
     def _record(self, name: str, view: Any, arguments: Mapping[str, Any]) -> None:
-        samples = self.of.setdefault(name, [])
+        samples = self.samples.setdefault(name, [])
         if self._good_step is not None:
             good_steps = [sample.good_step for sample in samples if sample.good_step is not None]
             if len(good_steps) >= MAX_GOOD_SAMPLES or self._good_step in good_steps:
@@ -74,20 +73,20 @@ class CallSampler:
 
     def collect_failing_calls(self, steps: Iterable[NativeStep]) -> CallLog:
         """Replay a counterexample and return its calls, without adding them to the recorded samples."""
-        calls, self._good_step = dict(self.of), None
-        self.of = {}
+        calls, self._good_step = dict(self.samples), None
+        self.samples = {}
         for state, name, arguments in steps:
             if name in self.actions:
                 for choice, before in self.model.choices(self.actions[name], state):
                     if choice == arguments:
                         self._run_step(self.actions[name], arguments, before)
                         break
-        calls, self.of = self.of, calls
+        calls, self.samples = self.samples, calls
         return calls
 
     def add_samples(self, calls: CallLog) -> None:
         for name, samples in calls.items():
-            self.of.setdefault(name, []).extend(samples)
+            self.samples.setdefault(name, []).extend(samples)
 
     def sample_good_steps(self, state: State, is_good: Callable[[State], bool]) -> None:
         """Record the calls made by steps from `state` whose successor satisfies `is_good`."""
@@ -108,7 +107,7 @@ class CallSampler:
         if name in self.actions:
             return self.actions[name].arg_types
         types: dict[str, Type] = {}
-        for sample in self.of[name]:
+        for sample in self.samples[name]:
             for key, value in sample.arguments.items():
                 kind, previous = infer_type(value), types.get(key)
                 if isinstance(kind, IntType):

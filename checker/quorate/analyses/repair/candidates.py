@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from quorate.analyses.repair import operators
 from quorate.analyses.repair.call_samples import CallSampler
-from quorate.analyses.repair.edits import DISABLE_ACTION, Edit, EditableMethod, find_accesses, is_require
-from quorate.analyses.repair.guard_synthesis import NEGATED_OPERATORS, CandidateGuard, GuardSynthesizer, conjoin
-from quorate.analyses.repair.quantifier_edits import COMPARISON_SYMBOLS, instantiate_any, narrow_filters
+from quorate.analyses.repair.edits import DISABLE_ACTION, Edit, EditableMethod, find_accesses, is_require, mentions_name
+from quorate.analyses.repair.guard_synthesis import CandidateGuard, GuardSynthesizer, conjoin
+from quorate.analyses.repair.quantifier_edits import instantiate_any, narrow_filters
 from quorate.analyses.repair.results import Tradeoff
 from quorate.analyses.repair.terms_in_scope import ObservedIntType, TermEnumerator, infer_type
 from quorate.language.model import Model
@@ -61,7 +62,9 @@ class CandidateGenerator:
         self.model, self.methods, self.sampler = model, methods, sampler
         self.is_liveness = liveness
         self.synthesizer = GuardSynthesizer(model, methods, sampler)
-        called = {name for name, calls in sampler.of.items() if liveness or any(c.good_step is None for c in calls)}
+        called = {
+            name for name, calls in sampler.samples.items() if liveness or any(c.good_step is None for c in calls)
+        }
         self.suspects = [method for name, method in methods.items() if name in called]
         self.uncalled = [method for name, method in methods.items() if liveness and name not in called]
 
@@ -69,7 +72,7 @@ class CandidateGenerator:
         """Return every candidate once, in no particular order."""
         unique: dict[tuple[Edit, ...], Candidate] = {}
         for method in self.suspects:
-            conditions = self.synthesizer.of(method)
+            conditions = self.synthesizer.synthesize(method)
             for candidate in itertools.chain(
                 self._add_guards(method, conditions),
                 self._mutate_exprs(method),
@@ -118,6 +121,9 @@ class CandidateGenerator:
     def _is_action(self, method: EditableMethod) -> bool:
         return method.name in self.sampler.actions
 
+    def _terms(self, method: EditableMethod) -> TermEnumerator:
+        return TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+
     def _add_guards(self, method: EditableMethod, conditions: Sequence[CandidateGuard]) -> Iterator[Candidate]:
         """Yield candidates that add a `require` to an action or strengthen one of the method's conditions."""
         decisions = list(_find_decisions(method))
@@ -156,7 +162,7 @@ class CandidateGenerator:
             func = eval(
                 f"lambda {', '.join([method.self_name, *method.arguments])}: {ast.unparse(node)}", method.namespace
             )
-            call = next(iter(self.sampler.of.get(method.name, ())))
+            call = next(iter(self.sampler.samples.get(method.name, ())))
             return func(call.view, **call.arguments)
         except Exception:  # noqa: BLE001 - the expression may use a local variable or raise anything
             return None
@@ -177,11 +183,9 @@ class CandidateGenerator:
         if method.parent is not method:
             # Fairness applies to a whole process, per node.
             strengths = {'fair="weak"': 3.0, 'fair="strong"': 4.5} if action.fair is None else {}
+        current = {"fair": action.fair, **({"fair_per": action.fair_per} if action.fair_per else {})}
         for new, size in strengths.items():
-            if eval(f"dict({new})") != {
-                "fair": action.fair,
-                **({"fair_per": action.fair_per} if action.fair_per else {}),
-            }:
+            if eval(f"dict({new})") != current:
                 yield Candidate((method.edit(method.source.tree, "fair", new),), size, tradeoff="happens")
 
     def _swap_adjacent_writes(self, method: EditableMethod) -> Iterator[Candidate]:
@@ -192,7 +196,7 @@ class CandidateGenerator:
 
     def _replace_values(self, method: EditableMethod) -> Iterator[Candidate]:
         """Yield candidates that assign or return a different value of the same type."""
-        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+        terms = self._terms(method)
         for node in method.nodes:
             if isinstance(node, ast.Return | ast.Assign) and node.value is not None and not _is_boolean(node.value):
                 kind = infer_type(self._sample_value(method, node.value))
@@ -203,7 +207,7 @@ class CandidateGenerator:
 
     def _narrow_quantifiers(self, method: EditableMethod) -> Iterator[Candidate]:
         """Yield candidates that restrict a comprehension to fewer elements, or `any` to a single one."""
-        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+        terms = self._terms(method)
         instances = instantiate_any(method, terms, lambda part: self._sample_value(method, part))
         for edit, size in itertools.chain(narrow_filters(self.model, method, terms), instances):
             yield Candidate((edit,), size)
@@ -222,7 +226,7 @@ class CandidateGenerator:
             return
         if isinstance(last, ast.Return):
             return
-        terms = TermEnumerator(self.model, method.self_name, self.sampler.argument_types(method.name), method.namespace)
+        terms = self._terms(method)
         for lvalue in terms.state:
             if not isinstance(lvalue.type, MapType | RecordType):
                 for value, size in terms.values(lvalue.type):
@@ -312,13 +316,12 @@ def is_increment(node: ast.Assign | ast.AugAssign) -> bool:
 def _expression_variants(node: ast.expr, may_be_number: Callable[[ast.expr], bool]) -> Iterator[tuple[str, float]]:
     """Yield the expressions that the author may have intended in place of `node`, each with its cost."""
     match node:
-        case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in COMPARISON_SYMBOLS:
-            operators = list(COMPARISON_SYMBOLS.items()) if may_be_number(left) else [(ast.Eq, "=="), (ast.NotEq, "!=")]
-            for other, symbol in operators:
+        case ast.Compare(ops=[op], left=left, comparators=[right]) if type(op) in operators.INTEGER_OPERATORS:
+            for other in operators.INTEGER_OPERATORS if may_be_number(left) else operators.EQUALITY_OPERATORS:
                 if other is not type(op):
                     # Authors rarely write the exact opposite of what they intend.
-                    size = 3 if other is NEGATED_OPERATORS[type(op)] else 1.2
-                    yield f"{ast.unparse(left)} {symbol} {ast.unparse(right)}", size
+                    size = 3 if other is operators.COMPARISONS[type(op)].negated else 1.2
+                    yield operators.swap_operator(node, other), size
             if may_be_number(left) and isinstance(right, ast.Attribute):
                 yield from ((f"{ast.unparse(node)} {symbol} 1", 2.5) for symbol in "+-")
         case ast.BinOp(op=ast.Add() | ast.Sub(), left=left, right=ast.Constant(value=1)):
@@ -326,13 +329,10 @@ def _expression_variants(node: ast.expr, may_be_number: Callable[[ast.expr], boo
         case ast.Constant(value=bool(value)):
             yield str(not value), 1
         case ast.Constant(value=int(value)):
-            yield str(value + 1), 2
-            if value:
-                yield str(value - 1), 2
+            yield from ((literal, 2) for literal in operators.adjacent_literals(value))
         case ast.BoolOp(op=op, values=values):
             yield ast.unparse(ast.BoolOp(ast.Or() if isinstance(op, ast.And) else ast.And(), values)), len(values) - 0.5
-            for index in range(len(values)):
-                rest = values[:index] + values[index + 1 :]
+            for rest in operators.drop_each_operand(node):
                 # A conjunct usually exists for a reason, so dropping it costs more.
                 size = 1 if isinstance(op, ast.Or) else 2.5
                 yield ast.unparse(rest[0] if len(rest) == 1 else ast.BoolOp(op, rest)), size
@@ -342,9 +342,9 @@ def is_write(node: ast.AST, self_name: str) -> bool:
     """Return True if the statement assigns to the state or calls a method that may change it."""
     match node:
         case ast.Assign(targets=targets):
-            return any(isinstance(n, ast.Name) and n.id == self_name for target in targets for n in ast.walk(target))
+            return any(mentions_name(target, self_name) for target in targets)
         case ast.AugAssign(target=target):
-            return any(isinstance(n, ast.Name) and n.id == self_name for n in ast.walk(target))
+            return mentions_name(target, self_name)
         case ast.Expr(value=ast.Call(func=ast.Attribute())):
             return True
     return False

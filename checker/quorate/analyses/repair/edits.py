@@ -5,17 +5,20 @@ from __future__ import annotations
 import ast
 import copy
 import functools
+import inspect
 import itertools
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from types import FunctionType
 from typing import Any, Literal, TypeAlias
 
-from quorate.compiler.source import SourceFunction
+from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError, Span
 from quorate.language.actions import require
+from quorate.language.model import Model, user_classes
 from quorate.language.source.parse_cache import exec_source, parse_file
+from quorate.language.transform.generated_functions import generated_tree
 
 SWITCH_VARIABLE = "mend_"
 """The state variable that selects the active candidate. No step changes it, and 0 selects the unedited model."""
@@ -41,8 +44,6 @@ class Edit:
 
 SwitchedEdits: TypeAlias = Sequence[tuple[int | None, Edit]]
 """The edits of one method, each with the switch value that activates it, or None if it is always active."""
-
-
 STANDALONE_KINDS = ("fair", "declared")
 """The edit kinds that apply outside a method body. They cannot be switched, so each is compiled separately."""
 
@@ -117,6 +118,30 @@ class EditableMethod:
         return Edit(self.name, self._indices[id(node)], kind, code)
 
 
+def find_methods(model: type[Model], names: Container[str]) -> Iterator[tuple[type, str, SourceFunction]]:
+    """Yield the class, name and source of each user-written definition of the named methods, in MRO order. Overridden
+    definitions are included, but generated ones, such as faults, timers and the steps of a process, are not."""
+    sources = SourceCache()
+    for owner in user_classes(model):
+        for name, member in vars(owner).items():
+            if name not in names or name.startswith("__"):
+                continue
+            # Unwrap an action or transaction, a property, or a cached property.
+            function = next((getattr(member, key) for key in ("body", "fget", "func") if hasattr(member, key)), member)
+            function = function if isinstance(function, FunctionType) else inspect.unwrap(function)
+            if isinstance(function, FunctionType) and generated_tree(function) is None:
+                try:
+                    source = sources.function(function)
+                except LoadError:
+                    continue
+                if not source.path.startswith("<") or source.path.startswith("<ipython"):
+                    yield owner, name, source
+
+
+def mentions_name(tree: ast.AST, name: str) -> bool:
+    return any(isinstance(node, ast.Name) and node.id == name for node in ast.walk(tree))
+
+
 def find_accesses(tree: ast.AST, self_name: str) -> set[tuple[str, str]]:
     """Return the `self` attributes that a tree mentions, each with the source of its subscript or ""."""
     accesses, subscripted = set(), set()
@@ -138,12 +163,10 @@ def loop_vars(tree: ast.AST) -> set[str]:
 
 
 def is_require(node: ast.AST) -> bool:
-    return (
-        isinstance(node, ast.Expr)
-        and isinstance(node.value, ast.Call)
-        and isinstance(node.value.func, ast.Name)
-        and node.value.func.id == "require"
-    )
+    match node:
+        case ast.Expr(value=ast.Call(func=ast.Name(id="require"))):
+            return True
+    return False
 
 
 _serial = itertools.count()

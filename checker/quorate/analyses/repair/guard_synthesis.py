@@ -14,6 +14,7 @@ from typing import Any
 
 from quorate.analyses.repair.call_samples import CallLog, CallSample, CallSampler
 from quorate.analyses.repair.edits import EditableMethod, loop_vars, parse_expr
+from quorate.analyses.repair.operators import COMPARISONS, format_operand, swap_operator
 from quorate.analyses.repair.terms_in_scope import TermEnumerator
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
@@ -26,10 +27,6 @@ MAX_EQUIVALENT_GUARDS = 15
 """The number of guards retained among those that have the same truth value on every sample."""
 MIN_SAMPLES_TO_REJECT = 8
 """The number of good samples required before a guard that holds on no sample is rejected as unsatisfiable."""
-NEGATED_OPERATORS: Mapping[type[ast.cmpop], type[ast.cmpop]] = {
-    ast.Eq: ast.NotEq, ast.NotEq: ast.Eq, ast.Lt: ast.GtE, ast.GtE: ast.Lt, ast.Gt: ast.LtE, ast.LtE: ast.Gt,
-    ast.In: ast.NotIn, ast.NotIn: ast.In, ast.Is: ast.IsNot, ast.IsNot: ast.Is,
-}  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -65,7 +62,7 @@ class GuardSynthesizer:
         self.model, self.sampler = model, sampler
         self.existing = list(_existing_conditions(model, methods))
 
-    def of(self, method: EditableMethod) -> list[CandidateGuard]:
+    def synthesize(self, method: EditableMethod) -> list[CandidateGuard]:
         """Return the guards that could be added at the start of a method, smallest first."""
         scope = self.sampler.argument_types(method.name)
         sizes: dict[str, float] = {}
@@ -79,7 +76,7 @@ class GuardSynthesizer:
         terms = TermEnumerator(self.model, method.self_name, scope, method.namespace)
         for text, size in terms.conditions():
             sizes[text] = min(size, sizes.get(text, size))
-        samples = self.sampler.of[method.name]
+        samples = self.sampler.samples[method.name]
         bad = [sample for sample in samples if sample.good_step is None]
         good = [sample for sample in samples if sample.good_step is not None]
         guards, equivalents = [], Counter[tuple[bool, ...]]()
@@ -147,13 +144,12 @@ def _existing_conditions(model: Model, methods: Mapping[str, EditableMethod]) ->
     seen = set[str]()
     for function in [*(method.source for method in methods.values()), *property_sources(model)]:
         self_name = function.parameters[0]
-        loop_names = {name for node in function.nodes if isinstance(node, ast.comprehension) for name in _targets(node)}
+        loop_names = _comprehension_vars(function.tree)
         existentials = [_as_existential(node) for node in function.nodes if isinstance(node, ast.GeneratorExp)]
         for node in (*function.nodes, *existentials):
             if not isinstance(node, ast.expr) or not is_condition(node, self_name) or _constructs_record(node, model):
                 continue
-            bound = {name for n in ast.walk(node) if isinstance(n, ast.comprehension) for name in _targets(n)}
-            names = {n.id for n in ast.walk(node) if isinstance(n, ast.Name)} - bound
+            names = {n.id for n in ast.walk(node) if isinstance(n, ast.Name)} - _comprehension_vars(node)
             if not names & loop_names and ast.unparse(node) not in seen:
                 seen.add(ast.unparse(node))
                 yield _ExistingCondition(node, self_name, tuple(sorted(names - {self_name})))
@@ -169,16 +165,14 @@ def _as_existential(generator: ast.GeneratorExp) -> ast.expr:
     return ast.Call(ast.Name("any", ast.Load()), [ast.GeneratorExp(condition, [*outer, inner])], [])
 
 
-def _targets(clause: ast.comprehension) -> list[str]:
-    return [name.id for name in ast.walk(clause.target) if isinstance(name, ast.Name)]
+def _comprehension_vars(tree: ast.AST) -> set[str]:
+    return {name for node in ast.walk(tree) if isinstance(node, ast.comprehension) for name in loop_vars(node)}
 
 
 def is_condition(node: ast.expr, self_name: str) -> bool:
     """Return True for a comparison or a call of `any`, `all` or a method of the model."""
     match node:
-        case ast.Compare():
-            return True
-        case ast.Call(func=ast.Name(id="any" | "all")):
+        case ast.Compare() | ast.Call(func=ast.Name(id="any" | "all")):
             return True
         case ast.Call(func=ast.Attribute(value=ast.Name(id=name))):
             return name == self_name
@@ -197,8 +191,8 @@ def negate(tree: ast.expr) -> str:
     match tree:
         case ast.Compare(left=ast.Call(func=ast.Name(id="len")) as left, ops=[ast.Gt()], comparators=[ast.Constant(0)]):
             return f"{ast.unparse(left)} == 0"
-        case ast.Compare(left=left, ops=[op], comparators=comparators) if type(op) in NEGATED_OPERATORS:
-            return ast.unparse(ast.Compare(left, [NEGATED_OPERATORS[type(op)]()], comparators))
+        case ast.Compare(ops=[op]):
+            return swap_operator(tree, COMPARISONS[type(op)].negated)
         case ast.UnaryOp(op=ast.Not(), operand=operand):
             return ast.unparse(operand)
     return ast.unparse(ast.UnaryOp(ast.Not(), tree))
@@ -213,7 +207,7 @@ def _adapt_to_scope(cond: _ExistingCondition, self_name: str, scope: Mapping[str
     bound = loop_vars(cond.tree)
     fresh = (name for name in "klmnpqrstuvwxyz" if name not in {*bound, *scope, self_name})
     renames = {name: next(fresh, name) for name in sorted(bound & {*scope})}
-    for unknown in {tuple(sorted(missing)), tuple(sorted(chains))}:
+    for unknown in dict.fromkeys([tuple(sorted(missing)), tuple(sorted(chains))]):
         if len(unknown) > 2 or len(scope) > 5:
             continue
         for choice in itertools.permutations(scope, len(unknown)):
@@ -262,17 +256,10 @@ def _flatten_operands(operands: Sequence[ast.expr]) -> Iterator[ast.expr]:
         yield from operand.elts if isinstance(operand, ast.Tuple | ast.Set | ast.List) else (operand,)
 
 
-def format_conjunct(node: ast.expr) -> str:
-    """Return the source of an expression, parenthesized if it binds more loosely than `and`."""
-    text = ast.unparse(node)
-    loose = isinstance(node, ast.IfExp | ast.Lambda) or (isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
-    return f"({text})" if loose else text
-
-
 def conjoin(condition: ast.expr, guard: str) -> str:
     """Return the source of `condition and guard`, or just the guard for True and its negation for False."""
     if isinstance(condition, ast.Constant) and condition.value is False:
         return negate(parse_expr(guard))
     if isinstance(condition, ast.Constant) and condition.value is True:
         return guard
-    return f"{format_conjunct(condition)} and {format_conjunct(parse_expr(guard))}"
+    return f"{format_operand(condition, ast.And)} and {format_operand(parse_expr(guard), ast.And)}"

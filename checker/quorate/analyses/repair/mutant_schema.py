@@ -79,14 +79,8 @@ class MutantSchema:
         always: Sequence[Edit] = (),
     ) -> None:
         """Compile the schema with the edits in `always` applied unconditionally. Raise LoadError on failure."""
-        by_method: dict[str, list[tuple[int | None, Edit]]] = {}
-        for edit in always:
-            by_method.setdefault(edit.method, []).append((None, edit))
-        for number, edits in enumerate(changes, 1):
-            for edit in edits:
-                by_method.setdefault(edit.method, []).append((number, edit))
         self.interrupted = interrupted
-        self.model = target.build_variant(by_method, {SWITCH_VARIABLE: Int(0, MAX_CANDIDATES, init=0)})
+        self.model = target.with_edits(always, changes, {SWITCH_VARIABLE: Int(0, MAX_CANDIDATES, init=0)})
         self.build = ModelBuild(self.model, cache_dir)
         self.properties = self.model.model_properties()
         self.safety = non_temporal_properties(self.properties)

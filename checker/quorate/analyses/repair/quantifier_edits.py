@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from typing import Any, TypeAlias
 
 from quorate.analyses.repair.edits import Edit, EditableMethod
 from quorate.analyses.repair.guard_synthesis import NameSubstituter, conjoin
+from quorate.analyses.repair.operators import COMPARISONS, EQUALITY_OPERATORS, INTEGER_OPERATORS
 from quorate.analyses.repair.terms_in_scope import ObservedIntType, TermEnumerator, infer_type, is_compatible
 from quorate.language.model import Model
 from quorate.language.types import IntType, RecordType, Type
 
-COMPARISON_SYMBOLS: Mapping[type[ast.cmpop], str] = {
-    ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=", ast.Eq: "==", ast.NotEq: "!=",
-}  # fmt: skip
 SizedEdits: TypeAlias = Iterator[tuple[Edit, float]]
 """Edits, each with its syntactic cost."""
 
@@ -28,9 +26,10 @@ def narrow_filters(model: Model, method: EditableMethod, terms: TermEnumerator) 
         for name, kind in _message_fields(model, node.iter):
             for term in [*terms.arguments, *terms.state]:
                 if is_compatible(term.type, kind):
-                    symbols = COMPARISON_SYMBOLS.values() if isinstance(kind, IntType) else ("==", "!=")
-                    for symbol in symbols:
-                        new = conjoin(node.ifs[-1], f"{node.target.id}.{name} {symbol} {term.text}")
+                    for operator in INTEGER_OPERATORS if isinstance(kind, IntType) else EQUALITY_OPERATORS:
+                        new = conjoin(
+                            node.ifs[-1], f"{node.target.id}.{name} {COMPARISONS[operator].symbol} {term.text}"
+                        )
                         yield method.edit(node.ifs[-1], "instead", new), 1 + term.size
 
 

@@ -113,7 +113,7 @@ class RepairCostModel:
             for node, self_name in writes
         )
 
-    def of(self, candidate: Candidate) -> float:
+    def cost(self, candidate: Candidate) -> float:
         """Return the static cost of a candidate."""
         body_edits = [
             (self.methods[edit.method], edit, ast.parse(edit.code))

@@ -228,14 +228,12 @@ class _RepairSearch:
             self.sampler.add_samples(calls)
         generator = CandidateGenerator(self.base.model, methods, self.sampler, liveness=liveness)
         costs = RepairCostModel(self.target, self.base.model)
-        priced = [(costs.of(candidate), candidate) for candidate in generator.generate()]
-        priced += [(candidate.size, candidate) for candidate in self._declaration_candidates()]
+        priced = [(costs.cost(candidate), candidate) for candidate in generator.generate()]
+        declarations = declaration_repairs(self.target.cls, self.target.faults, self.target.property_names)
+        priced += [(candidate.size, candidate) for candidate in declarations]
         if not self._try_candidates(priced):
             return False
         return bool(self.verified) or self._try_candidates(best_pairs(priced, self.failing_calls))
-
-    def _declaration_candidates(self) -> Iterator[Candidate]:
-        return declaration_repairs(self.target.cls, self.target.faults, self.target.property_names)
 
     def _try_candidates(self, priced: list[tuple[float, Candidate]]) -> bool:
         """Try candidates in growing batches, cheapest first. Return False on timeout."""

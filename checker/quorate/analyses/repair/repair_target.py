@@ -10,7 +10,14 @@ from types import FunctionType
 from typing import Any
 
 from quorate.analyses.repair.declaration_edits import KEEP_MESSAGES, apply_keywords
-from quorate.analyses.repair.edits import Edit, EditableMethod, SwitchedEdits, VariableSource, build_edited_function
+from quorate.analyses.repair.edits import (
+    Edit,
+    EditableMethod,
+    SwitchedEdits,
+    VariableSource,
+    build_edited_function,
+    find_methods,
+)
 from quorate.analyses.repair.process_steps import editable_steps
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
@@ -22,7 +29,6 @@ from quorate.language.processes.declarations import Process
 from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.locations import find_declaration
 from quorate.language.source.parse_cache import referenced_names
-from quorate.language.transform.generated_functions import generated_tree
 
 
 class RepairTarget:
@@ -31,8 +37,15 @@ class RepairTarget:
     def __init__(self, model: type[Model], parameters: Mapping[str, Any], faults: Mapping[str, Any]) -> None:
         self.cls, self.parameters, self.faults = model, dict(parameters), dict(faults)
 
-    def build_variant(self, edits: Mapping[str, SwitchedEdits], extra: Mapping[str, Any] | None = None) -> Model:
-        """Instantiate the model with edits and `extra` class attributes. Raise LoadError if the result is invalid."""
+    def with_edits(
+        self, always: Sequence[Edit], switched: Sequence[Sequence[Edit]] = (), extra: Mapping[str, Any] | None = None
+    ) -> Model:
+        """Instantiate the model with the edits in `always`, the `switched` candidates numbered from 1, and `extra`
+        class attributes. Raise LoadError if the result is invalid."""
+        edits: dict[str, list[tuple[int | None, Edit]]] = {}
+        for number, group in enumerate((always, *switched)):
+            for edit in group:
+                edits.setdefault(edit.method, []).append((number or None, edit))
         body: dict[str, Any] = {name: self._edit_member(name, entries) for name, entries in edits.items()}
         # A network that keeps every message already models loss and duplication.
         retains = any(edit.code == KEEP_MESSAGES for entries in edits.values() for _, edit in entries)
@@ -49,13 +62,6 @@ class RepairTarget:
         if isinstance(declared, Process):
             return declared.overridden_by(function, **(eval(f"dict({fair[0]})") if fair else {}))
         return replace(declared, body=function, **eval(f"dict({fair[0]})")) if fair else function
-
-    def with_edits(self, edits: Sequence[Edit]) -> Model:
-        """Instantiate the model with all edits applied unconditionally."""
-        by_method: dict[str, list[tuple[int | None, Edit]]] = {}
-        for edit in edits:
-            by_method.setdefault(edit.method, []).append((None, edit))
-        return self.build_variant(by_method)
 
     @functools.cached_property
     def property_names(self) -> frozenset[str]:
@@ -104,22 +110,11 @@ class RepairTarget:
     def methods(self) -> dict[str, EditableMethod]:
         """The actions, helpers and process steps whose source is in a file or notebook. Helpers that properties use are
         excluded, because editing them would change the specification."""
-        methods, sources = {}, SourceCache()
-        for name in sorted(names_used_by_actions(self.cls) - self.property_names):
-            owner = next((owner for owner in self.cls.__mro__ if name in vars(owner)), Model)
-            value = vars(owner).get(name)
-            function = value.body if isinstance(value, ActionDeclaration) else value
-            if owner is Model or not isinstance(function, FunctionType) or name.startswith("__"):
-                continue
-            if generated_tree(function) is not None:
-                # This is a generated step of a process, which is added below.
-                continue
-            try:
-                source = sources.function(function)
-            except LoadError:
-                continue
-            # Generated code for faults and timers is not part of the user's model.
-            if not source.path.startswith("<") or source.path.startswith("<ipython"):
+        methods = {}
+        definitions = find_methods(self.cls, names_used_by_actions(self.cls) - self.property_names)
+        for owner, name, source in sorted(definitions, key=lambda definition: definition[1]):
+            is_overridden = owner is not next(base for base in self.cls.__mro__ if name in vars(base))
+            if not is_overridden and isinstance(vars(owner)[name], ActionDeclaration | FunctionType):
                 methods[name] = EditableMethod(owner, source)
         for name, process in self.processes.items():
             methods |= {step.name: step for step in editable_steps(self.cls, self.cls.lookup(name), process)}

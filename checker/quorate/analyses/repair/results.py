@@ -24,7 +24,7 @@ ends ("is stored")."""
 
 @dataclass(frozen=True)
 class FileChange:
-    """The text `edits` that a repair makes to the file at `path`."""
+    """The text `edits` that a repair or a mutant makes to the file at `path`."""
 
     path: Path
     edits: tuple[TextEdit, ...]

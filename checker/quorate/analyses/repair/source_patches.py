@@ -22,12 +22,12 @@ class UnpatchableError(Exception):
 
 
 def patch_files(
-    edits: Sequence[Edit], texts: Mapping[str, EditableMethod | VariableSource], *, with_imports: bool = True
+    edits: Sequence[Edit], sources: Mapping[str, EditableMethod | VariableSource], *, with_imports: bool = True
 ) -> tuple[FileChange, ...]:
     """Convert AST edits into the changes to each file. Raise UnpatchableError if the layout prevents it."""
     by_file: dict[Path, list[TextEdit]] = {}
     for name in dict.fromkeys(edit.method for edit in edits):
-        source, selected = texts.get(name), [edit for edit in edits if edit.method == name]
+        source, selected = sources.get(name), [edit for edit in edits if edit.method == name]
         if source is None:
             raise UnpatchableError
         path = Path(source.path)
@@ -41,11 +41,13 @@ def patch_files(
     return tuple(FileChange(path, tuple(dict.fromkeys(patches))) for path, patches in by_file.items())
 
 
-def locate_edits(edits: Sequence[Edit], texts: Mapping[str, EditableMethod | VariableSource]) -> tuple[MendPlace, ...]:
+def locate_edits(
+    edits: Sequence[Edit], sources: Mapping[str, EditableMethod | VariableSource]
+) -> tuple[MendPlace, ...]:
     """Return the location and summary of each edit. Lines are numbered as in the patched file, except that a removed
     method has its original line. Raise UnpatchableError if an edit cannot be patched."""
     locations = []
-    changes = [(edit.method, patch_files([edit], texts, with_imports=False)[0]) for edit in edits]
+    changes = [(edit.method, patch_files([edit], sources, with_imports=False)[0]) for edit in edits]
     for method, change in changes:
         file = FileText(change.path)
         data = file.text.encode()
@@ -161,9 +163,7 @@ class _MethodPatcher:
         node = self.method.nodes[edit.node_index]
         assert isinstance(node, ast.stmt | ast.expr)
         assert node.end_lineno is not None
-        assert node.end_col_offset is not None
-        start = self.file.offset(node.lineno, node.col_offset)
-        end = self.file.offset(node.end_lineno, node.end_col_offset)
+        start, end = self.file.span(node)
         if edit.kind == "instead":
             yield TextEdit(start, end, render(edit, node))
             return
@@ -206,25 +206,20 @@ def set_keywords(file: FileText, call: ast.expr, new: str) -> TextEdit:
     """Return an edit that adds the keyword arguments `new` to a decorator or declaration, replacing those with the same
     names. Raise UnpatchableError if the old ones are not adjacent."""
     match call:
-        case ast.Name(end_lineno=int(line), end_col_offset=int(column)):
-            offset = file.offset(line, column)
-            return TextEdit(offset, offset, f"({new})")
-        case ast.Call(args=args, keywords=keywords, end_lineno=int(line), end_col_offset=int(column)):
+        case ast.Name():
+            _, end = file.span(call)
+            return TextEdit(end, end, f"({new})")
+        case ast.Call(args=args, keywords=keywords):
             names = {keyword.arg for keyword in parse_expr(f"dict({new})").keywords}  # type: ignore[attr-defined]
             names |= {"fair_per"} if "fair" in names else set()
-            end, old = file.offset(line, column) - 1, [keyword for keyword in keywords if keyword.arg in names]
+            end, old = file.span(call)[1] - 1, [keyword for keyword in keywords if keyword.arg in names]
             if not old:
                 return TextEdit(end, end, f", {new}" if args or keywords else new)
-            last = old[-1].value
-            if old == keywords[keywords.index(old[0]) :][: len(old)] and last.end_lineno is not None:
-                start, stop = (
-                    file.offset(old[0].lineno, old[0].col_offset),
-                    file.offset(last.end_lineno, last.end_col_offset or 0),
-                )
+            if old == keywords[keywords.index(old[0]) :][: len(old)]:
+                start, stop = file.span(old[0])[0], file.span(old[-1].value)[1]
                 if new == KEEP_MESSAGES and args and old[0] == keywords[0]:
                     # These are the network's defaults, so delete the arguments instead.
-                    before = args[-1]
-                    return TextEdit(file.offset(before.end_lineno or 0, before.end_col_offset or 0), stop, "")
+                    return TextEdit(file.span(args[-1])[1], stop, "")
                 return TextEdit(start, stop, new)
     raise UnpatchableError
 
@@ -232,7 +227,7 @@ def set_keywords(file: FileText, call: ast.expr, new: str) -> TextEdit:
 def _import_require(file: FileText) -> list[TextEdit]:
     """Return the edit that adds `require` to the file's `from quorate import`, or raise UnpatchableError."""
     for node in ast.parse(file.text).body:
-        if isinstance(node, ast.ImportFrom) and node.module == "quorate" and node.names[-1].end_lineno is not None:
-            offset = file.offset(node.names[-1].end_lineno, node.names[-1].end_col_offset or 0)
+        if isinstance(node, ast.ImportFrom) and node.module == "quorate":
+            _, offset = file.span(node.names[-1])
             return [TextEdit(offset, offset, ", require")]
     raise UnpatchableError

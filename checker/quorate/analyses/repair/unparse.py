@@ -6,6 +6,7 @@ import ast
 import itertools
 from collections.abc import Mapping, Sequence
 
+from quorate.analyses.repair.operators import format_operand
 from quorate.language.source.edits import FileText
 
 PLACEHOLDER = "kept_{}_"
@@ -44,17 +45,9 @@ def unparse_reusing(new: str, old: ast.expr, file: FileText) -> str:
     source = ast.unparse(marker.visit(ast.parse(new, mode="eval").body))
     source = tidy_source(source, most_common_quote(file))
     for index, node in enumerate(marker.marked):
-        assert node.end_lineno is not None
-        start, end = (
-            file.offset(node.lineno, node.col_offset),
-            file.offset(node.end_lineno, node.end_col_offset or 0),
-        )
-        original = file.text.encode()[start:end].decode()
-        is_loose = isinstance(node, ast.IfExp | ast.Lambda) or (
-            isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or)
-        )
-        source = source.replace(
-            PLACEHOLDER.format(index), f"({original})" if is_loose and source != PLACEHOLDER.format(index) else original
+        placeholder, original = PLACEHOLDER.format(index), file.text.encode()[slice(*file.span(node))].decode()
+        source = (
+            original if source == placeholder else source.replace(placeholder, format_operand(node, ast.And, original))
         )
     return source
 

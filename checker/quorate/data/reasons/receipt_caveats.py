@@ -55,14 +55,14 @@ class KnownLimit:
 class VacuousAtThisSize:
     """Properties that could be violated only at larger parameter values."""
 
-    promises: tuple[str, ...]
+    properties: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class NoKillsInSample:
     """Properties that killed none of the `tried` mutants, which were only a sample."""
 
-    promises: tuple[str, ...]
+    properties: tuple[str, ...]
     tried: int
 
 

@@ -68,14 +68,14 @@ class NoFalsifiableProperty(Fieldless):
 class TrueByDefinition:
     """Properties that the types alone imply, regardless of the actions."""
 
-    promises: tuple[str, ...]
+    properties: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class KillsNoMutants:
     """Properties that killed none of the `tried` mutants."""
 
-    promises: tuple[str, ...]
+    properties: tuple[str, ...]
     tried: int
 
 
@@ -83,7 +83,7 @@ class KillsNoMutants:
 class MutationTimedOut:
     """Properties that had killed none of `tried` mutants when time ran out."""
 
-    promises: tuple[str, ...]
+    properties: tuple[str, ...]
     tried: int
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import difflib
 import functools
 import hashlib
@@ -52,6 +53,12 @@ class FileText:
     def offset(self, line: int, column: int) -> int:
         """Return the byte offset of an AST position: a 1-based line and a 0-based column in bytes."""
         return self._line_offsets[line - 1] + column
+
+    def span(self, node: ast.stmt | ast.expr | ast.keyword | ast.alias) -> tuple[int, int]:
+        """Return the byte offsets at which a parsed node starts and ends."""
+        assert node.end_lineno is not None
+        assert node.end_col_offset is not None
+        return self.offset(node.lineno, node.col_offset), self.offset(node.end_lineno, node.end_col_offset)
 
     def line_end(self, line: int) -> int:
         """Return the byte offset just past a line's terminator."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -61,10 +62,6 @@ class MutateOptions:
     format: TextOrJson = report_format()
     quiet: bool = quiet_option()
 
-    @property
-    def is_json(self) -> bool:
-        return is_json(self.format)
-
 
 class MutateCommand:
     """One invocation of `quorate mutate`, which writes its report to `page` and its progress to standard error."""
@@ -108,7 +105,7 @@ class MutateCommand:
         if options.survivors is not None:
             passed = passed and not self._count_unexplained(score)
         code = Exit.HOLDS if passed else Exit.VACUOUS
-        if options.is_json:
+        if is_json(options.format):
             self.page.verbatim(json.dumps(self._to_data(score, code), indent=2))
         else:
             self._write_report(score, min_score, passed=passed)
@@ -215,13 +212,8 @@ class MutateCommand:
 
     def _write_kill_counts(self, score: MutationScore) -> None:
         """Write the number of mutants that each property killed. A property that kills none may be redundant."""
-        kills: dict[str, int] = {}
-        for result in score.results:
-            if result.status == "killed":
-                kills[result.reason] = kills.get(result.reason, 0) + 1
-        rows: list[list[Segment]] = [
-            [str(number), printable(name)] for name, number in sorted(kills.items(), key=lambda item: -item[1])
-        ]
+        kills = Counter(result.reason for result in score.results if result.status == "killed")
+        rows: list[list[Segment]] = [[str(number), printable(name)] for name, number in kills.most_common()]
         if rows:
             self.page.blank()
             self.page.table(["killed", "by"], rows, indent=2, align="r ")

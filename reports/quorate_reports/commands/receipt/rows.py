@@ -10,8 +10,15 @@ from quorate.analyses.mutation.mutants import Mutant
 from quorate.analyses.receipt.code_evidence import ConformanceEvidence
 from quorate.analyses.receipt.results import MutationSummary, Receipt
 from quorate.data.errors import join_names
-from quorate.data.reasons import receipt_findings as doubts
-from quorate.data.reasons.receipt_findings import KillsNoMutants, MutationTimedOut, ReceiptFinding, TrueByDefinition
+from quorate.data.reasons.receipt_findings import (
+    ConformanceFinding,
+    KillsNoMutants,
+    MutationTimedOut,
+    ReceiptFinding,
+    TrueByDefinition,
+    describe_finding,
+    finding_hint,
+)
 from quorate.data.results import ProofResult
 from quorate.data.verdict import Holds, HoldsWithinBounds, Proved
 from quorate_reports.commands.prove.text import format_scope, generalized_names, is_fully_parameterized
@@ -52,17 +59,15 @@ def receipt_rows(receipt: Receipt) -> list[ReceiptRow]:
 
 
 def finding_topic(finding: ReceiptFinding) -> ReceiptTopic:
-    if isinstance(finding, doubts.ConformanceFinding):
+    if isinstance(finding, ConformanceFinding):
         return "code"
     return "teeth" if isinstance(finding, MUTATION_FINDINGS) else "design"
 
 
 def _build_row(receipt: Receipt, topic: ReceiptTopic, summary: str) -> ReceiptRow:
     findings = [f for f in receipt.findings if finding_topic(f) == topic]
-    hints = dict.fromkeys(hint for f in findings if (hint := doubts.finding_hint(f)) is not None)
-    return ReceiptRow(
-        topic, printable(summary), tuple(printable(doubts.describe_finding(f)) for f in findings), tuple(hints)
-    )
+    hints = dict.fromkeys(hint for f in findings if (hint := finding_hint(f)) is not None)
+    return ReceiptRow(topic, printable(summary), tuple(printable(describe_finding(f)) for f in findings), tuple(hints))
 
 
 def _summarize_check(receipt: Receipt) -> str:

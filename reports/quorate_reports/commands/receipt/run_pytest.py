@@ -9,6 +9,7 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 from quorate.analyses.receipt.code_evidence import ConformanceEvidence
 from quorate.data.errors import NothingCheckedError, UsageError
@@ -36,19 +37,17 @@ def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
     return [_parse_evidence(name.rpartition("/")[2], **record) for name, record in records.items()]
 
 
-def _parse_evidence(test: str, outcome: str, noted: dict[str, object] | None) -> ConformanceEvidence:
+def _parse_evidence(test: str, outcome: str, noted: dict[str, Any] | None) -> ConformanceEvidence:
     if noted is None:
         return ConformanceEvidence(test, outcome)
-    data: dict[str, object] = noted
-    callers: dict[str, list[str]] = data.pop("callers")  # type: ignore[assignment]
     return ConformanceEvidence(
         test,
         outcome,
-        model=str(data["model"]),
-        file=Path(str(data["file"])),
-        runs=int(str(data["runs"])),
-        distinct_runs=int(str(data["different"])),
-        callers=tuple((action, tuple(map(Path, files))) for action, files in callers.items()),
-        unseen=tuple(data["never"]),  # type: ignore[arg-type]
-        hidden=tuple(data["hidden"]),  # type: ignore[arg-type]
+        model=noted["model"],
+        file=Path(noted["file"]),
+        runs=noted["runs"],
+        distinct_runs=noted["different"],
+        callers=tuple((action, tuple(map(Path, files))) for action, files in noted["callers"].items()),
+        unseen=tuple(noted["never"]),
+        hidden=tuple(noted["hidden"]),
     )

@@ -40,15 +40,12 @@ def repair_headline(result: MendResult) -> str:
 
 def repair_notes(result: MendResult) -> list[str]:
     """Return notes on why the search stopped and, if it found no repair, which actions need a redesign."""
-    notes = [f"{result.stopped} after {pluralize(result.tried, 'change')}"] if result.stopped else []
-    if not result.changes:
-        notes += (
-            []
-            if result.stopped
-            else [f"{pluralize(result.tried, 'change')} {'was' if result.tried == 1 else 'were'} tried"]
-        )
-        if result.shared:
-            notes.append(f"every failure needs {join_names(result.shared)}: the design has to change there")
+    tried = pluralize(result.tried, "candidate")
+    notes = [f"{result.stopped} after {tried}"] if result.stopped else []
+    if not result.changes and not result.stopped:
+        notes.append(f"{tried} {'was' if result.tried == 1 else 'were'} tried")
+    if not result.changes and result.shared:
+        notes.append(f"every counterexample needs {join_names(result.shared)}: change the design there")
     return notes
 
 

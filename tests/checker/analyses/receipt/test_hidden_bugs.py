@@ -215,7 +215,7 @@ def test_violation_is_reported_without_a_mutation_score(receipt_of):
 @pytest.mark.slow
 def test_mutants_left_untested_at_the_deadline_are_reported(receipt_of, monkeypatch):
     """Regression: a search stopped by the deadline caused an error."""
-    monkeypatch.setattr("quorate.analyses.receipt.mutation_check.FIRST", 1)
+    monkeypatch.setattr("quorate.analyses.receipt.mutation_check.FIRST_SAMPLE_SIZE", 1)
     changes, _ = CHEATS["of what never happens"]
     receipt = receipt_of(cheat(changes), seconds=0.0)
     assert [type(finding).__name__ for finding in receipt.doubts] == ["NotAllTried"]

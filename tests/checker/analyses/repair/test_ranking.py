@@ -78,7 +78,7 @@ def test_guard_on_node_local_state_is_cheapest(tmp_path):
     enter, prices = subject.methods["enter"], RepairCostModel(subject, subject.cls())
 
     def price(condition):
-        return prices.of(Candidate((enter.edit(enter.body[0], "after", f"require({condition})"),), 1))
+        return prices.cost(Candidate((enter.edit(enter.body[0], "after", f"require({condition})"),), 1))
 
     local_price = price("self.ticket[c]")
     for condition in (

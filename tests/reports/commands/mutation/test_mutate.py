@@ -141,13 +141,13 @@ def test_mutants_cover_actions_and_their_helpers(till):
         ("tell", "nodes swapped"),
         ("hear", "nodes swapped"),
     }
-    assert len({(mutant.start, mutant.end, mutant.replacement) for mutant in generated}) == len(generated)
+    assert len({mutant.edits for mutant in generated}) == len(generated)
 
 
 def test_each_mutant_changes_one_line_and_compiles(till):
     text = Path("till.py").read_text()
     for mutant in generate_mutants(find_model("till.py")):
-        source = mutant.source()
+        source = mutant.after()
         assert source != text
         compile(source, "till.py", "exec")
         assert len(source.splitlines()) == len(text.splitlines())
