@@ -198,7 +198,7 @@ class _MutantRunner:
                     if pipe in ready:
                         yield self._receive_result(mutant, pipe, seconds)
                     elif seconds > self.baseline.max_time + GRACE_SECONDS:
-                        yield MutantResult(mutant, "unknown", "its time ran out", seconds)
+                        yield MutantResult(mutant, "unknown", "the time limit was reached", seconds)
                     else:
                         continue
                     stop_child(process, pipe)
@@ -212,7 +212,7 @@ class _MutantRunner:
         try:
             reply = pipe.recv()
         except (EOFError, OSError):
-            reply = "unknown", "its process was ended", ()
+            reply = "unknown", "the worker process died", ()
         if isinstance(reply, InternalError):
             return MutantResult(mutant, "unknown", reply.message, seconds)
         if isinstance(reply, QuorateError):

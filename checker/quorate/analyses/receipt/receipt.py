@@ -82,18 +82,18 @@ def build_receipt(
     `interrupted`, and any error from loading or checking the model."""
     model = setup.load_model(setup.spec)
     with ModelBuild(model, setup.cache_dir) as build:
-        on_progress("searching all states")
+        on_progress("exploring the state space")
         result = check(build, interrupted=interrupted)
         builder = _ReceiptBuilder(setup, result)
         builder.findings += _findings_from_check(model, result)
         if not builder.findings:
-            on_progress("looking behind the bounds")
+            on_progress("checking beyond the bounds")
             builder.check_beyond_bounds(build, interrupted)
         if not builder.findings:
-            on_progress("trying small mistakes")
+            on_progress("checking mutants")
             builder.check_mutants(build, workers or default_workers(), seconds, interrupted)
         if not builder.findings and any(p.kind in ("invariant", "step_invariant") for p in model.model_properties()):
-            on_progress("looking for a proof")
+            on_progress("searching for a proof")
             # The search has already decided this instance, so the proof is optional and only generalizes it.
             try:
                 builder.proof = prove(
@@ -104,7 +104,7 @@ def build_receipt(
                 builder.proof = None
             builder.record_proof_failure(model)
         if tests and result.exit_code is Exit.HOLDS:
-            on_progress("running the tests of the code")
+            on_progress("running the conformance tests")
             builder.tests = [file.resolve() for file in tests]
             builder.evidence = tuple(run_tests(tests))
             model_file = Path(inspect.getsourcefile(type(model)) or "").resolve()

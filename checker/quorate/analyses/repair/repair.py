@@ -45,7 +45,7 @@ from quorate.search.exploration import run_until_stopped
 from quorate.search.limits import Limits
 
 DEFAULT_REPAIR_SECONDS = 60.0
-INTERRUPTED_REASON = "it was interrupted"
+INTERRUPTED_REASON = "the search was interrupted"
 MAX_GOOD_STATES = 50_000
 """The state limit of the search for the model's good behavior."""
 NATIVE_SAMPLE_STATES, COMPILED_SAMPLE_STATES = 40, 300
@@ -76,8 +76,8 @@ def mend(
     """
     original = as_model_instance(model)
     if "fault_actions" in vars(type(original)):
-        hint = "give it the model itself, and the faults as mend(Model, faults={'crash': 1})"
-        raise UsageError("a model with faults has no text to change", hint=hint)
+        hint = "pass the original model and the faults separately: mend(Model, faults={'crash': 1})"
+        raise UsageError("mend cannot edit the result of with_faults(), which has no source file", hint=hint)
     target = RepairTarget(type(original), original.parameters_in_use, faults or {})
     cache = cache_dir or default_cache_dir()
     deadline = time.perf_counter() + max_time
@@ -89,10 +89,10 @@ def mend(
         if first.failure is None:
             if first.unknown is not None:
                 return MendResult(target.cls.__name__, base.model.parameter_values, "", (), 0, first.unknown)
-            hint = "mend is for a model whose check fails"
-            raise UsageError(f"there is nothing to mend in {target.cls.__name__}", hint=hint)
+            hint = "run mend on a model whose check fails"
+            raise UsageError(f"there is nothing to repair: {target.cls.__name__} has no counterexample", hint=hint)
         if net := find_full_network(first.failure.site, base.model):
-            message = f"{first.failure.violated} fails because self.{net} is full, which is a bound and no protocol bug"
+            message = f"{first.failure.violated} fails because self.{net} is full, which is a bound, not a protocol bug"
             raise UsageError(message, hint=FULL_NETWORK_HINT)
         tried = 0
         if target.cls._has_database:
@@ -141,7 +141,7 @@ class _RepairSearch:
             try:
                 self._sample_good_behavior(good)
                 if not self._search():
-                    stopped = "the time was up"
+                    stopped = "the time limit was reached"
             except KeyboardInterrupt:
                 stopped = INTERRUPTED_REASON
             if self.verified:

@@ -83,34 +83,34 @@ ReceiptCaveat: TypeAlias = (
 )
 
 FAULT_CAVEATS = {
-    "crash": "what happens if somebody crashes",
-    "partition": "what happens if some cannot reach the others for a while",
-    "loss": "what happens if a message is lost",
-    "duplication": "what happens if a message comes twice",
+    "crash": "node crashes",
+    "partition": "temporary network partitions",
+    "loss": "message loss",
+    "duplication": "message duplication",
 }
 
 
 def describe_caveat(caveat: ReceiptCaveat) -> str:
-    """Format a caveat as an indirect question, without capitalization or final punctuation."""
+    """Format a caveat as a lower-case phrase to list under "not checked"."""
     match caveat:
         case FaultNotModeled(kind):
             return FAULT_CAVEATS[kind]
         case NoLivenessProperty():
-            return "whether anything ever gets done"
+            return "liveness: no property requires progress"
         case LargerSizesUnchecked(parameters):
-            return f"whether it holds with more than {_format_parameters(parameters)}"
+            return f"instances larger than {_format_parameters(parameters)}"
         case BeyondBoundsUnchecked(bounds):
-            return f"what happens far behind the bound{'s' * (len(bounds) > 1)} {join_names(bounds)}"
+            return f"states far beyond the bound{'s' * (len(bounds) > 1)} {join_names(bounds)}"
         case DisabledActions(actions):
-            return f"what {join_names(actions)} would do, which a parameter switches off"
+            return f"{join_names(actions)}, which a parameter disables"
         case KnownLimit(broken, parameters, name):
-            return f"what to do with {_format_parameters(parameters)}, where {broken} fails, as {name} says"
+            return f"{_format_parameters(parameters)}, a known limit: {name} declares that {broken} fails there"
         case VacuousAtThisSize(properties):
-            return f"whether {join_names(properties)} holds: with these parameters it cannot fail"
+            return f"{join_names(properties)}: vacuously true with these parameters"
         case NoKillsInSample(properties, tried):
-            return f"whether {join_names(properties)} would notice a mistake: none of {tried} did harm to it"
+            return f"whether {join_names(properties)} can fail: not violated by any of {tried} sampled mutants"
         case NoConformanceTests():
-            return "whether the code does what the design says"
+            return "conformance of the code to the model"
         case _:
             assert_never(caveat)
 

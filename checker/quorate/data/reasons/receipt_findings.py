@@ -189,26 +189,24 @@ def describe_finding(finding: ReceiptFinding) -> str:
         case CheckUndecided(reason):
             return reason
         case DeadActions(actions):
-            return f"{join_names(actions)} can never happen"
+            return f"{join_names(actions)} {'is' if len(actions) == 1 else 'are'} never enabled"
         case IneffectiveCode(message):
             return message
         case NoFalsifiableProperty():
-            return "nothing is promised that a step could break"
+            return "the model has no property that a step could violate"
         case HiddenByBound(broken, bound):
-            return f"{broken} fails right behind the bound {bound}"
+            return f"{broken} fails just beyond the bound {bound}"
         case ViolatedAtNextValue(broken, parameters):
             values = join_names([f"{name}={value}" for name, value in parameters.items()])
             subject = {"assertions": "an assertion", "no fault": "a step"}.get(broken, broken)
             return f"{subject} fails with {values}"
         case TrueByDefinition(properties):
             verb = "is" if len(properties) == 1 else "are"
-            return f"{join_names(properties)} {verb} true by definition, whatever the steps do"
+            return f"{join_names(properties)} {verb} true by definition, regardless of the actions"
         case KillsNoMutants(properties, tried):
-            verb = "notices" if len(properties) == 1 else "notice"
-            return f"{join_names(properties)} {verb} none of {tried} small mistakes"
+            return f"{join_names(properties)} killed none of {tried} mutants"
         case MutationTimedOut(properties, tried):
-            verb = "notices" if len(properties) == 1 else "notice"
-            return f"whether {join_names(properties)} {verb} anything is not known after {tried} small mistakes"
+            return f"{join_names(properties)} had killed none of {tried} mutants when the time limit was reached"
         case _:
             return _describe_test_finding(finding)
 
@@ -218,17 +216,17 @@ def _describe_test_finding(finding: ConformanceFinding) -> str:
         case TestNotPassed(test, outcome):
             return f"{test} {'was ' * (outcome == 'skipped')}{'ends with an ' * (outcome == 'error')}{outcome}"
         case NoMonitoredTests(files):
-            return f"no test in {join_names(files)} has a model as its judge"
+            return f"no test in {join_names(files)} is checked against a model"
         case MonitoredByOtherModel(test, model):
-            return f"{test} is judged by another model, {model}"
+            return f"{test} is checked against another model, {model}"
         case SingleSchedule(test):
-            return f"{test} runs the same each time: nothing in it takes time"
+            return f"{test} has only one schedule: it has no point at which a delay can be injected"
         case StepsOnlyFromTest(test):
-            return f"{test} takes all steps itself, and never calls the code"
+            return f"{test} reports every step itself; none comes from the code under test"
         case ActionsNotExercised(actions):
-            return f"the code never took {join_names(actions)}"
+            return f"no test exercised {join_names(actions)}"
         case UnreportedActions(actions):
-            return f"nobody says when the code takes {join_names(actions)}, on which a promise rests"
+            return f"the code never reports {join_names(actions)}, on which a property depends"
         case _:
             assert_never(finding)
 
@@ -237,26 +235,26 @@ def finding_hint(finding: ReceiptFinding) -> str | None:
     """Return a suggested fix, or None if the finding needs none."""
     match finding:
         case DeadActions():
-            return "mend its require, or take it out"
+            return "fix the action's require(...), or remove the action"
         case HiddenByBound():
-            return "mend the design, or say with require why the step cannot happen"
+            return "fix the design, or add a require(...) that states why the step cannot happen"
         case ViolatedAtNextValue(broken, parameters):
             values = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
             return (
-                "fix the design; or, if it is not meant for that, say so in the model: "
+                "fix the design, or declare this as a known limit in the model: "
                 f"too_many = violates({broken!r}, found_at={{{values}}})"
             )
         case NoFalsifiableProperty() | TrueByDefinition() | KillsNoMutants():
-            return "say what must not happen, in words that a wrong step could break"
+            return "write a property that a faulty action would violate"
         case NoMonitoredTests():
-            return "write a test with @schedules, or take it out of --code"
+            return "write a test with @schedules, or remove the file from --code"
         case SingleSchedule():
-            return "put `await pause(...)` into the stand-ins, on each side of a read"
+            return "add `await pause(...)` to the test doubles, before and after each read"
         case StepsOnlyFromTest():
-            return "report steps where they take effect: in the code, or in a stand-in that the code calls"
+            return "report steps where they take effect: in the code, or in a test double that the code calls"
         case ActionsNotExercised():
-            return "let a test do that, too"
+            return "add a test that exercises these actions"
         case UnreportedActions():
-            return "report them with step(...), and take them out of `hidden`"
+            return "report these actions with step(...), and remove them from `hidden`"
         case _:
             return None

@@ -52,12 +52,12 @@ class MutateOptions:
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     workers: str | None = option(
-        "--workers", "Mutants at a time.  [default: one per processor]", metavar="N", rerun=False
+        "--workers", "Mutants to check in parallel.  [default: one per processor]", metavar="N", rerun=False
     )
-    at_most: str | None = option("--at-most", "Only some N mutants, spread over the text.", metavar="N")
-    least: str | None = option("--least", "The least share that must be killed.", metavar="PERCENT")
+    at_most: str | None = option("--at-most", "Check at most N mutants, sampled evenly across the source.", metavar="N")
+    least: str | None = option("--least", "Fail if the mutation score is below PERCENT.", metavar="PERCENT")
     survivors: Path | None = option(
-        "--survivors", "Survivors that are known, each with the reason.", metavar="FILE", type=Path
+        "--survivors", "A TOML file of accepted survivors, each with a reason.", metavar="FILE", type=Path
     )
     format: TextOrJson = report_format()
     quiet: bool = quiet_option()
@@ -89,7 +89,7 @@ class MutateCommand:
         defaults = [f"{name}={value}" for name, value in self.accepted.parameters.items() if name not in overridden]
         points = parse_parameters(find_model(options.model), [*defaults, *options.parameters])
         if points.swept:
-            raise UsageError("mutate checks at one point, not along a sweep", hint="give each parameter one value")
+            raise UsageError("mutate does not support parameter sweeps", hint="give each parameter one value")
         progress = StatusLine(sys.stderr, width=self.errors.width)
         try:
             score = run_mutation_tests(
@@ -165,12 +165,12 @@ class MutateCommand:
                         self._write_mutant(result)
             self._write_kill_counts(score)
         page.blank()
-        title = f"{NOTHING_CHECKED}: no mutant is another model"
+        title = f"{NOTHING_CHECKED}: every mutant is equivalent or invalid"
         if score.kill_ratio is not None:
-            title = f"{100 * score.kill_ratio:.0f} % of the mutants are killed"
+            title = f"mutation score {100 * score.kill_ratio:.0f} %"
         page.line((title, GOOD if passed else BAD), f": {score.count('killed')} killed, {self._format_counts(score)}")
-        if not passed and min_score is not None and score.kill_ratio is not None:
-            page.line(f"{100 * min_score:g} % were asked for: a property that a survivor violates is missing")
+        if min_score is not None and score.kill_ratio is not None and score.kill_ratio < min_score:
+            page.line(f"--least requires {100 * min_score:g} %: add a property that kills a survivor")
         self._write_survivor_mismatches(score)
         page.verbatim(f"reproduce: {shell_command('mutate', self.options, score.parameters)}")
 
@@ -178,12 +178,12 @@ class MutateCommand:
         labels: dict[MutantStatus, str] = {
             "survived": "survived",
             "unknown": "unknown",
-            "equivalent": "equivalent (the same states and steps)",
-            "invalid": "invalid (refused before they ran)",
+            "equivalent": "equivalent (same states and transitions)",
+            "invalid": "invalid (failed to load)",
         }
         parts = [f"{score.count(status)} {label}" for status, label in labels.items() if score.count(status)]
-        parts += [f"{score.skipped} left out"] if score.skipped else []
-        return ", ".join(parts) or "none left"
+        parts += [f"{score.skipped} not sampled"] if score.skipped else []
+        return ", ".join(parts) or "none survived"
 
     def _write_mutant(self, result: MutantResult) -> None:
         style = {"survived": BAD, "unknown": WARN}.get(result.status, DIM)
@@ -207,7 +207,7 @@ class MutateCommand:
             message = f"{pluralize(unexplained, 'survivor')} without a reason in {path}"
             self.page.line(("unexplained: ", BAD), message, wraps=False)
         for method, was, now in self.accepted.find_stale(score):
-            message = f"{path} has a change of {method} that does not survive: {was} -> {now}"
+            message = f"{path} lists a mutant of {method} that is not a survivor: {was} -> {now}"
             self.page.line(("stale: ", WARN), printable(message.replace("\n", " ")))
 
     def _write_kill_counts(self, score: MutationScore) -> None:
@@ -225,7 +225,7 @@ def _parse_percent(text: str) -> float:
     except ValueError:
         value = -1.0
     if not 0 <= value <= 100:
-        raise UsageError(f"--least {text!r} is not understood", hint="give a percentage such as 90")
+        raise UsageError(f"--least {text!r} is not a percentage from 0 to 100", hint="give a percentage such as 90")
     return value / 100
 
 

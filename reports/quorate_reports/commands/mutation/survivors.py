@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeAlias
@@ -54,19 +54,17 @@ def read_survivors(path: Path) -> AcceptedSurvivors:
     data = read_toml(path)
     for key in data:
         if key not in TOP_LEVEL_KEYS:
-            raise UsageError(
-                f"{path}: there is no {key}",
-                hint=did_you_mean(key, TOP_LEVEL_KEYS) or f"there is {', '.join(TOP_LEVEL_KEYS)}",
-            )
+            hint = did_you_mean(key, TOP_LEVEL_KEYS) or f"use one of {', '.join(TOP_LEVEL_KEYS)}"
+            raise UsageError(f"{path}: unknown key {key}", hint=hint)
     parameters, max_mutants = data.get("parameters", {}), data.get("at_most")
     if not isinstance(parameters, dict) or not isinstance(max_mutants, int | None) or isinstance(max_mutants, bool):
-        raise UsageError(f"{path}: parameters are a table, and at_most is a number")
+        raise UsageError(f"{path}: parameters must be a table, and at_most an integer")
     reasons = {}
-    entries = require_list(path, data.get("survivor", []), dict, "a survivor is written [[survivor]]")
+    entries = require_list(path, data.get("survivor", []), dict, "each survivor must be a [[survivor]] table")
     for number, entry in enumerate(entries, start=1):
         mutant, reason = _parse_survivor(entry, f"{path}, survivor {number}")
         if mutant in reasons:
-            raise UsageError(f"{path}, survivor {number}: this change stands there twice")
+            raise UsageError(f"{path}, survivor {number}: this mutant is listed twice")
         reasons[mutant] = reason
     return AcceptedSurvivors(reasons, {name: format_parameter(v) for name, v in parameters.items()}, max_mutants)
 
@@ -74,10 +72,10 @@ def read_survivors(path: Path) -> AcceptedSurvivors:
 def _parse_survivor(entry: Mapping[str, Any], source: str) -> tuple[MutantKey, str]:
     for key, v in entry.items():
         if key not in ENTRY_KEYS or not isinstance(v, str):
-            raise UsageError(f"{source}: {key} = {v!r} means nothing", hint=f"it has the texts {', '.join(ENTRY_KEYS)}")
-    missing: Sequence[str] = [part for part in ENTRY_KEYS if part not in entry]
+            raise UsageError(f"{source}: {key} = {v!r} is invalid", hint=f"give strings for {', '.join(ENTRY_KEYS)}")
+    missing = [part for part in ENTRY_KEYS if part not in entry]
     if missing or not entry["why"].strip():
-        raise UsageError(f"{source}: it has no {missing[0] if missing else 'why'}")
+        raise UsageError(f"{source}: `{missing[0] if missing else 'why'}` is missing")
     return (entry["method"], _strip_lines(entry["was"]), _strip_lines(entry["now"])), " ".join(entry["why"].split())
 
 

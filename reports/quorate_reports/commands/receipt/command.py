@@ -60,14 +60,14 @@ class ReceiptOptions:
     Exit code: 0 no findings, 10 there are findings, or the receipt is no longer valid; otherwise as for `check`.
     """
 
-    model: str | None = argument("MODEL", "A model, or with --verify a receipt.  [default: the last]", required=False)
+    model: str | None = argument("MODEL", "A model, or a receipt to --verify.  [default: latest]", required=False)
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     code: tuple[str, ...] = option(
-        "--code", "Tests that hold the code to this model; repeatable.", default=(), metavar="FILE"
+        "--code", "A file of conformance tests for this model; repeatable.", default=(), metavar="FILE"
     )
-    verify: bool = option("--verify", "Is a receipt still true?", default=False, rerun=False)
-    max_time: str | None = max_time_option("Try mistakes no longer than TIME (90, 90s, 5m).  [default: 60s]")
+    verify: bool = option("--verify", "Check that a saved receipt is still valid.", default=False, rerun=False)
+    max_time: str | None = max_time_option("Time limit for mutation testing (90, 90s, 5m).  [default: 60s]")
     folder: Path | None = folder_option()
     format: ReceiptFormat = report_format(ReceiptFormat)
     quiet: bool = quiet_option()
@@ -90,7 +90,7 @@ class ReceiptCommand:
             mismatches = find_mismatches(saved, lambda: self._rebuild(saved))
             return write_verdict(self.page, path, saved, mismatches, is_json=self.options.format == "json")
         if self.options.model is None:
-            raise UsageError("MODEL is missing", hint="quorate receipt --help")
+            raise UsageError("MODEL is missing", hint="see quorate receipt --help")
         receipt = self._build(self.options)
         reproduce = shell_command("receipt", self.options)
         # Store POSIX syntax, because `--verify` parses the command again, possibly on another platform.
@@ -127,7 +127,7 @@ class ReceiptCommand:
         model = find_model(options.model)
         points = parse_parameters(model, options.parameters)
         if points.swept:
-            raise UsageError("a receipt is for one point, not for a sweep", hint="give each parameter one value")
+            raise UsageError("receipt does not support parameter sweeps", hint="give each parameter one value")
         seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else DEFAULT_RECEIPT_SECONDS
         progress = StatusLine(sys.stderr, width=self.width)
         try:

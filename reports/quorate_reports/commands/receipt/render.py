@@ -12,7 +12,7 @@ from quorate_reports.formats.proof_json import assumptions_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, TextPage
 from quorate_reports.text.values import format_parameters, printable
 
-CAVEATS_LABEL = "not said"
+CAVEATS_LABEL = "not checked"
 LABEL_WIDTH = len(CAVEATS_LABEL) + 2
 
 
@@ -22,7 +22,7 @@ def write_receipt(page: TextPage, receipt: Receipt) -> None:
     for row in rows:
         mark, style = ("✓", GOOD) if row.is_clean else ("✗", BAD)
         first, *others = [*filter(None, [row.summary]), *row.findings]
-        page.line((f"{mark} ", style), f"{row.topic:{LABEL_WIDTH}}", first, hang=LABEL_WIDTH + 2)
+        page.line((f"{mark} ", style), f"{row.label:{LABEL_WIDTH}}", first, hang=LABEL_WIDTH + 2)
         for other in others:
             page.line(other, indent=LABEL_WIDTH + 2, hang=2)
         for hint in row.hints:
@@ -36,11 +36,11 @@ def receipt_to_markdown(receipt: Receipt, reproduce: str) -> str:
     lines = [f"**{'✓' if receipt.is_clean else '✗'} `{receipt.spec}`**{f' with {params}' if params else ''}", ""]
     lines += ["| | | |", "|---|---|---|"]
     for row in receipt_rows(receipt):
-        lines.append(f"| {'✓' if row.is_clean else '✗'} | {row.topic} | {_format_cell(row)} |")
+        lines.append(f"| {'✓' if row.is_clean else '✗'} | {row.label} | {_format_cell(row)} |")
     caveats = "<br>".join(map(receipt_caveats.describe_caveat, receipt.caveats))
     lines += [f"| | {CAVEATS_LABEL} | {_escape(caveats)} |"] if caveats else []
     files = [f"`{digest[:12]}` {name}" for name, digest in receipt.files.items()]
-    return "\n".join([*lines, "", f"True of {', '.join(files)}. Again: `{reproduce}`"])
+    return "\n".join([*lines, "", f"Valid for {', '.join(files)}. Reproduce: `{reproduce}`"])
 
 
 def _format_cell(row: ReceiptRow) -> str:

@@ -41,6 +41,10 @@ class ReceiptRow:
     hints: tuple[str, ...] = ()
 
     @property
+    def label(self) -> str:
+        return "mutation" if self.topic == "teeth" else self.topic
+
+    @property
     def is_clean(self) -> bool:
         return not self.findings
 
@@ -92,9 +96,9 @@ def _summarize_proof(proof: ProofResult) -> str:
 
 def _summarize_mutation(stats: MutationSummary) -> str:
     if not stats.tried:
-        return "there is no step whose text could be wrong"
-    score = f"{100 * stats.killed / stats.tried:.0f} % of {pluralize(stats.tried, 'small mistake')} would be noticed"
-    return score if stats.survivor is None else f"{score}; not this one: {describe_mutant(stats.survivor.mutant)}"
+        return "the model has no valid, non-equivalent mutant"
+    score = f"{stats.killed:,} of {pluralize(stats.tried, 'mutant')} killed ({100 * stats.killed / stats.tried:.0f} %)"
+    return score if stats.survivor is None else f"{score}; first survivor: {describe_mutant(stats.survivor.mutant)}"
 
 
 def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
@@ -104,11 +108,11 @@ def _summarize_tests(tests: Sequence[ConformanceEvidence]) -> str:
     seen = {action for test in monitored for action, _ in test.callers}
     hidden = {action for test in monitored for action in test.hidden} - seen
     unobserved = {action for test in monitored for action in test.unseen} - seen
-    coverage = f"{len(seen)} of {len(seen) + len(unobserved)} kinds of steps were seen"
+    coverage = f"{len(seen)} of {len(seen) + len(unobserved)} actions were exercised"
     if not unobserved:
-        coverage = f"all {len(seen)} kinds of steps were seen" if len(seen) > 1 else "its one kind of step was seen"
+        coverage = f"all {len(seen)} actions were exercised" if len(seen) > 1 else "the only action was exercised"
     summary = f"{pluralize(sum(test.runs for test in monitored), 'schedule')}; {coverage}"
-    return f"{summary}, and {join_names(sorted(hidden))} may happen at any time" if hidden else summary
+    return f"{summary}; hidden, so allowed at any time: {join_names(sorted(hidden))}" if hidden else summary
 
 
 def describe_mutant(mutant: Mutant) -> str:

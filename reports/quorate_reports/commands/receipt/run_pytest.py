@@ -19,7 +19,7 @@ def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
     """Run the tests in `files`. Raise UsageError if pytest cannot, and NothingCheckedError if there are no tests."""
     for file in files:
         if not file.is_file():
-            raise UsageError(f"--code {file}: there is no such file", hint="name a file with tests")
+            raise UsageError(f"--code {file}: no such file", hint="pass a pytest file")
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         report = Path(folder) / "noted.json"
         command = [sys.executable, "-m", "pytest", "-q", "--tb=short", "--quorate-receipt", str(report), "-W", "ignore"]
@@ -31,7 +31,7 @@ def run_conformance_tests(files: Sequence[Path]) -> list[ConformanceEvidence]:
         records = json.loads(report.read_text(encoding="utf-8")) if report.exists() else {}
     if not records:
         if process.returncode == 5:
-            raise NothingCheckedError(f"there is no test in {', '.join(map(str, files))}")
+            raise NothingCheckedError(f"pytest found no tests in {', '.join(map(str, files))}")
         output = (process.stdout or process.stderr).strip().splitlines()
         raise UsageError(f"pytest cannot run {', '.join(map(str, files))}", hint=output[-1] if output else None)
     return [_parse_evidence(name.rpartition("/")[2], **record) for name, record in records.items()]

@@ -15,6 +15,7 @@ from quorate.language.loading.finder import installed_model_names
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
 from quorate_reports.text.console import BAD, GOOD, TextPage
 from quorate_reports.text.values import printable
+from quorate_reports.text.wording import pluralize
 
 REQUIRED_FIELDS = {"clean": bool, "design": dict, "doubts": list, "files": dict, "model": str, "reproduce": str}
 """The fields that verification reads from a receipt, with their JSON types."""
@@ -24,7 +25,7 @@ def find_latest_receipt(filename: str) -> Path:
     """Return the path of the most recently saved receipt. Raise UsageError if there is none."""
     paths = sorted(Path(DEFAULT_OUT_FOLDER).glob(f"*/{filename}"), key=lambda path: path.stat().st_mtime)
     if not paths:
-        raise UsageError(f"there is no receipt in {DEFAULT_OUT_FOLDER}", hint="quorate receipt MODEL makes one")
+        raise UsageError(f"there is no receipt in {DEFAULT_OUT_FOLDER}", hint="create one with `quorate receipt MODEL`")
     return paths[-1]
 
 
@@ -35,8 +36,8 @@ def read_receipt(path: Path) -> Mapping[str, Any]:
     except (ValueError, RecursionError):
         data = None
     if not isinstance(data, dict) or not all(isinstance(data.get(key), kind) for key, kind in REQUIRED_FIELDS.items()):
-        hint = "give it what `quorate receipt MODEL` saves, or writes with --format json"
-        raise UsageError(f"{path} is no receipt", hint=hint)
+        hint = "pass the file that `quorate receipt MODEL` saves, or its --format json output"
+        raise UsageError(f"{path} is not a receipt", hint=hint)
     return data
 
 
@@ -51,8 +52,8 @@ def reject_outside_paths(paths: Iterable[str]) -> None:
     cwd = Path.cwd()
     for path in paths:
         if path not in installed_model_names() and not (cwd / path).resolve().is_relative_to(cwd):
-            hint = "go to the folder that the receipt was made in"
-            raise UsageError(f"the receipt is about {path}, which is not in this folder, and is not run", hint=hint)
+            hint = "run --verify in the folder where the receipt was created"
+            raise UsageError(f"refusing to run {path}: the receipt names a file outside this folder", hint=hint)
 
 
 def find_mismatches(saved: Mapping[str, Any], rebuild: Callable[[], Mapping[str, Any]]) -> list[str]:
@@ -62,12 +63,12 @@ def find_mismatches(saved: Mapping[str, Any], rebuild: Callable[[], Mapping[str,
         return [f"{join_names(changed)} {'has' if len(changed) == 1 else 'have'} changed"]
     current, mismatches = rebuild(), []
     if saved["clean"] != current["clean"]:
-        mismatches.append(f"it says that there are {'no ' * saved['clean']}doubts")
+        mismatches.append("it omits findings" if saved["clean"] else "it lists findings that no longer occur")
         mismatches += [finding["says"] for finding in current["doubts"]]
     if saved["design"].get("states") != current["design"]["states"]:
-        mismatches.append(f"there are {current['design']['states']:,} states")
+        mismatches.append(f"the state count is now {current['design']['states']:,}")
     missing = sorted(current["files"].keys() - saved["files"].keys())
-    return [*mismatches, *([f"it does not mention {join_names(missing)}"] if missing else [])]
+    return [*mismatches, *([f"it does not cover {join_names(missing)}"] if missing else [])]
 
 
 def write_verdict(page: TextPage, path: Path, saved: Mapping[str, Any], problems: list[str], *, is_json: bool) -> int:
@@ -75,8 +76,8 @@ def write_verdict(page: TextPage, path: Path, saved: Mapping[str, Any], problems
     if is_json:
         page.verbatim(json.dumps({"receipt": str(path), "true": not problems, "wrong": problems}, indent=2))
     elif problems:
-        page.line(("✗ ", BAD), f"{path} is not true: {printable('; '.join(problems))}")
+        page.line(("✗ ", BAD), f"{path} is not valid: {printable('; '.join(problems))}")
     else:
-        status = "nothing speaks against it" if saved["clean"] else f"{len(saved['doubts'])} doubts"
-        page.line(("✓ ", GOOD), f"{path} is still true of {printable(saved['model'])}: {status}")
+        status = "no findings" if saved["clean"] else pluralize(len(saved["doubts"]), "finding")
+        page.line(("✓ ", GOOD), f"{path} is still valid for {printable(saved['model'])}: {status}")
     return int(Exit.VACUOUS if problems else Exit.HOLDS)

@@ -54,7 +54,7 @@ def describe_code_change(change: Mend) -> str | None:
             case [ast.If(test=condition)]:
                 clauses.append(f"when you {step}, check first that {describe_condition(condition)}")
             case [ast.Assign(targets=[target], value=ast.Call(func=ast.Name(id="max")))]:
-                clauses.append(f"when you {step}, never let {_describe_operand(target)} go back")
+                clauses.append(f"when you {step}, never let {_describe_operand(target)} decrease")
             case _:
                 return None
     return ", and ".join(clauses)

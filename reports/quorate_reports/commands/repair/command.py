@@ -54,12 +54,12 @@ class MendOptions:
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     apply: int | None = option(
-        "--apply", "Write the change with this number into the file.", metavar="N", type=int_range(1, 99), rerun=False
+        "--apply", "Apply repair number N to the source file.", metavar="N", type=int_range(1, 99), rerun=False
     )
-    max_time: str | None = max_time_option("Look no longer than TIME (90, 90s, 5m).  [default: 60s]")
+    max_time: str | None = max_time_option("Time limit for the search (90, 90s, 5m).  [default: 60s]")
     folder: Path | None = folder_option()
     report: Path | None = option(
-        "--report", "Also write the answer as a page, FILE.html.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
+        "--report", "Also write an HTML report to FILE.", metavar="FILE", type=Path, group=OUTPUT, rerun=False
     )
     format: TextOrJson = report_format()
 
@@ -71,9 +71,7 @@ class RepairCommand:
         self.options, self.page, self.interrupted = options, page, interrupted
         points = parse_parameters(find_model(options.model), options.parameters)
         if points.swept:
-            raise UsageError(
-                "mend changes a model at one point, not along a sweep", hint="give each parameter one value"
-            )
+            raise UsageError("mend does not support parameter sweeps", hint="give each parameter one value")
         self.point: Mapping[str, Any] = points.points[0]
         self.report_path = (options.folder or default_out_folder(options.model)) / REPORT_FILE
         self.reproduce = shell_command("mend", options)
@@ -108,7 +106,7 @@ class RepairCommand:
         advice, test = describe_code_change(result.changes[0]), find_conformance_test(result.model, Path())
         if advice is not None and test is not None:
             self.page.blank()
-            self.page.line(f"In the code that {printable(str(test))} holds to this model: {printable(advice)}.")
+            self.page.line(f"In the code that {printable(str(test))} tests against this model: {printable(advice)}.")
 
     def _search(self) -> MendResult:
         """Search for repairs, and save the result for a later `--apply`."""
@@ -137,8 +135,8 @@ class RepairCommand:
     @staticmethod
     def _select_repair(result: MendResult, number: int) -> Sequence[FileChange]:
         if number > len(result.changes):
-            hint = f"there are {len(result.changes)}" if result.changes else "none was found"
-            raise UsageError(f"there is no change {number}", hint=hint)
+            hint = f"choose a number up to {len(result.changes)}" if result.changes else "the search found no repair"
+            raise UsageError(f"there is no repair {number}", hint=hint)
         return result.changes[number - 1].files
 
     def _apply(self, files: Sequence[FileChange]) -> None:

@@ -15,16 +15,16 @@ if TYPE_CHECKING:
 
 MAX_LISTED_LOSSES = 2
 """The number of lost action orderings or values that are listed for a repair."""
-LOSSLESS_TEXT = "every good run stays possible"
+LOSSLESS_TEXT = "no known correct behavior is lost"
 TRADEOFF_TEXTS = {
-    "happens": "it relies on this step being taken at last, where it stays possible",
-    "keeps order": "messages have to arrive in the order in which they were sent",
-    "is sent again": "a message that is lost has to be sent again until it arrives",
-    "is kept": "a message has to be kept until it is answered, and may arrive twice",
-    "is stored": "it has to be on the disk before the step ends",
-    "waits": "others wait until the transaction ends",
-    "misses": "who comes second changes no row, and has to see that",
-    "fails": "who comes second gets an error, and has to try again",
+    "happens": "assumes fairness: the action is eventually taken if it stays enabled",
+    "keeps order": "messages must arrive in the order in which they were sent",
+    "is sent again": "a lost message must be retransmitted until it arrives",
+    "is kept": "a message must be kept until it is answered, and may arrive twice",
+    "is stored": "the variable must be written to disk before the step ends",
+    "waits": "concurrent transactions block until this one ends",
+    "misses": "the losing transaction changes no row, and must check for that",
+    "fails": "the losing transaction gets an error, and must retry",
 }
 """The explanation of each requirement that a repair can place on the real system."""
 
@@ -32,10 +32,10 @@ TRADEOFF_TEXTS = {
 def repair_headline(result: MendResult) -> str:
     changes = result.changes
     if not result.broken:
-        return "no failure was found that could be mended"
+        return "no counterexample was found to repair"
     if not changes:
-        return "no small change was found that keeps every promise"
-    return f"{pluralize(len(changes), 'small change')} {'keeps' if len(changes) == 1 else 'keep'} every promise"
+        return "no repair was found that makes all properties hold"
+    return f"{pluralize(len(changes), 'repair')} {'makes' if len(changes) == 1 else 'each make'} all properties hold"
 
 
 def repair_notes(result: MendResult) -> list[str]:
@@ -77,11 +77,11 @@ def describe_tradeoff(change: Mend) -> str:
         examples = ", ".join(f"no {later} after {first}" for first, later in change.lost[:MAX_LISTED_LOSSES])
         ellipsis = ", …" if len(change.lost) > MAX_LISTED_LOSSES else ""
         verb = "is" if len(change.lost) == 1 else "are"
-        return f"{len(change.lost)} of {pluralize(change.runs, 'kind')} of runs {verb} lost: {examples}{ellipsis}"
+        return f"{len(change.lost)} of {pluralize(change.runs, 'action ordering')} {verb} lost: {examples}{ellipsis}"
     if change.never:
         values: dict[str, list[str]] = {}
         for name, value in change.never[:MAX_LISTED_LOSSES]:
             values.setdefault(name, []).append(value)
-        clauses = [f"{name} is never {' or '.join(lost)}" for name, lost in values.items()]
-        return f"{', '.join(clauses)} any more"
-    return LOSSLESS_TEXT if change.is_whole else "every kind of run stays possible, but not every run"
+        clauses = [f"{name} can no longer be {' or '.join(lost)}" for name, lost in values.items()]
+        return ", ".join(clauses)
+    return LOSSLESS_TEXT if change.is_whole else "all action orderings remain possible, but not all executions"
