@@ -378,3 +378,10 @@ def test_temporary_files_are_removed(wheel, quorate, tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(temp_dir))
     assert quorate("mutate", "wheel.py").code in (Exit.HOLDS, Exit.VACUOUS)
     assert not list(temp_dir.iterdir())
+
+
+def test_an_unexplained_survivor_is_not_blamed_on_a_sufficient_score(till, quorate):
+    Path("none.toml").write_text("")
+    result = quorate("mutate", "till.py", "--least", "1", "--survivors", "none.toml", "-q")
+    assert "unexplained" in result.out
+    assert "--least requires" not in result.out
