@@ -21,8 +21,7 @@ from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
 from quorate_reports.commands.probabilistic.text import format_answer, write_chance_report
 from quorate_reports.commands.prove.text import proof_headline, proof_to_text
-from quorate_reports.commands.repair.text import repair_headline as headline_of_mend
-from quorate_reports.commands.repair.text import write_repairs
+from quorate_reports.commands.repair.text import repair_headline, write_repairs
 from quorate_reports.diagrams.state_graph.dot import graph_to_dot
 from quorate_reports.diagrams.state_graph.graphviz import has_graphviz, render_dot
 from quorate_reports.diagrams.state_graph.text import write_graph_summary
@@ -34,7 +33,7 @@ from quorate_reports.text.wording import VERDICT_MARKS, pluralize, trace_headlin
 
 WIDTH = 80
 """Line width of text output, in characters."""
-MOST_NODES = 100
+MAX_IMAGE_NODES = 100
 """The largest state graph, in nodes, that a notebook shows as an image."""
 
 
@@ -67,7 +66,7 @@ def _(result: ChanceResult) -> str:
 
 @line.register
 def _(result: MendResult) -> str:
-    return f"<{result.model}: {headline_of_mend(result)}>"
+    return f"<{result.model}: {repair_headline(result)}>"
 
 
 @singledispatch
@@ -123,7 +122,7 @@ def html(result: CheckResult | ProofResult | Trace | StateGraph | ChanceResult |
             return _img_tag(_to_svg(trace), trace_headline(trace))
         case CheckResult(verdict=Violated(trace)) | ProofResult(verdict=Violated(trace)):
             return _img_tag(_to_svg(trace), trace_headline(trace))
-        case StateGraph() if len(result.nodes) <= MOST_NODES and has_graphviz():
+        case StateGraph() if len(result.nodes) <= MAX_IMAGE_NODES and has_graphviz():
             return _img_tag(render_dot(graph_to_dot(result), "svg").decode(), line(result))
     return f"<pre>{escape(text(result))}</pre>"
 
@@ -136,12 +135,12 @@ def _img_tag(svg: str, alt: str) -> str:
 
 def save(result: Trace, path: Path) -> None:
     """Write a trace in the format that the suffix of `path` selects. Raises UsageError for an unknown suffix."""
-    for suffix, serialize in ENDINGS.items():
+    for suffix, serialize in SERIALIZERS.items():
         if path.name.endswith(suffix):
             content = serialize(result)
             path.write_bytes(content if isinstance(content, bytes) else content.encode(errors="backslashreplace"))
             return
-    raise UsageError(f"no trace is saved as {path.name}", hint=f"its name may end in {join_names(list(ENDINGS))}")
+    raise UsageError(f"no trace is saved as {path.name}", hint=f"its name may end in {join_names(list(SERIALIZERS))}")
 
 
 def _to_svg(trace: Trace) -> str:
@@ -182,7 +181,7 @@ def _to_png(trace: Trace) -> bytes:
     return svg_to_png(_to_svg(trace))
 
 
-ENDINGS: Mapping[str, Callable[[Trace], str | bytes]] = {
+SERIALIZERS: Mapping[str, Callable[[Trace], str | bytes]] = {
     ".itf.json": _to_itf, ".json": _to_json, ".svg": _to_svg, ".png": _to_png, ".html": _to_html, ".mmd": _to_mermaid
 }  # fmt: skip
 """The trace serializer for each file suffix. `.itf.json` must precede `.json`."""

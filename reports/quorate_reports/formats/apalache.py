@@ -8,12 +8,12 @@ Apalache type, so one file cannot serve both tools.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.trace import Data, Trace
-from quorate_reports.formats.itf import ITF_SPEC_URL, reject_growing_loop
+from quorate_reports.formats.itf import ITF_SPEC_URL, bag_pairs, reject_growing_loop
 from quorate_reports.text.wording import failure_label
 
 UNIT = "U_OF_UNIT"
@@ -91,19 +91,12 @@ def _infer_collection_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
         return ApalacheType(f"Set({inner.name})", lambda value: {"#set": list(map(inner.encode, value["#set"]))})
     if form == "#bag":
         inner = infer_type(items)
-        return ApalacheType(f"({inner.name} -> Int)", lambda value: {"#map": _counts(map(inner.encode, value["#bag"]))})
+        return ApalacheType(f"({inner.name} -> Int)", lambda bag: {"#map": bag_pairs(map(inner.encode, bag["#bag"]))})
     keys, entries = infer_type([key for key, _ in items]), infer_type([entry for _, entry in items])
     return ApalacheType(
         f"({keys.name} -> {entries.name})",
         lambda value: {"#map": [[keys.encode(key), entries.encode(entry)] for key, entry in value["#map"]]},
     )
-
-
-def _counts(items: Iterable[Any]) -> list[list[Any]]:
-    counts: dict[str, list[Any]] = {}
-    for item in items:
-        counts.setdefault(json.dumps(item), [item, 0])[1] += 1
-    return [[item, {"#bigint": str(count)}] for item, count in counts.values()]
 
 
 def _infer_record_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:

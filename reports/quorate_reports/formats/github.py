@@ -20,8 +20,8 @@ from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated
 from quorate.language.property_templates import TemplateProperty
 from quorate.language.source.locations import class_span, find_declaration
 from quorate_reports.text.console import TextPage
-from quorate_reports.text.values import format_parameters, printable
-from quorate_reports.text.wording import failure_label, trace_headline
+from quorate_reports.text.values import printable
+from quorate_reports.text.wording import failure_label, format_model_call, trace_headline
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -37,7 +37,7 @@ def check_annotations(result: CheckResult, spans: Mapping[str, Span], reproduce:
     verdicts = [(item.name, item.verdict) for item in result.properties if not _is_preempted(item.verdict, result)]
     if result.exit_code and result.verdict not in [verdict for _, verdict in verdicts]:
         verdicts.append(("", result.verdict))
-    subject = f"{result.model}({format_parameters(result.parameters)})" if result.parameters else result.model
+    subject = format_model_call(result.model, result.parameters)
     lines = []
     for name, verdict in verdicts:
         description = _describe_failure(name, verdict)

@@ -8,7 +8,7 @@ a bag is the variant `Bag` around a map from elements to multiplicities.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from quorate.data.errors import UsageError
@@ -117,15 +117,19 @@ def _encode(data: Data) -> Any:
         case {"#set": list(items), **rest} if not rest:
             return {"#set": sorted(map(_encode, items), key=_sort_key)}
         case {"#bag": list(items), **rest} if not rest:
-            counts: dict[str, list[Any]] = {}
-            for item in map(_encode, items):
-                counts.setdefault(json.dumps(item), [item, 0])[1] += 1
-            pairs = [[item, {"#bigint": str(count)}] for item, count in counts.values()]
-            return {"tag": "Bag", "value": {"#map": sorted(pairs, key=_sort_key)}}
+            return {"tag": "Bag", "value": {"#map": sorted(bag_pairs(map(_encode, items)), key=_sort_key)}}
         case {"#map": list(pairs), **rest} if not rest:
             return {"#map": sorted(([_encode(key), _encode(value)] for key, value in pairs), key=_sort_key)}
         case _:
             return {name: _encode(item) for name, item in data.items()}
+
+
+def bag_pairs(items: Iterable[Any]) -> list[list[Any]]:
+    """Pair each distinct ITF value with its multiplicity."""
+    counts: dict[str, list[Any]] = {}
+    for item in items:
+        counts.setdefault(json.dumps(item), [item, 0])[1] += 1
+    return [[item, {"#bigint": str(count)}] for item, count in counts.values()]
 
 
 def _sort_key(value: Any) -> tuple[Any, ...]:

@@ -24,8 +24,8 @@ from quorate.data.verdict import (
 )
 from quorate_reports.formats.errored_check import ErroredCheck
 from quorate_reports.text.trace import trace_to_text
-from quorate_reports.text.values import format_parameters, format_value, printable
-from quorate_reports.text.wording import describe_verdict, failure_label
+from quorate_reports.text.values import format_value, printable
+from quorate_reports.text.wording import failure_label, format_model_call, pluralize
 
 TRACE_WIDTH = 120
 
@@ -74,8 +74,12 @@ def _add_verdict(case: ET.Element, result: CheckResult, verdict: Verdict, reprod
     match verdict:
         case Holds() | Proved():
             return
-        case HoldsWithinBounds():
-            ET.SubElement(case, "system-out").text = f"{verdict.name}: {_xml_line(_bounds_note(result, verdict))}"
+        case HoldsWithinBounds(cuts):
+            states, pruned = pluralize(result.states.distinct, "distinct state"), sum(cut.count for cut in cuts)
+            note = f"no violation in {states}; bounds pruned {pluralize(pruned, 'step')}"
+            # The counts describe the whole check, whose verdict may be worse than this property's.
+            note = note if result.verdict == verdict else "bounds pruned some steps"
+            ET.SubElement(case, "system-out").text = f"{verdict.name}: {note}"
         case Violated(trace):
             message = ": ".join((failure_label(trace), *trace.reasons[:1]))
             failure = ET.SubElement(case, "failure", type=verdict.name, message=_xml_line(message))
@@ -85,15 +89,6 @@ def _add_verdict(case: ET.Element, result: CheckResult, verdict: Verdict, reprod
         case Vacuous(reason) | Inconclusive(reason):
             failure = ET.SubElement(case, "failure", type=verdict.name, message=_xml_line(reason))
             failure.text = f"\n{verdict.name}: {_xml_line(reason)}\nreproduce: {_xml_line(reproduce)}\n"
-
-
-def _bounds_note(result: CheckResult, verdict: HoldsWithinBounds) -> str:
-    # The verdict of the whole check may be worse than this property's.
-    return (
-        describe_verdict(result)
-        if result.verdict == verdict
-        else "some steps lead outside the bounds and were not explored"
-    )
 
 
 def _error_suite(check: ErroredCheck) -> ET.Element:
@@ -110,8 +105,7 @@ def _error_suite(check: ErroredCheck) -> ET.Element:
 
 
 def _new_suite(model: str, parameters: Mapping[str, Data], tests: int, seconds: float) -> ET.Element:
-    shown = format_parameters(parameters)
-    name = f"{printable(model)}({shown})" if shown else printable(model)
+    name = format_model_call(model, parameters)
     counts = {"tests": str(tests), "failures": "0", "errors": "0", "skipped": "0"}
     return ET.Element("testsuite", {"name": name, **counts, "time": _seconds(seconds)})
 

@@ -90,7 +90,7 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None) -
     diagram = build_diagram(trace)
     return TraceView(
         name=name,
-        title=diagram.claim,
+        title=diagram.headline,
         doc=diagram.doc,
         is_good=trace.kind in WITNESS_KINDS,
         steps=_build_step_views(trace, explorer),

@@ -12,7 +12,7 @@ from typing import TextIO
 
 from quorate.data.errors import QuorateError
 from quorate.host.console import enable_ansi_escapes, is_closed_pipe
-from quorate_reports.text.styled import Segment, StyledText
+from quorate_reports.text.styled import Segment, StyledText, segment_text
 
 
 class OutputError(QuorateError):
@@ -191,7 +191,7 @@ class TextPage:
             self.line((header[0], DIM), indent=indent)
         for first, *others in rows:
             self.line(first, indent=indent)
-            labeled = [(name, cell) for name, cell in zip(header[1:], others, strict=True) if _segment_text(cell)]
+            labeled = [(name, cell) for name, cell in zip(header[1:], others, strict=True) if segment_text(cell)]
             parts: list[Segment] = []
             for index, (name, cell) in enumerate(labeled):
                 parts += [", " if index else "", (f"{name}: " if name else "", DIM), cell]
@@ -226,7 +226,3 @@ def write_prose(page: TextPage, text: str, *, indent: int = 0) -> None:
         lines = block.splitlines()
         for line in lines if any(line.startswith(" ") for line in lines) else [" ".join(lines)]:
             page.line(line.rstrip(), indent=indent, hang=0)
-
-
-def _segment_text(segment: Segment) -> str:
-    return segment if isinstance(segment, str) else segment[0]

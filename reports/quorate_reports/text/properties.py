@@ -11,7 +11,7 @@ from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_fairness, verdict_style
+from quorate_reports.text.wording import first_paragraph, format_fairness, verdict_style
 
 REACHABILITY_KINDS = ("reachable", "recoverable")
 """The property kinds that test whether a state can be reached. They guarantee nothing about all executions."""
@@ -81,8 +81,7 @@ def is_proved(prop: PropertyResult) -> bool:
 
 
 def doc_summary(prop: PropertyResult) -> str:
-    """Return the first paragraph of a property's docstring, on one line."""
-    return printable(" ".join(prop.doc.partition("\n\n")[0].split()))
+    return first_paragraph(prop.doc)
 
 
 def write_property_groups(page: TextPage, properties: Sequence[PropertyResult], *, verbose: bool = False) -> None:

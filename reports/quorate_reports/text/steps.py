@@ -8,8 +8,9 @@ from dataclasses import dataclass, replace
 from itertools import islice
 
 from quorate.data.trace import Data, Trace
+from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
-from quorate_reports.text.styled import Segment
+from quorate_reports.text.styled import Segment, segment_text
 from quorate_reports.text.values import Change, format_short_call, format_step, format_value, printable
 from quorate_reports.text.view import TIME_VAR, StateView
 from quorate_reports.text.wording import pluralize
@@ -36,8 +37,8 @@ class TraceLine:
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
-    start, *steps = list(_trace_lines(trace, view or StateView.default(trace)))
-    call_width = _call_column_width([len(row.call) for row in (start, *steps) if row.values], page.width // 3)
+    start, *steps = _trace_lines(trace, view or StateView.default(trace))
+    call_width = _call_column_width([text_width(row.call) for row in (start, *steps) if row.values], page.width // 3)
     if view is None:
         start = replace(start, values=tuple(_limit_values(start.values, MAX_TRACE_CHARS // 10)))
     _write_trace_line(page, start, call_width)
@@ -57,13 +58,13 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
 def step_to_text(trace: Trace, number: int) -> str:
     """Format step `number` of a trace as one line: `5  charge(w2)  charges = 2, busy[w2] = False`."""
     row = next(islice(_trace_lines(trace, StateView.default(trace)), number, None))
-    return f"{number}  {row.call}  {', '.join(map(_segment_text, row.values))}"
+    return f"{number}  {row.call}  {', '.join(map(segment_text, row.values))}"
 
 
 def _limit_values(values: Sequence[Segment], budget: int) -> Iterator[Segment]:
     """Yield the values that fit in `budget` characters (at least one), then the number omitted."""
     for index, value in enumerate(values):
-        budget -= len(_segment_text(value)) + COLUMN_GAP
+        budget -= len(segment_text(value)) + COLUMN_GAP
         if budget < 0 and index:
             yield f"and {pluralize(len(values) - index, 'variable')} more", DIM
             return
@@ -150,10 +151,6 @@ def _dim_if_unread(trace: Trace, variable: str, text: str) -> Segment:
     return text if variable in trace.reads or not trace.reads else (text, DIM)
 
 
-def _segment_text(segment: Segment) -> str:
-    return segment if isinstance(segment, str) else segment[0]
-
-
 def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
     guess_mark = "?" if row.label.endswith("?") else " "
     label: Segment = (f"{row.label.removesuffix('?'):>4}{guess_mark} ", DIM)
@@ -162,10 +159,11 @@ def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
         return
     indent = NUMBER_WIDTH + call_width + COLUMN_GAP
     lines = list(_wrap_values(row.values, page.width - indent))
-    if len(row.call) > call_width:
+    padding = call_width - text_width(row.call)
+    if padding < 0:
         page.line(label, (row.call, BOLD), hang=NUMBER_WIDTH + 4)
     else:
-        page.line(label, (f"{row.call:<{call_width}}  ", BOLD), *lines.pop(0), wraps=False)
+        page.line(label, (row.call + " " * (padding + COLUMN_GAP), BOLD), *lines.pop(0), wraps=False)
     for line in lines:
         page.line(*line, indent=indent, wraps=False)
 

@@ -73,6 +73,10 @@ class StyledText(NamedTuple):
             offset += len(line) + 1
 
 
+def segment_text(segment: Segment) -> str:
+    return segment if isinstance(segment, str) else segment[0]
+
+
 def _break_offsets(line: str, width: int) -> Iterator[int]:
     """Yield the offsets at which `line` must be broken to fit `width` columns."""
     column = 0

@@ -12,7 +12,14 @@ from quorate_reports.text.steps import write_steps
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import Change, format_parameters, printable
 from quorate_reports.text.view import StateView
-from quorate_reports.text.wording import VERDICT_MARKS, WITNESS_KINDS, format_setup, has_false_condition, trace_headline
+from quorate_reports.text.wording import (
+    VERDICT_MARKS,
+    WITNESS_KINDS,
+    first_paragraph,
+    format_setup,
+    has_false_condition,
+    trace_headline,
+)
 
 DETAIL_INDENT = 6
 FALSE_PREFIX = "false: "
@@ -40,10 +47,9 @@ def write_violation(page: TextPage, trace: Trace, view: StateView | None = None,
 
 
 def _write_doc_and_parameters(page: TextPage, trace: Trace, failing: str | None = None) -> None:
-    doc = " ".join(trace.doc.partition("\n\n")[0].split())
-    for text in (doc, format_setup(trace.parameters, failing) if trace.parameters else ""):
+    for text in (first_paragraph(trace.doc), format_setup(trace.parameters, failing) if trace.parameters else ""):
         if text:
-            page.line(printable(text), indent=2, hang=0)
+            page.line(text, indent=2, hang=0)
 
 
 def write_trace(page: TextPage, trace: Trace, view: StateView | None = None) -> None:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
 from typing import assert_never
 
 from quorate.data.errors import join_names
-from quorate.data.results import CheckResult, Symmetry, Walks
+from quorate.data.results import Symmetry, Walks
 from quorate.data.trace import VIOLATED_HEADING, Data, Fault, Trace
 from quorate.data.verdict import (
     Cut,
@@ -34,9 +35,10 @@ def pluralize(number: int, noun: str, plural: str | None = None) -> str:
 
 def format_bytes(number: int) -> str:
     """Format a byte count in decimal units (powers of 1000): `512 kB`, `1.4 GB`."""
+    rounded = float(f"{number:.3g}")
     for size, unit in ((10**9, "GB"), (10**6, "MB"), (10**3, "kB")):
-        if number >= size:
-            return f"{number / size:.3g} {unit}" if number < 1000 * size else f"{number / size:,.0f} {unit}"
+        if rounded >= size:
+            return f"{rounded / size:g} {unit}" if rounded < 1000 * size else f"{number / size:,.0f} {unit}"
     return f"{number} B"
 
 
@@ -122,40 +124,6 @@ def proof_style(proof: Proof) -> str:
     return {"inductive": GOOD, "violated": BAD, "skipped": DIM}.get(proof.status, WARN)
 
 
-def describe_verdict(result: CheckResult) -> str:
-    """Describe the evidence for a check's verdict and its limits in one line, without naming the verdict."""
-    states = pluralize(result.states.distinct, "distinct state")
-    match result.verdict:
-        case Holds():
-            return f"{states}, all that are reachable; no bound was hit"
-        case HoldsWithinBounds(cuts):
-            n = sum(bound.count for bound in cuts)
-            lead, were = ("leads", "was") if n == 1 else ("lead", "were")
-            return f"no violation in {states}; {pluralize(n, 'step')} {lead} outside the bounds and {were} not explored"
-        case Proved(lemmas):
-            with_lemmas = f", with the lemmas {', '.join(lemmas)}" if lemmas else ""
-            return f"inductive, so true at every depth{with_lemmas}"
-        case Violated(trace):
-            return f"{failure_label(trace)} ({_format_trace_length(trace)})"
-        case Vacuous(reason, is_nothing):
-            names = [prop.name for prop in result.properties if prop.verdict == result.verdict]
-            # If nothing was checked, the reason applies to every property, so none is named.
-            return printable(f"{', '.join(names)}: {reason}" if names and not is_nothing else reason)
-        case Inconclusive(reason):
-            scope = "" if result.walks else f" in {states} so far"
-            return f"{printable(reason)}; no violation{scope}"
-        case _:
-            assert_never(result.verdict)
-
-
-def _format_trace_length(trace: Trace) -> str:
-    if trace.loop is None:
-        return f"a shortest trace: {pluralize(len(trace.steps), 'state')}"
-    if trace.returns():
-        return f"a lasso: {pluralize(trace.loop, 'step')} to a loop of {len(trace.steps) - 1 - trace.loop}"
-    return f"a run that stops after {pluralize(trace.loop, 'step')}" if trace.loop else "a run that stops at once"
-
-
 def format_fairness(fairness: Sequence[FairAction]) -> str:
     """Format fairness assumptions as a clause: `if play is weakly fair for each i`."""
     groups: dict[tuple[str, tuple[str, ...]], list[str]] = {}
@@ -223,16 +191,20 @@ def format_setup(parameters: Mapping[str, Data], failing: str | None = None) -> 
     return f"with {format_parameters(others)} and {crash_phrase}" if others else f"with {crash_phrase}"
 
 
-def format_model_call(trace: Trace) -> str:
-    """Format a trace's model and parameters as a call, for use in titles: `Raft(servers=3)`."""
-    parameters = format_parameters(trace.parameters)
-    return f"{printable(trace.model)}({parameters})" if parameters else printable(trace.model)
+def format_model_call(model: str, parameters: Mapping[str, Data]) -> str:
+    """Format a model and its parameters for use in titles: `Raft(servers=3)`, or `Raft` without parameters."""
+    return format_call(model, parameters) if parameters else printable(model)
+
+
+def first_paragraph(doc: str) -> str:
+    """Return the first paragraph of a docstring, on one line."""
+    return printable(" ".join(doc.partition("\n\n")[0].split()))
 
 
 def failure_label(trace: Trace) -> str:
     """Return a short phrase for the failure in a trace: `agreement`, `deadlock`, `vote fails (range)`."""
     if trace.fault is not None:
-        return fault_label(trace.fault)
+        return _fault_label(trace.fault)
     if trace.kind == "deadlock":
         return "deadlock"
     if trace.kind == "run" and trace.property is None:
@@ -244,7 +216,7 @@ def failure_label(trace: Trace) -> str:
     return printable(trace.property or trace.kind)
 
 
-def fault_label(fault: Fault) -> str:
+def _fault_label(fault: Fault) -> str:
     """Return a short phrase for a runtime error in a step: `an assertion in vote fails`."""
     action = printable(fault.action)
     if fault.kind == "forbidden":
@@ -252,45 +224,9 @@ def fault_label(fault: Fault) -> str:
     return f"an assertion in {action} fails" if fault.kind == "assert" else f"{action} fails ({printable(fault.kind)})"
 
 
-def describe_first_state(trace: Trace) -> str:
-    if trace.kind == "induction":
-        return "a state that the hypotheses allow; it need not be reachable"
-    action = trace.steps[0].action
-    return f"initial state, by {format_call(action, trace.steps[0].arguments)}" if action else "initial state"
-
-
-def describe_last_state(trace: Trace) -> str:
-    """Return the caption for the last state of a trace: `state 6 violates agreement`."""
-    last = len(trace.steps)
-    if trace.fault is not None:
-        return f"{fault_label(trace.fault)}: {printable(trace.fault.message)}"
-    if trace.kind == "deadlock":
-        return f"state {last} is a deadlock: no step is possible"
-    name = printable(trace.property or trace.kind)
-    if trace.kind == "run":
-        if trace.loop is not None and trace.returns():
-            return f"back to state {trace.loop + 1}, and so on for ever"
-        return f"the run ends in state {last}"
-    if trace.kind == "reachable":
-        return f"state {last} is what {name} asks for"
-    if trace.kind == "step_invariant":
-        return f"the step to state {last} violates {name}"
-    if trace.kind == "induction":
-        return f"the step to state {last} breaks {name}"
-    if trace.kind == "difference":
-        return f"no initial state of {name}" if last == 1 else f"{name} does not take the step to state {last}"
-    if trace.loop is not None:
-        if trace.returns():
-            return f"back to state {trace.loop + 1}, and so on for ever: {name} is violated"
-        return f"the run may stop in state {last}: {name} is violated"
-    if trace.kind == "recoverable":
-        return f"from state {last} on, {name} is out of reach"
-    return f"state {last} violates {name}"
-
-
 def bound_location(cut: Cut) -> str:
     """Return the source location of a bound's condition (`raft.py:41`), or "" if it is unknown."""
-    return "" if cut.span is None else f"{cut.span.path.rpartition('/')[2]}:{cut.span.line}"
+    return "" if cut.span is None else f"{Path(cut.span.path).name}:{cut.span.line}"
 
 
 def format_symmetry(symmetry: Symmetry) -> str:

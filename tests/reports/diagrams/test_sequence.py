@@ -18,10 +18,17 @@ from quorate_reports.diagrams.sequence.layout import compute_layout
 from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 from quorate_reports.diagrams.sequence.message_matching import match_messages
 from quorate_reports.diagrams.sequence.svg import DOC_CHAR_PX, TITLE_CHAR_PX, sequence_to_svg
-from quorate_reports.diagrams.sequence.text import sequence_to_text
+from quorate_reports.diagrams.sequence.text import write_sequence
+from quorate_reports.text.console import TextPage
 
 SVG = "{http://www.w3.org/2000/svg}"
 NASTY = ["a;b", "a#b", "end", '"q"', "<b>x</b>", "%%c", "wrap:y", "x\ny", "->>", "]]>", "\x00\x1b", "漢字" * 9, ""]
+
+
+def sequence_to_text(diagram, width=80):
+    page = TextPage.in_memory(width)
+    write_sequence(page, diagram)
+    return page.text()
 
 
 def letter(src, dst, text="hello"):
@@ -253,7 +260,6 @@ def test_idle_nodes_are_omitted_above_lane_limit(post):
     diagram = build_diagram(replace(post, lanes=names))
     assert len(names) > MAX_NODE_LANES
     assert [lane.name for lane in diagram.lanes] == ["a", "b", "c", "count"]
-    assert diagram.idle_nodes == len(names) - 3
 
 
 def test_a_model_without_nodes_has_one_lane():

@@ -30,7 +30,7 @@ def test_check_report_matches_golden(request, golden, name, width):
     result = request.getfixturevalue(name)
     notes = [note for note in [untaken_note(result)] if note]
     text = check_to_text(
-        result, notes=notes, next_steps=[SuggestedCommand("go further", "quorate check model -p n=9")], width=width
+        result, notes=notes, next_steps=[SuggestedCommand("raise bound", "quorate check model -p n=9")], width=width
     )
     golden(f"{name}-{width}.txt", text)
 

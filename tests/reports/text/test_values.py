@@ -6,6 +6,7 @@ from hypothesis import strategies as st
 
 from quorate_reports.diagrams.text_spans import variable_spans
 from quorate_reports.text.values import diff_states, format_value, printable, variable_lines, variable_rows
+from quorate_reports.text.wording import format_bytes
 
 names = st.from_regex(r"[a-z][a-z0-9_]{0,5}", fullmatch=True)
 scalars = st.none() | st.booleans() | st.integers(-9, 9) | names
@@ -115,3 +116,7 @@ def test_expression_label_may_contain_colons():
     """Regression: the label of an `--eval` expression was split at its first colon."""
     [line] = variable_rows("m.log[1:3] == {1: 2}", 7, 80)
     assert variable_spans(line) == [("m.log[1:3] == {1: 2}: ", "place"), ("7", "plain")]
+
+
+def test_byte_counts_round_up_to_the_next_unit():
+    assert [format_bytes(n) for n in (999, 999_499, 999_999, 999_999_999)] == ["999 B", "999 kB", "1 MB", "1 GB"]

@@ -11,9 +11,8 @@ from quorate.data.fieldless import Fieldless
 # -- suggested commands
 
 CommandGoal: TypeAlias = Literal[
-    "see it", "mend it", "see one", "look around", "walk through", "go on", "use disk", "walk", "walk along",
-    "walk longer", "keep to steps", "go further", "go larger", "check liveness", "run suite",
-    "run suite with liveness",
+    "show", "mend", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
+    "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness",
 ]  # fmt: skip
 
 
@@ -27,31 +26,29 @@ class SuggestedCommand:
 
 def command_label(suggestion: SuggestedCommand) -> str:
     match suggestion.goal:
-        case "see it":
+        case "show":
             return "See it as a picture"
-        case "mend it":
+        case "mend":
             return "Look for a fix"
-        case "see one":
+        case "check point":
             return "See how it fails"
-        case "look around":
+        case "explore":
             return "Look around in it"
-        case "walk through":
-            return "Walk through it"
-        case "go on":
+        case "resume":
             return "Go on"
         case "use disk":
             return "Use the disk"
-        case "walk":
+        case "simulate":
             return "Take random walks"
-        case "walk along":
+        case "simulate along":
             return "Take random walks along these steps"
-        case "walk longer":
+        case "simulate longer":
             return "Take others, for longer"
-        case "keep to steps":
+        case "check along":
             return "Keep to steps that you suspect"
-        case "go further":
+        case "raise bound":
             return "Go further"
-        case "go larger":
+        case "enlarge":
             return "Try a larger one"
         case "check liveness":
             return "Liveness is checked separately"

@@ -198,7 +198,7 @@ class CheckCommand:
             self.page.line((f"Saved in {self.runner.out_folder()}, a folder for each row", DIM))
             point = {name: failed.instance.parameter_values[name] for name in grid.points[0]}
             self.page.blank()
-            write_next_step(self.page, SuggestedCommand("see one", shell_command("check", self.options, point)))
+            write_next_step(self.page, SuggestedCommand("check point", shell_command("check", self.options, point)))
         elif self.options.verbose:
             self.page.blank()
             self.page.verbatim(f"reproduce: {reproduce}")

@@ -49,18 +49,18 @@ def suggest_next_steps(
             repair = shell_command("mend", _RepairOptions(options.model, (), options.faults), params)
             return [
                 *suggest_show(files),
-                *([SuggestedCommand("mend it", repair)] if _can_repair(model, trace, options) else []),
+                *([SuggestedCommand("mend", repair)] if _can_repair(model, trace, options) else []),
             ]
         case Vacuous():
             return [suggest_explore(options.model)]
         case Inconclusive(_, cause):
             if options.store is not None:
-                return [_suggest_disk_search(options, params, "go on", options.store, "--resume")]
+                return [_suggest_disk_search(options, params, "resume", options.store, "--resume")]
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
             if options.along is not None:
-                return [SuggestedCommand("walk along", simulate)]
+                return [SuggestedCommand("simulate along", simulate)]
             constrained = shell_command("check", replace(options, along=f"{_example_first_step(model)}, ..."), params)
-            steps = [SuggestedCommand("walk", simulate), SuggestedCommand("keep to steps", constrained)]
+            steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
             if cause == "memory" and not any(prop.is_temporal for prop in selected_properties(model, options.only)):
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
@@ -73,14 +73,14 @@ def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptio
     params = _nondefault_parameters(model)
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:
-        return [SuggestedCommand("go further", shell_command("check", options, params | dict([raised])))]
+        return [SuggestedCommand("raise bound", shell_command("check", options, params | dict([raised])))]
     larger = increment_parameters(model.parameters(), model.parameter_values)
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)
     if name is None or result.states.distinct > MAX_STATES_TO_ENLARGE:
-        return [SuggestedCommand("walk through", shell_command("explore", _ModelOptions(options.model), params))]
+        return [SuggestedCommand("explore", shell_command("explore", _ModelOptions(options.model), params))]
     command = shell_command("check", options, {**params, name: larger[name]})
-    return [SuggestedCommand("go further" if bound else "go larger", command)]
+    return [SuggestedCommand("raise bound" if bound else "enlarge", command)]
 
 
 def _can_repair(model: Model, trace: Trace, options: CheckOptions) -> bool:
@@ -115,13 +115,13 @@ def _example_first_step(model: Model) -> str:
 
 
 def suggest_explore(spec: str) -> SuggestedCommand:
-    return SuggestedCommand("look around", shell.join_command(["quorate", "explore", spec]))
+    return SuggestedCommand("explore", shell.join_command(["quorate", "explore", spec]))
 
 
 def suggest_show(files: Sequence[Path]) -> list[SuggestedCommand]:
     saved = next((path for path in files if path.name.endswith(".trace.json")), None)
     args = [] if saved is None or saved.parts[0] == DEFAULT_OUT_FOLDER else [str(saved)]
-    return [] if saved is None else [SuggestedCommand("see it", shell.join_command(["quorate", "show", *args]))]
+    return [] if saved is None else [SuggestedCommand("show", shell.join_command(["quorate", "show", *args]))]
 
 
 @dataclass(frozen=True)

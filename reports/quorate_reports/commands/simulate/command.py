@@ -140,4 +140,4 @@ def suggest_next_steps(result: CheckResult, options: SimulateOptions, files: Seq
     if isinstance(result.verdict, Vacuous):
         return [suggest_explore(options.model)]
     longer = replace(options, walks=None, max_time="5m", seed=None)
-    return [SuggestedCommand("walk longer", shell_command("simulate", longer))]
+    return [SuggestedCommand("simulate longer", shell_command("simulate", longer))]

@@ -29,7 +29,13 @@ from quorate_reports.text.values import (
     variable_rows,
 )
 from quorate_reports.text.view import StateView
-from quorate_reports.text.wording import WITNESS_KINDS, format_model_call, has_false_condition, trace_headline
+from quorate_reports.text.wording import (
+    WITNESS_KINDS,
+    first_paragraph,
+    format_model_call,
+    has_false_condition,
+    trace_headline,
+)
 
 OTHERS_LANE = "others"
 MAX_NODE_LANES = 8
@@ -123,14 +129,14 @@ class Outage:
 class SequenceDiagram:
     """The content of a sequence diagram, independent of layout and output format.
 
-    `trace_headline` is the headline, `doc` the property's docstring and `model_call` the model with its parameters. `reasons`
-    explain the outcome; the first is a false condition (if `is_false`) or the message of a failed step. `columns` are
-    the variables shown next to the lanes, and `flag` is a per-node boolean drawn on the lanes. A lasso's repeated state
-    is at row `loop`: the last row leads back to it if `returns`, otherwise the execution stops there. `idle_nodes`
-    counts the nodes without a lane. `shows_initial_state` is set if the start is not implied by the model.
+    `doc` is the property's docstring and `model_call` the model with its parameters. `reasons` explain the outcome; the
+    first is a false condition (if `is_false`) or the message of a failed step. `columns` are the variables shown next
+    to the lanes, and `flag` is a per-node boolean drawn on the lanes. A lasso's repeated state is at row `loop`: the
+    last row leads back to it if `returns`, otherwise the execution stops there. `shows_initial_state` is set if the
+    start is not implied by the model.
     """
 
-    claim: str
+    headline: str
     doc: str
     model_call: str
     lanes: tuple[Lane, ...]
@@ -138,14 +144,13 @@ class SequenceDiagram:
     arrows: tuple[MessageArrow, ...]
     outages: tuple[Outage, ...]
     reasons: tuple[str, ...]
-    is_good: bool
+    is_witness: bool
     is_false: bool
     columns: tuple[TrackedVariable, ...] = ()
     flag: tuple[TrackedVariable, ...] = ()
     shows_initial_state: bool = False
     loop: int | None = None
     returns: bool = False
-    idle_nodes: int = 0
 
     @property
     def node_lane_count(self) -> int:
@@ -191,22 +196,21 @@ class _DiagramBuilder:
         trace = self.trace
         fault = [] if trace.fault is None else [printable(trace.fault.message)]
         return SequenceDiagram(
-            claim=trace_headline(trace),
-            doc=printable(" ".join(trace.doc.partition("\n\n")[0].split())),
-            model_call=format_model_call(trace),
+            headline=trace_headline(trace),
+            doc=first_paragraph(trace.doc),
+            model_call=format_model_call(trace.model, trace.parameters),
             lanes=tuple(self.lanes),
             rows=tuple(self._build_row(number, step) for number, step in enumerate(self.steps)),
             arrows=tuple(self._build_arrow(edge) for edge in match_messages(trace)),
             outages=tuple(self._find_outages()),
             reasons=tuple(fault or map(printable, trace.reasons)),
-            is_good=trace.kind in WITNESS_KINDS,
+            is_witness=trace.kind in WITNESS_KINDS,
             is_false=has_false_condition(trace),
             columns=self.tracked.columns,
             flag=self.tracked.flag,
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
             loop=trace.loop,
             returns=trace.returns(),
-            idle_nodes=len(trace.lanes) - len(self.node_lanes),
         )
 
     def _build_lanes(self) -> list[Lane]:

@@ -109,7 +109,7 @@ class _LayoutBuilder:
         columns_x = edge + GAP
         columns, edge = _position_columns(diagram.columns, columns_x)
         notes_x = edge + GAP if columns else columns_x
-        self.row_tops, self.row_ys = self._position_rows(0.0)
+        self.row_tops, self.row_ys = self._position_rows()
         self.boxes = [self._bounding_box(number) for number in range(len(diagram.rows))]
         longest = max((sum(text_width(text) for text, _ in line) for note in self.notes for line in note), default=0)
         return DiagramLayout(
@@ -226,9 +226,9 @@ class _LayoutBuilder:
                 extents.append(self._label_extent(arrow)[1])
         return max([44.0, text_width(diagram.lanes[lane].name) * CHAR_PX / 2 + 4, *pills, *boxes, *extents])
 
-    def _position_rows(self, top: float) -> tuple[tuple[float, ...], tuple[float, ...]]:
+    def _position_rows(self) -> tuple[tuple[float, ...], tuple[float, ...]]:
         """Return the row boundaries and the y coordinate of each row's step."""
-        tops, centers = [top], []
+        tops, centers = [0.0], []
         for number, note in enumerate(self.notes):
             arrow = self.diagram.incoming.get(number)
             label_rows = 0 if arrow is None or arrow.status == "lost" else len(label_lines(arrow))

@@ -65,8 +65,8 @@ class _MermaidWriter:
                 yield f"    {'    ' if loop_start is not None and number >= loop_start else ''}{line}"
         if loop_start is not None:
             yield "    end"
-        symbol = "✓" if diagram.is_good else "✗"
-        summary = "<br/>".join(escape_mermaid(text) for text in (f"{symbol} {diagram.claim}", *diagram.reasons))
+        symbol = "✓" if diagram.is_witness else "✗"
+        summary = "<br/>".join(escape_mermaid(text) for text in (f"{symbol} {diagram.headline}", *diagram.reasons))
         yield f"    Note over {self._all_lanes()}: {summary}"
 
     def _lane_id(self, lane: int | None) -> str:

@@ -92,7 +92,7 @@ class _SvgWriter:
         return "\n".join(
             [
                 f'<svg xmlns="http://www.w3.org/2000/svg" class="q" {size} role="img">',
-                f"<title>{escape_html(diagram.claim)}</title>",
+                f"<title>{escape_html(diagram.headline)}</title>",
                 f"<style>{DIAGRAM_CSS}</style>",
                 '<rect class="ground" width="100%" height="100%"/>',
                 *(content for content, _ in title if content),
@@ -112,9 +112,9 @@ class _SvgWriter:
         if not self.standalone:
             return [("", 0.0)]
         lines = [("", y)]
-        symbol, css = ("✓", "good") if diagram.is_good else ("✗", "bad")
+        symbol, css = ("✓", "good") if diagram.is_witness else ("✗", "bad")
         available = self.width - 2 * MARGIN
-        for index, line in enumerate(textwrap.wrap(diagram.claim, int(available / TITLE_CHAR_PX) - 2)):
+        for index, line in enumerate(textwrap.wrap(diagram.headline, int(available / TITLE_CHAR_PX) - 2)):
             y += 22
             prefix = f'<tspan class="{css}">{symbol}</tspan> ' if not index else "  "
             lines.append((f'<text class="sans claim" x="{MARGIN}" y="{y:.0f}">{prefix}{escape_html(line)}</text>', y))

@@ -20,13 +20,6 @@ NOTE_INDENT = 10
 SPAN_STYLES = {"plain": "", "place": "", "old": DIM, "new": BOLD, "quiet": DIM}
 
 
-def sequence_to_text(diagram: SequenceDiagram, *, width: int = 80) -> str:
-    """Render a sequence diagram as plain text for a page of `width` columns."""
-    page = TextPage.in_memory(width)
-    write_sequence(page, diagram)
-    return page.text()
-
-
 def write_sequence(page: TextPage, diagram: SequenceDiagram) -> None:
     """Write a sequence diagram to a page.
 
@@ -80,7 +73,7 @@ class _TextDiagramWriter:
         lane_lines = [self._step_cells(number, row), *self._stub_lines(number)]
         notes = list(self._note_lines(number, row))
         for index in range(max(len(lane_lines), len(notes) if self.inline_notes else 0)):
-            cells = lane_lines[index] if index < len(lane_lines) else self._lifeline_cells(number)
+            cells = lane_lines[index] if index < len(lane_lines) else self._lifeline_cells()
             label = f"{row.label if index == 0 else '':>5}  "
             in_loop = bool(self.loop_start) and number >= self.loop_start
             parts: list[Segment] = [("│", BAD), (label[1:], DIM)] if in_loop else []
@@ -97,7 +90,7 @@ class _TextDiagramWriter:
         width = max(20, self.page.width - self.notes_x)
         call = "" if row.call == row.label else row.call
         lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
-        remarks = [remark for remark in (self._delivery_remark(number),) if remark]
+        remarks = [remark] if (remark := self._delivery_remark(number)) else []
         undelivered = [arrow.full_text for arrow in self.diagram.undelivered.get(number, ())]
         for message in row.sent:
             is_undelivered = message in undelivered
@@ -126,7 +119,7 @@ class _TextDiagramWriter:
 
     # -- lanes
 
-    def _lifeline_cells(self, number: int) -> list[str]:
+    def _lifeline_cells(self) -> list[str]:
         """Return a line of characters that contains only the lifelines, reflecting the current outages."""
         line = [" "] * (self.lane_xs[-1] + self.lane_width - self.lane_width // 2)
         for x in self.lane_xs:
@@ -137,7 +130,7 @@ class _TextDiagramWriter:
 
     def _step_cells(self, number: int, row: DiagramRow) -> list[str]:
         """Return the characters of a row's first line: the lifelines, the step's marker and its incoming arrow."""
-        line = self._lifeline_cells(number)
+        line = self._lifeline_cells()
         if row.failure in ("partition", "heal"):
             end = self.lane_xs[self.diagram.node_lane_count - 1] + 2
             line[self.lane_xs[0] - 1 : end] = "┄" * (end - self.lane_xs[0] + 1)
@@ -187,7 +180,7 @@ class _TextDiagramWriter:
         """Yield a line with a short open arrow for each message of a row that is never received."""
         for arrow in self.diagram.undelivered.get(number, ()):
             if arrow.source is not None:
-                line, x = self._lifeline_cells(number), self.lane_xs[arrow.source]
+                line, x = self._lifeline_cells(), self.lane_xs[arrow.source]
                 to_left = arrow.source == len(self.lane_xs) - 1 if arrow.target is None else arrow.target < arrow.source
                 if to_left and arrow.source:
                     line[x - 2 : x + 1] = "◁╌┤"

@@ -71,11 +71,6 @@ class TrackedVariables:
     lanes: tuple[TrackedVariable, ...]
     flag: tuple[TrackedVariable, ...]
 
-    @property
-    def variables(self) -> frozenset[str]:
-        """The names of all tracked state variables, which the notes can omit."""
-        return frozenset(tracked.variable for tracked in (*self.columns, *self.lanes, *self.flag))
-
 
 def select_tracked_variables(trace: Trace, view: StateView) -> TrackedVariables:
     """Choose which variables of `view` are shown as columns, as lanes and as a per-node flag."""

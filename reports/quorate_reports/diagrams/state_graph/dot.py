@@ -8,6 +8,7 @@ from quorate_reports.diagrams.palette import LIGHT
 from quorate_reports.diagrams.state_graph.labels import (
     LEGEND,
     MAX_LINE_CHARS,
+    STUTTER_LABEL,
     DrawnEdge,
     DrawnNode,
     GraphDrawing,
@@ -119,7 +120,7 @@ def _edge_statement(edge: DrawnEdge) -> str:
     if edge.style != "plain":
         border = STYLE_COLORS[edge.style][0]
         attrs += [f'color="{border}"', f'fontcolor="{border}"', "penwidth=2"]
-    if edge.style == "fault" or edge.lines == ("for ever",):
+    if edge.style == "fault" or edge.lines == (STUTTER_LABEL,):
         attrs.append("style=dashed")
     tooltip = _quote_dot(edge.tooltip)
     attr_list = ", ".join([f"label={label}", *attrs, f"tooltip={tooltip}", f"labeltooltip={tooltip}"])

@@ -21,15 +21,9 @@ def render_dot(dot: str, file_type: str) -> bytes:
     import graphviz
 
     try:
-        return _run_dot(dot, file_type)
+        # Pass the input in one piece. Source.pipe streams it by line and leaves a zombie if `dot` exits early.
+        return bytes(graphviz.pipe("dot", file_type, dot.encode(), quiet=True))
     except (graphviz.ExecutableNotFound, graphviz.CalledProcessError, OSError) as error:
         stderr = getattr(error, "stderr", None) or str(error)
         reason = " ".join((stderr.decode(errors="replace") if isinstance(stderr, bytes) else stderr).split())[:200]
         raise UsageError(f"graphviz does not draw this graph: {reason}", hint="take --format dot to see it") from None
-
-
-def _run_dot(dot: str, file_type: str) -> bytes:
-    import graphviz
-
-    # Pass the input in one piece. Source.pipe streams it by line and leaves a zombie if `dot` exits early.
-    return bytes(graphviz.pipe("dot", file_type, dot.encode(), quiet=True))

@@ -10,8 +10,8 @@ from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate.data.trace import Data
 from quorate_reports.diagrams.text_spans import wrap_label
 from quorate_reports.text.steps import format_assignment
-from quorate_reports.text.values import diff_states, format_parameters, format_short_call, format_value, printable
-from quorate_reports.text.wording import pluralize
+from quorate_reports.text.values import diff_states, format_short_call, format_value, printable
+from quorate_reports.text.wording import format_model_call, pluralize
 
 GraphStyle = Literal["plain", "initial", "trace", "ending", "loop", "bad", "fault", "open"]
 
@@ -19,6 +19,7 @@ MAX_LINE_CHARS = 38
 """The maximum line length of node text and edge labels."""
 MAX_NODE_LINES = 12
 MAX_EDGE_LABELS = 5
+STUTTER_LABEL = "for ever"
 
 LEGEND: dict[GraphStyle, str] = {
     "trace": "on the way to the failure",
@@ -79,8 +80,9 @@ def build_drawing(graph: StateGraph) -> GraphDrawing:
     styles: set[GraphStyle] = {node.style for node in nodes} | {edge.style for edge in edges}
     if any(node.has_hidden_steps for node in nodes):
         styles.add("open")
+    title = format_model_call(graph.model, graph.parameters)
     return GraphDrawing(
-        graph_title(graph), nodes, edges, tuple(style for style in LEGEND if style in styles), _legend_remarks(graph)
+        title, nodes, edges, tuple(style for style in LEGEND if style in styles), _legend_remarks(graph)
     )
 
 
@@ -93,12 +95,6 @@ def _drop_hidden_variables(graph: StateGraph) -> StateGraph:
         for node, names in zip(graph.nodes, visible, strict=True)
     )
     return replace(graph, nodes=tuple(nodes))
-
-
-def graph_title(graph: StateGraph) -> str:
-    """Format the graph's model and parameters as a call: `Raft(servers=3)`."""
-    parameters = format_parameters(graph.parameters)
-    return f"{printable(graph.model)}({parameters})" if parameters else printable(graph.model)
 
 
 def _varying_variables(nodes: Sequence[StateNode]) -> tuple[str, ...]:
@@ -187,17 +183,19 @@ def _node_style(node: StateNode) -> GraphStyle:
     return "plain"
 
 
+def _is_drawn(edge: StateEdge) -> bool:
+    return edge.source != edge.target or bool(edge.flags & {"loop", "trace"})
+
+
 def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
     by_endpoints: dict[tuple[str, str], list[StateEdge]] = {}
     # The node of a failed step has no depth. Rank it last, so that its edge points forward.
     max_depth = len(graph.nodes)
     ranks = {n.id: (max_depth if n.depth is None else n.depth, index) for index, n in enumerate(graph.nodes)}
     for edge in graph.edges:
-        if edge.source != edge.target or edge.flags & {"loop", "trace"}:
+        if _is_drawn(edge):
             by_endpoints.setdefault((edge.source, edge.target), []).append(edge)
     for (source, target), edges in by_endpoints.items():
-        if source == target:
-            edges = [edge for edge in edges if edge.flags & {"loop", "trace"}]
         flags = frozenset[str]().union(*(edge.flags for edge in edges))
         ordered = sorted(edges, key=lambda edge: not edge.flags)
         labels = [_edge_label(edge) for edge in ordered]
@@ -209,7 +207,7 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
         yield DrawnEdge(source, target, tuple(lines), "\n".join(labels), _edge_style(flags), is_back)
     for node in graph.nodes:
         if "stays" in node.flags:
-            yield DrawnEdge(node.id, node.id, ("for ever",), "a run may stop here", "loop", is_back=False)
+            yield DrawnEdge(node.id, node.id, (STUTTER_LABEL,), "a run may stop here", "loop", is_back=False)
 
 
 def _edge_label(edge: StateEdge) -> str:
@@ -233,7 +231,7 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
         remarks = [f"the way there, {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
     if graph.group_by:
         remarks.append(f"merged by {', '.join(printable(text) for text in graph.group_by)}")
-    self_loops = sum(edge.steps for edge in graph.edges if edge.source == edge.target)
+    self_loops = sum(edge.steps for edge in graph.edges if not _is_drawn(edge))
     if self_loops:
         qualifier = "inside a group" if graph.group_by else "that change nothing"
         remarks.append(f"{pluralize(self_loops, 'step')} {qualifier} {'is' if self_loops == 1 else 'are'} not drawn")
