@@ -15,7 +15,7 @@ from typing import Any
 from quorate.analyses.probabilistic.results import ChanceResult
 from quorate.analyses.repair.results import MendResult
 from quorate.analyses.show.results import StateGraph
-from quorate.data.errors import UsageError, join_names
+from quorate.data.errors import UsageError
 from quorate.data.results import CheckResult, ProofResult
 from quorate.data.trace import Step, Trace
 from quorate.data.verdict import Violated
@@ -72,7 +72,7 @@ def _(result: MendResult) -> str:
 @singledispatch
 def text(result: Any) -> str:
     """Return the text report of a result, as a terminal shows it."""
-    raise TypeError(f"{type(result).__name__} has no text")
+    raise TypeError(f"{type(result).__name__} has no text report")
 
 
 @text.register
@@ -140,7 +140,7 @@ def save(result: Trace, path: Path) -> None:
             content = serialize(result)
             path.write_bytes(content if isinstance(content, bytes) else content.encode(errors="backslashreplace"))
             return
-    raise UsageError(f"no trace is saved as {path.name}", hint=f"its name may end in {join_names(list(SERIALIZERS))}")
+    raise UsageError(f"cannot save a trace as {path.name}: unknown suffix", hint=f"use one of {', '.join(SERIALIZERS)}")
 
 
 def _to_svg(trace: Trace) -> str:

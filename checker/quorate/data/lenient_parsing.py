@@ -87,5 +87,5 @@ def ascii_hint(char: str) -> str | None:
     replacements = {**dict.fromkeys("“”„«»", '"'), **dict.fromkeys("‘’‚‹›", "'"), **dict.fromkeys("‐‑‒–—−", "-")}
     replacement = replacements.get(char) or unicodedata.normalize("NFKC", char)
     if replacement.isspace() or not replacement.isprintable():
-        return "write a plain space there: this one was pasted from elsewhere"
+        return "replace this non-ASCII or invisible character with a plain space"
     return f"write {replacement} in place of {char}" if replacement.isascii() else None

@@ -39,7 +39,7 @@ def load_renderer() -> Renderer:
     for entry in entry_points(group=ENTRY_POINT_GROUP):
         renderer: Renderer = entry.load()
         return renderer
-    raise UsageError(f"no package is installed that names a {ENTRY_POINT_GROUP}", hint="install Quorate again")
+    raise UsageError(f"no installed package provides the entry point {ENTRY_POINT_GROUP}", hint="reinstall Quorate")
 
 
 class Renderable:

@@ -73,7 +73,7 @@ class PropertyResults(tuple[PropertyResult, ...]):
         for item in self:
             if item.name == key:
                 return item
-        raise KeyError(f"{key}: checked was {join_names([item.name for item in self]) or 'nothing'}")
+        raise KeyError(f"{key} was not checked (checked: {join_names([item.name for item in self]) or 'nothing'})")
 
 
 @dataclass(frozen=True)
@@ -291,10 +291,10 @@ class CheckResult(Renderable):
                 taken = len(trace) - (trace.fault is None or trace.property is not None)
                 problem = f"fails after {taken} steps, not after {steps}" if steps not in (None, taken) else None
             case Inconclusive(reason):
-                problem = f"may fail or not: {reason}; properties=[{name!r}] looks for it alone"
+                problem = f"is inconclusive: {reason}; pass properties=[{name!r}] to check it alone"
             case None:
                 checked = join_names([item.name for item in self.properties]) or "nothing"
-                problem = f"was not checked, but {checked}"
+                problem = f"was not checked (checked: {checked})"
             case _:
                 problem = "does not fail"
         if problem is not None:

@@ -71,7 +71,7 @@ class FieldDict(HashableDict):
     def __getattr__(self, name: str) -> Any:
         if name == "tag" and self._tag is not None:
             return self._tag
-        raise AttributeError(f"there is no {name} here, only {join_names(list(self)) or 'nothing'}")
+        raise AttributeError(f"no variable or field named {name} (available: {join_names(list(self)) or 'none'})")
 
     def __dir__(self) -> list[str]:
         return [*super().__dir__(), *self]

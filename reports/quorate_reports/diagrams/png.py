@@ -22,18 +22,18 @@ def svg_to_png(svg: str) -> bytes:
 
     Raises UsageError if resvg-py is not installed, no font is available, or the image is too large.
     """
-    hint = "name a file that ends in .svg"
+    hint = "use a file name that ends in .svg"
     try:
         resvg = import_module("resvg_py")
     except ImportError:
         raise UsageError(
-            "a PNG needs resvg-py, which is not installed", hint=f"pip install resvg-py, or {hint}"
+            "PNG output needs resvg-py, which is not installed", hint=f"pip install resvg-py, or {hint}"
         ) from None
     with_text, blank = (resvg.svg_to_bytes(svg_string=PROBE_SVG.format(text), **FALLBACK_FONTS) for text in ("M", ""))
     if with_text == blank:
-        reason = "none of the drawing's fonts is installed, and the PNG would have no text"
+        reason = "none of the diagram's fonts is installed, so the PNG would have no text"
         raise UsageError(reason, hint=f"install DejaVu Sans Mono (apt-get install fonts-dejavu-core), or {hint}")
     try:
         return bytes(resvg.svg_to_bytes(svg_string=svg, zoom=PIXELS_PER_UNIT, **FALLBACK_FONTS))
     except ValueError as error:
-        raise UsageError(f"this cannot be drawn as PNG: {error}", hint=hint) from None
+        raise UsageError(f"cannot render the diagram as PNG: {error}", hint=hint) from None

@@ -61,7 +61,7 @@ def infer_type(values: Sequence[Data]) -> ApalacheType:
         return ApalacheType(text, lambda value: none if value is None else _tagged("Some", inner.encode(value)))
     first = present[0] if present else ""
     if any(type(value) is not type(first) for value in present):
-        raise ValueError("a variable has values of several kinds, and Apalache has no type for them")
+        raise ValueError("a variable holds values of different types, which Apalache cannot represent")
     match first:
         case str():
             # Apalache would read a string that contains _OF_ as a value of an uninterpreted type.
@@ -103,7 +103,7 @@ def _infer_record_type(values: Sequence[Mapping[str, Any]]) -> ApalacheType:
     if not values[0]:
         return ApalacheType("UNIT", lambda _: UNIT)
     if any(value.keys() != values[0].keys() for value in values):
-        raise ValueError("a variable has records with other fields, and Apalache has no type for them")
+        raise ValueError("a variable holds records with different fields, which Apalache cannot represent")
     fields = {name: infer_type([value[name] for value in values]) for name in values[0]}
     text = ", ".join(f"{name}: {kind.name}" for name, kind in fields.items())
     return ApalacheType(

@@ -56,7 +56,7 @@ def reject_growing_loop(trace: Trace) -> None:
     """Raise UsageError if versions grow around the trace's loop, since an ITF loop must return to the same state."""
     if trace.returns() and trace.steps[-1].state != trace.steps[trace.loop or 0].state:
         hint = "save it as .json, which `quorate show` reads"
-        raise UsageError("versions grow in this loop, and ITF has no form for that", hint=hint)
+        raise UsageError("ITF cannot represent this lasso, because Version values grow in its loop", hint=hint)
 
 
 def trace_to_itf_json(trace: Trace) -> str:

@@ -41,7 +41,7 @@ def trace_from_itf(data: Any) -> Trace:
     quorate_meta = quorate_meta or {"kind": "run"}
     loop = field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
-        raise ValueError(f"its loop goes back to states[{loop}], and it has {len(steps)} states")
+        raise ValueError(f"its loop starts at states[{loop}], but it has {len(steps)} states")
     closing_step = field(quorate_meta, "back", dict, optional=True)
     is_open = reader.foreign and loop is not None and loop < len(steps) - 1 and steps[loop].state != steps[-1].state
     if loop is not None and (closing_step is not None or is_open):
@@ -65,7 +65,7 @@ class _ItfReader:
     def read_names(self, data: Mapping[str, Any], key: str) -> list[str]:
         names = field(data, key, list, optional=key == "params") or []
         if not all(isinstance(name, str) for name in names):
-            raise ValueError(f'"{key}" are not names')
+            raise ValueError(f'"{key}" is not a list of strings')
         return list(names)
 
     def read_step(self, state: Any, index: int, names: list[str]) -> StepData:
@@ -116,12 +116,12 @@ class _ItfReader:
 
     def read_field(self, state: Mapping[str, Any], name: str, context: str) -> Data:
         if name not in state:
-            raise ValueError(f"{context} has no value of {name}")
+            raise ValueError(f"{context} has no value for {name}")
         return self.read_value(state[name], f"{context}: {name}", MAX_NESTING_DEPTH)
 
     def read_value(self, value: Any, context: str, depth: int) -> Data:
         if depth == 0:
-            raise ValueError(f"{context} is nested too deep")
+            raise ValueError(f"{context} is nested too deeply")
 
         def read_nested(item: Any) -> Data:
             return self.read_value(item, context, depth - 1)
@@ -150,8 +150,8 @@ class _ItfReader:
                 number = _decode_legacy_bigint(fields) if self.foreign else None
                 return fields if number is None else number
             case {"#unserializable": text}:
-                raise ValueError(f"{context} is a value that its tool could not write: {text}")
-        raise ValueError(f"{context} has a value of no known form: {_abbreviate(value)}")
+                raise ValueError(f"{context} is marked as unserializable: {text}")
+        raise ValueError(f"{context} has a value in an unknown format: {_abbreviate(value)}")
 
     def is_uninterpreted(self, sort: str, value: str) -> bool:
         """Return True if `VALUE_OF_SORT` is an uninterpreted value, and not an ordinary string like `OUT_OF_STOCK`."""
@@ -168,7 +168,7 @@ class _ItfReader:
                 counted = [(read_nested(item), read_nested(count)) for item, count in pairs]
                 if all(type(count) is int and 0 < count <= 4096 for _, count in counted):
                     return {"#bag": [item for item, count in counted for _ in range(count)]}
-                raise ValueError(f"{context} is a bag without counts")
+                raise ValueError(f"{context} is a bag with invalid multiplicities")
         return {"tag": tag, "value": read_nested(payload)}
 
 

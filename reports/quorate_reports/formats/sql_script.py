@@ -25,7 +25,7 @@ def sessions_to_sql(sessions: SqlSessions, title: str) -> str:
     clients = join_names(list(offsets))
     lines = [
         f"-- {title}",
-        f"-- Open {sessions.shell} in a window for {clients}, and paste one line after the other into that of its column.",
+        f"-- Open {sessions.shell} once per client ({clients}). Paste each line, in order, into its client's shell.",
         "",
         *(f"{statement};" for statement in sessions.setup),
         "",

@@ -58,13 +58,15 @@ def trace_from_data(data: Any) -> Trace:
     if not isinstance(data, dict) or data.get("format") != FORMAT_NAME:
         raise ValueError('it has no "format": "quorate-trace"')
     if data.get("version") != FORMAT_VERSION:
-        raise ValueError(f"its version is {data.get('version')!r}, and this Quorate reads {FORMAT_VERSION}")
+        raise ValueError(
+            f"its version is {data.get('version')!r}, but this release of Quorate reads version {FORMAT_VERSION}"
+        )
     steps = tuple(_step_from_data(step, index) for index, step in enumerate(field(data, "steps", list)))
     if not steps:
         raise ValueError("it has no steps")
     loop = field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
-        raise ValueError(f"its loop goes back to steps[{loop}], and it has {len(steps)} steps")
+        raise ValueError(f"its loop starts at steps[{loop}], but it has {len(steps)} steps")
     return Trace(
         model=field(data, "model", str),
         parameters=_read_values(data, "parameters"),
@@ -165,7 +167,7 @@ def read_unique_names(data: Mapping[str, Any], key: str) -> tuple[str, ...]:
     """Return the optional list of distinct strings under `key`. Raises ValueError for anything else."""
     names = read_strings(data, key)
     if len(set(names)) < len(names):
-        raise ValueError(f'"{key}" are not different names')
+        raise ValueError(f'"{key}" contains duplicate names')
     return names
 
 
@@ -179,19 +181,19 @@ def read_decided_by(data: Mapping[str, Any]) -> tuple[StatePath, ...]:
     key = "decided_by"
     paths = field(data, key, list, optional=True) or []
     if not all(isinstance(path, list) and path for path in paths):
-        raise ValueError(f'"{key}" are not places')
+        raise ValueError(f'"{key}" is not a list of state paths')
     return tuple(_require_strings(path, key) for path in paths)
 
 
 def _require_strings(items: list[Any], key: str) -> tuple[str, ...]:
     if not all(isinstance(text, str) for text in items):
-        raise ValueError(f'"{key}" are not texts')
+        raise ValueError(f'"{key}" contains a value that is not a string')
     return tuple(items)
 
 
 def _require_string_values(data: Mapping[str, Any]) -> tuple[tuple[str, str], ...]:
     if not all(isinstance(text, str) for text in data.values()):
-        raise ValueError('"values" are not texts')
+        raise ValueError('"values" contains a value that is not a string')
     return tuple(data.items())
 
 
@@ -217,7 +219,7 @@ def _step_from_data(data: Any, index: int) -> StepData:
 
 def _require_message(value: Any, key: str) -> Data:
     if not _is_data_form(value, MAX_NESTING_DEPTH):
-        raise ValueError(f'"{key}" has a message of no known form')
+        raise ValueError(f'"{key}" has a message in an unknown format')
     return value
 
 
@@ -227,7 +229,7 @@ def field(data: Mapping[str, Any], key: str, expected: type, *, optional: bool =
     if value is None and optional:
         return None
     if not isinstance(value, expected) or (expected is int and isinstance(value, bool)):
-        raise ValueError(f'"{key}" is missing or is no {expected.__name__}')
+        raise ValueError(f'"{key}" is missing or is not of type {expected.__name__}')
     return value
 
 
@@ -236,7 +238,7 @@ def _read_values(data: Mapping[str, Any], key: str) -> dict[str, Data]:
     values: dict[str, Data] = field(data, key, dict)
     for name, value in values.items():
         if not _is_data_form(value, MAX_NESTING_DEPTH):
-            raise ValueError(f'"{key}": {name} has a value of no known form')
+            raise ValueError(f'"{key}": {name} has a value in an unknown format')
     return values
 
 

@@ -152,7 +152,7 @@ class TextPage:
         """Flush the stream. Raise OutputError if any output could not be written."""
         self.stream.flush()
         if isinstance(self.stream, FailSafeStream) and self.stream.failure is not None:
-            raise OutputError(f"the output cannot be written: {self.stream.failure}")
+            raise OutputError(f"cannot write the output: {self.stream.failure}")
 
     def table(
         self, header: Sequence[str], rows: Sequence[Sequence[Segment]], *, indent: int = 0, align: str = ""

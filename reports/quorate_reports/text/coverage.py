@@ -15,7 +15,7 @@ from quorate_reports.text.values import printable
 MAX_ROWS = 8
 LABEL_STYLES = {
     "true/false": DIM,
-    "ranges": DIM,
+    "nonempty": DIM,
     "never false": "",
     "not reached": WARN,
     "never true": WARN,
@@ -52,9 +52,7 @@ def write_coverage_table(page: TextPage, result: CheckResult) -> None:
 
 def write_annotated_source(page: TextPage, result: CheckResult) -> None:
     """List the model's functions that contain conditions, with each line's coverage in the gutter."""
-    page.line(
-        "coverage: whether a condition was ever true and ever false; whether an `all` or `any` ranges over anything"
-    )
+    page.line("coverage: the values that each condition took, and whether each `all` or `any` had a nonempty range")
     for path in dict.fromkeys(point.span.path for point in result.coverage):
         page.blank()
         page.verbatim(printable(path))
@@ -75,7 +73,7 @@ def write_annotated_source(page: TextPage, result: CheckResult) -> None:
 
 def _gutter_label(point: Covered) -> str:
     if point.kind == "quantifier":
-        return "ranges" if point.was_true else "empty" if point.was_false else "not reached"
+        return "nonempty" if point.was_true else "empty" if point.was_false else "not reached"
     labels = {(True, True): "true/false", (True, False): "never false", (False, True): "never true"}
     return labels.get((point.was_true, point.was_false), "not reached")
 

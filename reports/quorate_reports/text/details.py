@@ -50,7 +50,7 @@ def write_statistics(page: TextPage, result: CheckResult) -> None:
         f"{states.generated:,} generated, {states.distinct:,} distinct, {states.left_on_queue:,} left on queue",
     )
     page.line(
-        ("depth   ", DIM), f"{states.depth:,}; {pluralize(states.terminal, 'terminal state')}, {states.cut:,} cut"
+        ("depth   ", DIM), f"{states.depth:,}; {pluralize(states.terminal, 'terminal state')}, {states.cut:,} pruned"
     )
     page.line(
         ("time    ", DIM),
@@ -77,7 +77,7 @@ def _format_z3_wait(result: CheckResult) -> str:
     audit_time = 0.0 if result.audit is None else result.audit.seconds
     wait = seconds.total - seconds.load - seconds.compile - seconds.explore - seconds.liveness - audit_time
     return (
-        f", z3 {format_duration(wait)} more"
+        f", waiting for z3 {format_duration(wait)}"
         if wait > MIN_Z3_WAIT and any(prop.proof for prop in result.properties)
         else ""
     )
@@ -88,7 +88,7 @@ def _write_audit(page: TextPage, audit: Audit) -> None:
     page.line(
         ("audit   ", DIM),
         f"{size} {pluralize(audit.states, 'state')}: native Python agrees on {pluralize(audit.successors, 'step')} and "
-        f"{pluralize(audit.values, 'value')} of properties, "
+        f"{pluralize(audit.values, 'property value')}, "
         f"z3 agrees on {audit.z3_states:,} in {pluralize(audit.z3_batches, 'batch', 'batches')}; "
         f"{format_duration(audit.seconds)}",
     )
@@ -145,9 +145,9 @@ def verdict_remark(prop: PropertyResult) -> str:
     if prop.witness is not None and not isinstance(prop.verdict, Holds):
         return f"reached at depth {len(prop.witness.steps)}"
     if prop.proof is not None and prop.proof.status == "trivial":
-        return "vacuous for z3: no values of the types violate it"
+        return "vacuous: z3 found that no type-correct state violates it"
     if prop.proof is not None and prop.proof.cti is not None and not isinstance(prop.verdict, Violated):
-        return printable(f"not proved: {prop.proof.cti.action} breaks it. {prop.proof.cti.finding}")
+        return printable(f"not proved: {prop.proof.cti.action} does not preserve it. {prop.proof.cti.finding}")
     return ""
 
 
@@ -158,7 +158,7 @@ def _write_z3_unknowns(page: TextPage, result: CheckResult) -> None:
         return
     proofs = [item.proof for item in result.properties if item.proof is not None]
     for reason in dict.fromkeys(proof.reason for proof in proofs if proof.status == "unknown" and proof.reason):
-        page.line(("z3 has no answer", WARN), f": {printable(reason)} ({describe_note(SuggestProve())})", indent=2)
+        page.line(("z3 returned unknown", WARN), f": {printable(reason)} ({describe_note(SuggestProve())})", indent=2)
 
 
 def doc_first_line(prop: PropertyResult) -> str:
@@ -182,7 +182,7 @@ def _write_bounds_table(page: TextPage, result: CheckResult) -> None:
     rows: list[list[Segment]] = [
         [f"{cut.count:,}", (bound_location(cut), DIM), printable(cut.condition)] for cut in result.cuts
     ]
-    page.table(["cut", "at", "by the bound"], rows, indent=2, align="r")
+    page.table(["pruned", "at", "bound"], rows, indent=2, align="r")
 
 
 def _write_growth_table(page: TextPage, result: CheckResult) -> None:
@@ -193,9 +193,9 @@ def _write_growth_table(page: TextPage, result: CheckResult) -> None:
     levels = result.growth[0]
     header = ["values at depth", *(f"{depth:,}" for depth in levels.depths)]
     rows: list[list[Segment]] = [[printable(g.variable), *(f"{n:,}" for n in g.values)] for g in result.growth]
-    rows.append([("states looked at", DIM), *((f"{n:,}", DIM) for n in levels.states)])
+    rows.append([("states sampled", DIM), *((f"{n:,}", DIM) for n in levels.states)])
     page.table(header, rows, indent=2, align="l" + "r" * len(levels.depths))
     busiest = max(result.actions, key=lambda action: action.generated, default=None)
     if busiest is not None and busiest.generated:
         share = busiest.generated / sum(action.generated for action in result.actions)
-        page.line(f"most steps by {printable(busiest.name)}: {busiest.generated:,} ({share:.0%})", indent=2)
+        page.line(f"{printable(busiest.name)} generates the most steps: {busiest.generated:,} ({share:.0%})", indent=2)

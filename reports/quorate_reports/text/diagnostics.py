@@ -44,8 +44,8 @@ def write_lint_report(page: TextPage, subject: str, diagnostics: Sequence[Diagno
         page.blank()
     errors = sum(diagnostic.severity == "error" for diagnostic in diagnostics)
     if not diagnostics:
-        page.line(("no mistakes", GOOD), f" in {printable(subject)}")
+        page.line(("no errors", GOOD), f" in {printable(subject)}")
         return
-    parts = [pluralize(errors, "mistake")] if errors else []
+    parts = [pluralize(errors, "error")] if errors else []
     parts += [pluralize(len(diagnostics) - errors, "warning")] if len(diagnostics) > errors else []
     page.line((" and ".join(parts), BAD if errors else WARN), f" in {printable(subject)}")

@@ -43,7 +43,7 @@ def group_properties(properties: Sequence[PropertyResult]) -> list[PropertyGroup
         # A user-written LTL formula may also be a safety property.
         title = "Liveness and other temporal properties"
         liveness = PropertyGroup(title, "temporal property", "temporal properties", select(LIVENESS_KINDS))
-    remark = "some run gets there; other runs need not"
+    remark = "satisfied by some run, not necessarily by all"
     groups = [
         PropertyGroup("Invariants", "invariant", "invariants", invariants),
         PropertyGroup("Refinement", "refinement", "refinements", select(["refines"])),
@@ -120,7 +120,7 @@ def _verdict_caveat(prop: PropertyResult) -> str:
     """Return the qualification of a verdict: its fairness assumptions, or the reason why it is vacuous."""
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
-        return f"here; try {hint}" if hint else "with these types and parameters"
+        return f"with these parameters; try {hint}" if hint else "with these types and parameters"
     if isinstance(prop.verdict, Vacuous) and prop.kind != "reachable":
         return printable(prop.verdict.reason)
     return format_fairness(prop.fairness)

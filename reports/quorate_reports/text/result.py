@@ -129,12 +129,12 @@ def format_headline(result: CheckResult) -> str:
         case Vacuous():
             return _vacuous_headline(result)
         case Inconclusive() if result.walks is not None:
-            return f"Nothing fails in {format_walks(result.walks)}"
+            return f"No violation in {format_walks(result.walks)}"
         case Inconclusive(reason) if result.states.depth and not distinct:
             # Bounded model checking reports a depth but no state count.
-            return f"Nothing fails in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"
+            return f"No violation in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"
         case Inconclusive(reason):
-            return f"Not finished after {pluralize(distinct, 'state')}: {printable(reason)}"
+            return f"Inconclusive after {pluralize(distinct, 'state')}: {printable(reason)}"
         case Holds() | HoldsWithinBounds() | Proved():
             return _success_headline(result)
 
@@ -259,7 +259,7 @@ def _write_walk_summary(page: TextPage, result: CheckResult, walks: Walks) -> No
     """Write the speed of the random walks, and the actions, goals and variables that they never exercised."""
     page.blank()
     speed = format_rate(walks.steps / walks.seconds) if walks.seconds else "0"
-    page.line(f"{format_duration(walks.seconds)}, {speed} steps a second, seed {walks.seed}", indent=2)
+    page.line(f"{format_duration(walks.seconds)}, {speed} steps/s, seed {walks.seed}", indent=2)
     never = {
         "taken": [action.name for action in result.actions if not action.generated and not action.is_off],
         "reached": [prop.name for prop in result.properties if prop.kind == "reachable" and prop.witness is None],

@@ -55,7 +55,7 @@ def _format_bounds_line(result: CheckResult, width: int) -> str:
     cuts = sorted((cut for cut in result.cuts if cut.count), key=lambda cut: -cut.count)
     if not cuts:
         return ""
-    prefix = f"Bounds: {pluralize(sum(cut.count for cut in cuts), 'step')} cut by "
+    prefix = f"Bounds: {pluralize(sum(cut.count for cut in cuts), 'step')} pruned by "
     conditions = [printable(" ".join(cut.condition.split())) for cut in cuts]
     names = list(dict.fromkeys(name for cut in cuts for name in _bound_names(cut, result)))
     # Ordered from most to least informative.

@@ -47,12 +47,12 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
         first -= 1
     # Replacing a single step with an ellipsis line would save no space.
     if first > 1:
-        page.line((f"{'…':>4}  ", DIM), f"{pluralize(first, 'step')} more: quorate show --as list")
+        page.line((f"{'…':>4}  ", DIM), f"{pluralize(first, 'step')} omitted; see quorate show --as list")
         steps = steps[first:]
     for row in steps:
         _write_trace_line(page, row, call_width)
     if any(step.is_guess for step in trace.steps):
-        page.line(("   ?  nobody reported it, and it may have happened then", DIM))
+        page.line(("   ?  inferred step: not reported, but it may have happened here", DIM))
 
 
 def step_to_text(trace: Trace, number: int) -> str:
@@ -66,7 +66,7 @@ def _limit_values(values: Sequence[Segment], budget: int) -> Iterator[Segment]:
     for index, value in enumerate(values):
         budget -= len(segment_text(value)) + COLUMN_GAP
         if budget < 0 and index:
-            yield f"and {pluralize(len(values) - index, 'variable')} more", DIM
+            yield f"and {pluralize(len(values) - index, 'more variable')}", DIM
             return
         yield value
 
@@ -115,10 +115,8 @@ def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
     if trace.returns():
         assert trace.loop is not None
         last = len(trace.steps) - 1
-        loop_text = (
-            f"step {last} again and again" if trace.loop == last - 1 else f"again from step {trace.loop + 1}, for ever"
-        )
-        yield TraceLine("↺", loop_text, ())
+        cycle = f"step {last} repeats" if trace.loop == last - 1 else f"steps {trace.loop + 1} to {last} repeat"
+        yield TraceLine("↺", f"{cycle} forever", ())
 
 
 def _format_state(trace: Trace, state: Mapping[str, Data]) -> Iterator[Segment]:

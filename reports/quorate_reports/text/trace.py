@@ -41,15 +41,17 @@ def write_trace_headline(page: TextPage, trace: Trace) -> None:
 
 def write_violation(page: TextPage, trace: Trace, view: StateView | None = None, *, failing: str | None = None) -> None:
     """Write the property's docstring, the parameters and the trace. `failing` is the node type that may crash."""
-    _write_doc_and_parameters(page, trace, failing)
-    page.blank()
+    _write_introduction(page, trace, failing)
     write_trace(page, trace, view)
 
 
-def _write_doc_and_parameters(page: TextPage, trace: Trace, failing: str | None = None) -> None:
+def _write_introduction(page: TextPage, trace: Trace, failing: str | None = None) -> None:
     for text in (first_paragraph(trace.doc), format_setup(trace.parameters, failing) if trace.parameters else ""):
         if text:
             page.line(text, indent=2, hang=0)
+    page.blank()
+    if trace.kind not in (*WITNESS_KINDS, "difference"):
+        page.line("Counterexample to induction" if trace.kind == "induction" else "Counterexample")
 
 
 def write_trace(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
@@ -96,8 +98,7 @@ def write_trace_report(page: TextPage, trace: Trace, view: StateView | None = No
 def write_framed_trace(page: TextPage, trace: Trace, write_body: Callable[[], None]) -> None:
     """Write a trace's headline and parameters, call `write_body` for its steps, then add the reproduce command."""
     write_trace_headline(page, trace)
-    _write_doc_and_parameters(page, trace)
-    page.blank()
+    _write_introduction(page, trace)
     write_body()
     if trace.reproduce:
         page.blank()

@@ -108,7 +108,7 @@ def format_z3_result(proof: Proof) -> str:
 def _z3_status(proof: Proof) -> str:
     match proof.status:
         case "inductive" | "trivial" if proof.for_any:
-            return "for any number"
+            return "proved for any size"
         case "inductive" if proof.lemmas:
             return f"{proof_label(proof)}, {pluralize(len(proof.lemmas), 'lemma')}"
         case "trivial":
@@ -150,30 +150,23 @@ def trace_headline(trace: Trace) -> str:
         detail = "an assertion in " if trace.fault.kind == "assert" else ""
         return f"{detail}{printable(trace.fault.action)} fails at step {steps + 1}"
     if trace.loop is not None:
-        outcome = {
-            "always_eventually": "may stop coming true",
-            "eventually_always": "may never stay true",
-            "leads_to": "may never be kept",
-            "temporal": "can be false",
-            "refines": "may never be kept",
-        }.get(trace.kind, "may never come true")
         if trace.kind == "run":
-            return "a run that goes on for ever" if trace.returns() else f"a run that ends {after}"
+            return "a run that loops forever" if trace.returns() else f"a run that ends {after}"
         if trace.returns():
-            return f"{name} {outcome}: these steps can repeat for ever"
-        detail = "nothing can happen" if trace.is_stuck else "nothing more has to happen"
-        return f"{name} {outcome}: {after} {detail}"
+            return f"{name} is violated: these steps can repeat forever"
+        detail = "no action is enabled" if trace.is_stuck else "the run can stutter forever"
+        return f"{name} is violated: {after}, {detail}"
     match trace.kind:
         case "deadlock":
-            return f"nothing can happen any more {after}"
+            return f"deadlock {after}: no action is enabled"
         case "reachable":
             return f"{name} is reached {after}"
         case "recoverable":
-            return f"{name} is out of reach for ever {after}"
+            return f"{name} is violated: {after}, its goal can never be reached"
         case "induction":
-            return f"a step breaks {name}, from a state that may not be reachable"
+            return f"a step violates {name}, from a state that may not be reachable"
         case "difference":
-            return f"{name} does not do this"
+            return f"{name} does not allow this run"
         case "run":
             return f"a run of {pluralize(steps, 'step')}"
         case _:
@@ -212,7 +205,7 @@ def failure_label(trace: Trace) -> str:
     if trace.kind == "induction":
         return f"a counterexample to induction of {printable(trace.property or trace.kind)}"
     if trace.kind == "difference":
-        return f"what {printable(trace.property or trace.kind)} does not do"
+        return f"a run that {printable(trace.property or trace.kind)} does not allow"
     return printable(trace.property or trace.kind)
 
 

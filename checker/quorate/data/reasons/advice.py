@@ -27,29 +27,29 @@ class SuggestedCommand:
 def command_label(suggestion: SuggestedCommand) -> str:
     match suggestion.goal:
         case "show":
-            return "See it as a picture"
+            return "View as a diagram"
         case "mend":
-            return "Look for a fix"
+            return "Search for a repair"
         case "check point":
-            return "See how it fails"
+            return "Show a counterexample"
         case "explore":
-            return "Look around in it"
+            return "Explore the state space"
         case "resume":
-            return "Go on"
+            return "Resume the search"
         case "use disk":
-            return "Use the disk"
+            return "Search on disk"
         case "simulate":
-            return "Take random walks"
+            return "Simulate random walks"
         case "simulate along":
-            return "Take random walks along these steps"
+            return "Simulate along these steps"
         case "simulate longer":
-            return "Take others, for longer"
+            return "Simulate for longer"
         case "check along":
-            return "Keep to steps that you suspect"
+            return "Check one scenario"
         case "raise bound":
-            return "Go further"
+            return "Raise a bound"
         case "enlarge":
-            return "Try a larger one"
+            return "Check a larger instance"
         case "check liveness":
             return "Liveness is checked separately"
         case "run suite":
@@ -146,7 +146,7 @@ AdviceNote: TypeAlias = (
 )
 
 EXAMPLE_INVARIANT = """\
-Say what must always be true, for example:
+Add an invariant, for example:
 
     @invariant
     def never_wrong(self):
@@ -157,30 +157,29 @@ def describe_note(note: AdviceNote) -> str:
     """Format a note as one or more complete lines."""
     match note:
         case ExpectedViolationMissed(model, name, None):
-            return f"{model} is said to violate {name} at these parameters, and does not"
+            return f"{model} is expected to violate {name} with these parameters, but does not"
         case ExpectedViolationMissed(model, name, at):
-            return f"{model} is broken on purpose: it violates {name} at {at}"
+            return f"{model} has a deliberate bug: it violates {name} with {at}"
         case UntakenActions(actions):
             return f"Never taken: {join_names(actions)}"
         case SuggestInvariant(variable):
             return EXAMPLE_INVARIANT.format(variable)
         case LargestVariable(variable):
-            return f"{variable} takes most values: bound it to make the search smaller"
+            return f"{variable} has the most distinct values; bound it to shrink the state space"
         case TemporalNotSimulated(properties):
-            noun = "a property" if len(properties) == 1 else "properties"
-            return f"Not looked at: {join_names(properties)}, {noun} of runs, which `quorate check` decides"
+            return f"Not checked: {join_names(properties)} (temporal properties need `quorate check`)"
         case SuggestProve():
-            return "quorate prove gives it longer"
+            return "`quorate prove` allows more time"
         case NotInBaseline(checks):
-            return f"{_count_checks(checks)} not in the baseline yet; `quorate test --update` puts them there"
+            return f"{_count_checks(checks)} not in the baseline yet; run `quorate test --update` to record the results"
         case BaselineDiffers():
-            return "every verdict is as expected, but the behavior changed; `quorate test --update` accepts that"
+            return "every verdict is as expected, but the behavior changed; run `quorate test --update` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
         case BigChecksSkipped(checks):
-            return f"{_count_checks(checks, 'big check')} left out; --all runs them too"
+            return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"
         case StaleBaselineEntry(check, file):
-            return f"{check} is in {file}, and no longer in the suite"
+            return f"{check} is in {file} but no longer in the suite"
         case _:
             assert_never(note)
 

@@ -37,12 +37,12 @@ CoverageWarning: TypeAlias = UncoveredAction | ConstantVariable | EmptyQuantifie
 def describe_warning(warning: CoverageWarning) -> str:
     match warning:
         case UncoveredAction(action, is_cut):
-            reason = "a bound cut it each time" if is_cut else "it is enabled in no reachable state"
-            return f"the action {action} never happened: {reason}"
+            reason = "a bound always pruned it" if is_cut else "it is not enabled in any reachable state"
+            return f"the action {action} was never taken: {reason}"
         case ConstantVariable(variable):
             return f"{variable} never changes"
         case EmptyQuantifier(condition, span):
-            return f"{_location(span)}{condition} {describe_coverage('quantifier', was_true=False, was_false=True)}"
+            return f"{_location(span)}{condition} always has an empty range"
         case Diagnostic():
             return f"{_location(warning.span)}{warning.message}"
         case _:

@@ -178,49 +178,49 @@ def stop_cause(reason: InconclusiveReason) -> StopCause:
 def describe_reason(reason: InconclusiveReason) -> str:
     match reason:
         case Interrupted(at_start):
-            return "interrupted while initial states were made" if at_start else "interrupted"
+            return "interrupted while enumerating initial states" if at_start else "interrupted"
         case LimitReached():
             return _describe_limit(reason)
         case StateCountOverflow(limit):
-            return f"there are over {limit:,} states, too many to be counted"
+            return f"the state space exceeds the maximum of {limit:,} states"
         case OutOfMemory(_, for_graph=True):
-            return "out of memory for the graph of all steps"
+            return "out of memory while building the transition graph"
         case OutOfMemory(message):
             return f"out of memory: {message}" if message else "out of memory"
         case DiskFailure(path, None):
             return f"the disk is full ({path})"
         case DiskFailure(path, message):
-            return f"a file cannot be written or read: {message} ({path})"
+            return f"cannot read or write a file: {message} ({path})"
         case NoWorkersLeft():
-            return "the workers were lost"
+            return "all workers were lost"
         case StoppedAtViolation():
             return "the search stopped at the first violation"
         case StoppedAtFault(action):
-            return f"the search ended where {action} fails"
+            return f"the search stopped at an error in {action}"
         case NumberTooLarge(file, line):
-            return f"a number at {file}:{line} goes beyond 2**61, which the kernel cannot hold"
+            return f"an integer at {file}:{line} exceeds 2**61, the limit of the compiled search"
         case EvaluationFailed():
-            return "it cannot be evaluated in some state, and later states were not looked at"
+            return "the property cannot be evaluated in some state, so later states were not checked"
         case BoundsHit(conditions):
             return f"a bound was hit: {', '.join(conditions)}"
         case TemporalUndecided(BoundsHit((condition,))) if condition == SCENARIO_CONSTRAINT:
-            return "the answer depends on runs that leave these steps, which were not followed"
+            return "the verdict depends on runs outside the --along scenario, which were not explored"
         case TemporalUndecided(inner, kind):
             return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
         case FormulaTooLong():
-            return "the formula is too long; several short ones can be decided, each as a promise of its own"
+            return "the temporal formula is too large; split it into several properties"
         case ScenarioUnfinished(inner, number, step):
-            return f"{describe_reason(inner)}; step {number} of the sequence, {step}, did not happen"
+            return f"{describe_reason(inner)}; step {number} of the scenario, {step}, was not reached"
         case FailsOutsideScenario():
-            return "it fails in runs that do not take all of these steps, and the search could not go on beyond them"
+            return "a failure in runs that do not complete the scenario kept the search from continuing"
         case NeedsExhaustiveSearch():
-            return "random walks do not look at properties of runs; `quorate check` does"
+            return "simulation does not check temporal properties; use `quorate check`"
         case OnlySimulated(count, longest):
             return f"{count:,} walks of up to {longest:,} steps"
         case SolverStopped(unproved.SolverGaveUp(text), depth):
-            return f"z3 gave up ({text}) after runs of {depth} states"
+            return f"z3 gave up ({text}) after checking runs of {depth} states"
         case SolverStopped(inner, depth):
-            return f"{describe_reason(inner)} after runs of {depth} states"
+            return f"{describe_reason(inner)} after checking runs of {depth} states"
         case _:
             # mypy verifies that only the reasons of `unproved` remain.
             return unproved.describe_reason(reason)
@@ -235,10 +235,10 @@ def _describe_limit(reason: LimitReached) -> str:
         case "depth":
             return f"the depth limit of {int(reason.most)} was reached"
         case "time":
-            phases = {"start": " while initial states were made", "audit": " while states were looked at again"}
+            phases = {"start": " while enumerating initial states", "audit": " during the audit"}
             return f"the time limit of {amount} s was reached{phases.get(reason.at, '')}"
         case "memory":
-            outcome = "leaves no room for the graph of all steps" if reason.at == "graph" else "was reached"
+            outcome = "leaves no room for the transition graph" if reason.at == "graph" else "was reached"
             return f"the memory limit of {amount} bytes {outcome}"
         case _:
             assert_never(reason.limit)
@@ -247,9 +247,9 @@ def _describe_limit(reason: LimitReached) -> str:
 def _describe_undecided(kind: str) -> str:
     match kind:
         case "eventually_always":
-            return "no loop up to there violates the property, but runs go on"
+            return "no explored loop violates the property, but some runs continue further"
         case "recoverable":
-            return "some states reach the condition only beyond it, or never"
+            return "some states cannot reach the goal within the explored state space"
         case "temporal":
-            return "the answer depends on runs that go on beyond it"
-    return "some runs go on beyond it, and may still satisfy the property"
+            return "the verdict depends on runs that leave the explored state space"
+    return "some runs leave the explored state space and may still satisfy the property"

@@ -115,22 +115,22 @@ def describe_reason(reason: VacuityReason) -> str:
         case PremiseNeverTrue(condition):
             return f"{condition} is never true"
         case ActionsProvedDead(actions):
-            return f"the proof is empty: {join_names(actions)} can never be taken"
+            return f"the proof is vacuous: {join_names(actions)} can never be taken"
         case NoVerdicts():
             return NOTHING_CHECKED
         case NoInitialState():
             return f"{NOTHING_CHECKED}: there is no initial state"
         case NoEnabledStep(is_cut):
-            return f"{NOTHING_CHECKED}: {'bounds cut every step' if is_cut else 'no step is ever possible'}"
+            return f"{NOTHING_CHECKED}: {'bounds prune every step' if is_cut else 'no action is ever enabled'}"
         case OnlyStutteringSteps(actions):
             verb = "changes" if len(actions) == 1 else "change"
-            return f"{NOTHING_CHECKED}: {join_names(actions)} never {verb} anything, and nothing else is possible"
+            return f"{NOTHING_CHECKED}: {join_names(actions)} never {verb} the state, and no other action is enabled"
         case ScenarioStepImpossible(number, step):
-            return f"{NOTHING_CHECKED}: step {number} of the sequence, {step}, never happens after those before it"
+            return f"{NOTHING_CHECKED}: step {number} of the scenario, {step}, cannot follow the preceding steps"
         case NoPropertyChosen():
-            return f"{NOTHING_CHECKED}: no property was asked for"
+            return f"{NOTHING_CHECKED}: no property was selected"
         case OnlyTemporalProperties(model):
-            return f"{NOTHING_CHECKED}: {model} has properties of runs only, which `check` decides"
+            return f"{NOTHING_CHECKED}: {model} has only temporal properties, which need `quorate check`"
         case NoProperty(model, forgotten):
             hint = f"; is @invariant missing above {' and '.join(forgotten)}?" if forgotten else ""
             return f"{NOTHING_CHECKED}: {model} has no property{hint}"

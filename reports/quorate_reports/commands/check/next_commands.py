@@ -73,7 +73,7 @@ def _suggest_larger_check(model: Model, result: CheckResult, options: CheckOptio
     params = _nondefault_parameters(model)
     raised = next((pair for prop in result.properties if prop.cannot_fail for pair in prop.cannot_fail.unless), None)
     if raised is not None:
-        return [SuggestedCommand("raise bound", shell_command("check", options, params | dict([raised])))]
+        return [SuggestedCommand("enlarge", shell_command("check", options, params | dict([raised])))]
     larger = increment_parameters(model.parameters(), model.parameter_values)
     bound = next((name for name in larger if any(f".{name}" in cut.condition for cut in result.cuts)), None)
     name = bound or next(iter(larger), None)

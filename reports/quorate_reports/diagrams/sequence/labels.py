@@ -58,7 +58,7 @@ def label_lines(arrow: MessageArrow) -> tuple[str, ...]:
     if arrow.end is None or arrow.status == "lost":
         prefix = "lost: " if arrow.status == "lost" else ""
         return (truncate(f"{prefix}{arrow.label}", MAX_LABEL_CHARS + 6),)
-    suffix = {"again": " again", "kept": " kept"}.get(arrow.status, "")
+    suffix = {"again": " again", "kept": " requeued"}.get(arrow.status, "")
     tag = truncate(arrow.tag, MAX_LABEL_CHARS - len(suffix)) + suffix
     fields = wrap_label(arrow.fields, MAX_LABEL_CHARS) if arrow.fields and arrow.status != "kept" else []
     if len(fields) > MAX_FIELD_LINES:

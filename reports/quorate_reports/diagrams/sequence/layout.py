@@ -143,7 +143,7 @@ class _LayoutBuilder:
             entries += [variable_spans(line) for name, lines in row.state if name not in tracked for line in lines]
         lines = [line for spans in entries for line in wrap_spans(spans, MAX_NOTE_CHARS)]
         if len(lines) > MAX_NOTE_LINES:
-            return [*lines[: MAX_NOTE_LINES - 1], ((f"… {len(lines) - MAX_NOTE_LINES + 1} lines more", "quiet"),)]
+            return [*lines[: MAX_NOTE_LINES - 1], ((f"… {len(lines) - MAX_NOTE_LINES + 1} more lines", "quiet"),)]
         return lines
 
     def _label_extent(self, arrow: MessageArrow) -> tuple[int, float]:

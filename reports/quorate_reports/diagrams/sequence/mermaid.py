@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from quorate_reports.diagrams.sequence.diagram import DiagramRow, MessageArrow, SequenceDiagram
 
 ARROW_SYNTAX = {"received": "->>", "again": "-->>", "kept": "-->>", "lost": "-x", "in flight": "--)"}
-REMARKS = {"again": " (again)", "kept": " (put back, taken again)", "lost": " (lost)", "in flight": " (never received)"}
+REMARKS = {"again": " (again)", "kept": " (requeued)", "lost": " (lost)", "in flight": " (never received)"}
 SAFE_PUNCTUATION = " .,_()=[]{}:/+-!?*'"
 """The non-alphanumeric ASCII characters that have no special meaning in Mermaid text."""
 MAX_TEXT_SIZE = 50_000
@@ -54,13 +54,13 @@ class _MermaidWriter:
             yield f"    participant {UNKNOWN_SENDER} as …"
         loop_start = None if diagram.loop is None or not diagram.returns else diagram.loop + 1
         if omitted:
-            yield f"    Note over {self._all_lanes()}: {omitted} steps are left out, for Mermaid draws no longer text"
+            yield f"    Note over {self._all_lanes()}: {omitted} steps omitted to fit the Mermaid size limit"
             loop_start = None if loop_start is None else max(loop_start, omitted)
         for number, row in enumerate(diagram.rows):
             if number < omitted:
                 continue
             if number == loop_start:
-                yield "    loop for ever"
+                yield "    loop forever"
             for line in self._row_lines(number, row):
                 yield f"    {'    ' if loop_start is not None and number >= loop_start else ''}{line}"
         if loop_start is not None:
@@ -106,7 +106,7 @@ class _MermaidWriter:
         target = arrow.source if arrow.target is None else arrow.target
         suffix = REMARKS.get(arrow.status, "")
         if arrow.start is None:
-            suffix += " (on its way at the beginning)"
+            suffix += " (initially in flight)"
         elif arrow.is_delayed:
             suffix += f" (sent in step {arrow.start})"
         endpoints = f"{self._lane_id(arrow.source)}{ARROW_SYNTAX[arrow.status]}{self._lane_id(target)}"

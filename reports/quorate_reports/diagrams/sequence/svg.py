@@ -277,7 +277,7 @@ class _SvgWriter:
         top, x = self.layout.row_tops[loop + 1] + 4, MARGIN + 8
         self.body.append(svg_path("loop", (x + 8, top), (x, top), (x, self.bottom - 4), (x + 8, self.bottom - 4)))
         transform = f"translate({x - 6} {(top + self.bottom) / 2:.0f}) rotate(-90)"
-        self.body.append(f'<text class="small bad" transform="{transform}" text-anchor="middle">for ever</text>')
+        self.body.append(f'<text class="small bad" transform="{transform}" text-anchor="middle">forever</text>')
 
     def _draw_footer(self, y: float) -> float:
         """Draw the explanation, the model's parameters and the legend below `y`, and return the bottom coordinate."""
@@ -302,10 +302,10 @@ class _SvgWriter:
     def _legend_entries(self) -> list[str]:
         """Return an explanation of each unlabeled line style that occurs in the diagram."""
         entries = {
-            f"wide lane: {''.join({flag.variable for flag in self.diagram.flag})}": bool(self.diagram.flag),
-            "open arrow: nobody receives it here": any(arrow.end is None for arrow in self.diagram.arrows),
-            "dotted lane: down": any(outage.kind == "down" for outage in self.diagram.outages),
-            "dashed step: nobody reported it": any(row.is_guess for row in self.diagram.rows),
-            "dashed lane: parted from the others": any(outage.kind == "apart" for outage in self.diagram.outages),
+            f"wide lane: {''.join({flag.variable for flag in self.diagram.flag})} is true": bool(self.diagram.flag),
+            "open arrow: not received in this trace": any(arrow.end is None for arrow in self.diagram.arrows),
+            "dotted lane: crashed": any(outage.kind == "down" for outage in self.diagram.outages),
+            "dashed step: inferred, not reported": any(row.is_guess for row in self.diagram.rows),
+            "dashed lane: partitioned": any(outage.kind == "apart" for outage in self.diagram.outages),
         }
         return [entry for entry, applies in entries.items() if applies]

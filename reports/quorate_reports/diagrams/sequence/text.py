@@ -53,7 +53,7 @@ class _TextDiagramWriter:
             ongoing = (outage for outage in self.outages if outage.end is None or number < outage.end)
             self.outages = [*ongoing, *by_start.get(number, ())]
             if self.loop_start and number == self.loop_start:
-                self.page.line(("┌ again and again", BAD))
+                self.page.line(("┌ repeats forever", BAD))
             self._write_row(number, row)
         if len(self.diagram.rows) > 12:
             self._write_lane_names()
@@ -96,7 +96,7 @@ class _TextDiagramWriter:
             is_undelivered = message in undelivered
             if is_undelivered:
                 undelivered.remove(message)
-            remarks.append(f"sends {message}{', which nobody receives' if is_undelivered else ''}")
+            remarks.append(f"sends {message}{' (never received)' if is_undelivered else ''}")
         entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
         entries += [change_spans(change) for change in row.changes]
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
@@ -111,8 +111,8 @@ class _TextDiagramWriter:
         arrow = self.diagram.incoming.get(number)
         if arrow is None:
             return ""
-        note = {"again": "once more", "kept": "which it had put back", "lost": "lost on its way"}.get(arrow.status, "")
-        origin = "on its way at the beginning" if arrow.start is None else ""
+        note = {"again": "redelivered", "kept": "requeued earlier", "lost": "lost in transit"}.get(arrow.status, "")
+        origin = "initially in flight" if arrow.start is None else ""
         if arrow.start is not None and arrow.is_delayed and arrow.status != "kept":
             origin = f"sent in step {arrow.start}"
         return ", ".join(part for part in (note, origin) if part)

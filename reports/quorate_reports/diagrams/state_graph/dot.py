@@ -47,7 +47,7 @@ def graph_to_dot(graph: StateGraph, *, headline: str = "") -> str:
     """
     drawing = build_drawing(graph)
     lines = [
-        "// an arrow that leads up is written from its head to its tail, with dir=back",
+        "// back edges are written from head to tail, with dir=back",
         "digraph states {",
         f"  graph [label=<{_title_table(drawing, headline)}>, labelloc=t, rankdir=TB, ranksep=0.4, nodesep=0.35]",
         f'  graph [fontname="{SANS_FACE}", bgcolor="{LIGHT.ground}", pad=0.2]',

@@ -15,8 +15,8 @@ def render_dot(dot: str, file_type: str) -> bytes:
     """Render DOT source as "svg" or "png". Raise UsageError if Graphviz is missing or fails."""
     if not has_graphviz():
         raise UsageError(
-            f"a graph as {file_type.upper()} is drawn by graphviz, and its program `dot` was not found",
-            hint="install graphviz (apt-get install graphviz), or take --format dot, json or graphml",
+            f"rendering a graph as {file_type.upper()} needs the Graphviz program `dot`, which was not found",
+            hint="install graphviz (apt-get install graphviz), or use --format dot, json or graphml",
         )
     import graphviz
 
@@ -26,4 +26,4 @@ def render_dot(dot: str, file_type: str) -> bytes:
     except (graphviz.ExecutableNotFound, graphviz.CalledProcessError, OSError) as error:
         stderr = getattr(error, "stderr", None) or str(error)
         reason = " ".join((stderr.decode(errors="replace") if isinstance(stderr, bytes) else stderr).split())[:200]
-        raise UsageError(f"graphviz does not draw this graph: {reason}", hint="take --format dot to see it") from None
+        raise UsageError(f"Graphviz cannot render this graph: {reason}", hint="use --format dot instead") from None

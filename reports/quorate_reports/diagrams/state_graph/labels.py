@@ -19,14 +19,14 @@ MAX_LINE_CHARS = 38
 """The maximum line length of node text and edge labels."""
 MAX_NODE_LINES = 12
 MAX_EDGE_LABELS = 5
-STUTTER_LABEL = "for ever"
+STUTTER_LABEL = "forever"
 
 LEGEND: dict[GraphStyle, str] = {
-    "trace": "on the way to the failure",
+    "trace": "on the trace",
     "loop": "in a loop that violates a property",
     "bad": "violates a property",
     "fault": "a step that fails",
-    "open": "has more steps",
+    "open": "has successors not shown",
 }
 """The legend text for the styles that a node's own text does not explain."""
 
@@ -152,9 +152,9 @@ def _build_node(
 
 TITLES = {
     "initial": "start",
-    "terminal": "nothing can happen",
-    "still": "nothing changes",
-    "stays": "a run may stop here",
+    "terminal": "no action enabled",
+    "still": "only stutters",
+    "stays": "may stutter forever",
     "cut": "at a bound",
 }
 
@@ -207,7 +207,7 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
         yield DrawnEdge(source, target, tuple(lines), "\n".join(labels), _edge_style(flags), is_back)
     for node in graph.nodes:
         if "stays" in node.flags:
-            yield DrawnEdge(node.id, node.id, (STUTTER_LABEL,), "a run may stop here", "loop", is_back=False)
+            yield DrawnEdge(node.id, node.id, (STUTTER_LABEL,), "may stutter forever", "loop", is_back=False)
 
 
 def _edge_label(edge: StateEdge) -> str:
@@ -227,17 +227,17 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
     """Return the legend's remarks: the size of the graph, how states were merged and what was omitted."""
     remarks = [f"{pluralize(graph.states, 'state')}, {pluralize(graph.steps, 'step')}"]
     if graph.around is not None:
-        near = {0: "and what else could have happened there", 1: "and all states one step away from it"}
-        remarks = [f"the way there, {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
+        near = {0: "and the other actions enabled along it", 1: "and all states within one step of it"}
+        remarks = [f"the trace {near.get(graph.radius or 0, f'and all states within {graph.radius} steps of it')}"]
     if graph.group_by:
-        remarks.append(f"merged by {', '.join(printable(text) for text in graph.group_by)}")
+        remarks.append(f"grouped by {', '.join(printable(text) for text in graph.group_by)}")
     self_loops = sum(edge.steps for edge in graph.edges if not _is_drawn(edge))
     if self_loops:
         qualifier = "inside a group" if graph.group_by else "that change nothing"
         remarks.append(f"{pluralize(self_loops, 'step')} {qualifier} {'is' if self_loops == 1 else 'are'} not drawn")
     constants = _format_constants(graph.nodes) if graph.around is None else []
     if constants:
-        remarks += wrap_label(f"the same in all states: {', '.join(constants)}", 100)
+        remarks += wrap_label(f"constant in all states: {', '.join(constants)}", 100)
     if graph.around is None:
         remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
     return (*remarks, *map(printable, graph.notes))

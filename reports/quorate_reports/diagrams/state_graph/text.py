@@ -15,15 +15,15 @@ MAX_ROWS = 40
 
 FLAG_DESCRIPTIONS = {
     "initial": "initial",
-    "terminal": "terminal: no step is possible",
-    "still": "still: steps change nothing any more",
+    "terminal": "terminal: no action is enabled",
+    "still": "still: only stuttering steps are enabled",
     "violating": "violating",
-    "loop": "in a loop that violates a property of runs",
-    "stays": "where a run stays for ever",
+    "loop": "in a loop that violates a temporal property",
+    "stays": "where a counterexample stutters forever",
     "trace": "in the trace",
-    "cut": "with steps that a bound cuts",
+    "cut": "with steps pruned by a bound",
     "hidden": "with steps to states that are not shown",
-    "fault": "ways in which a step fails",
+    "fault": "step failures",
 }
 
 
@@ -47,9 +47,9 @@ def write_graph_summary(page: TextPage, graph: StateGraph, *, reproduce: str | N
 
 def _format_scope(graph: StateGraph) -> str:
     if graph.around is None:
-        return ", all that are reachable"
+        return " (the whole reachable state space)"
     near = f"within {pluralize(graph.radius or 0, 'step')} of" if graph.radius else "in"
-    return f", those {near} the trace to {printable(graph.around)}"
+    return f" {near} the trace to {printable(graph.around)}"
 
 
 def _write_flag_counts(page: TextPage, graph: StateGraph) -> None:
@@ -74,7 +74,9 @@ def _write_group_table(page: TextPage, graph: StateGraph) -> None:
     ]
     page.table(["states", "of which", ", ".join(map(printable, graph.group_by))], rows, indent=2, align="r")
     if len(groups) > MAX_ROWS:
-        page.line((f"and {pluralize(len(groups) - MAX_ROWS, 'more group')}; --format json has all", DIM), indent=2)
+        page.line(
+            (f"and {pluralize(len(groups) - MAX_ROWS, 'more group')}; --format json lists them all", DIM), indent=2
+        )
     page.blank()
 
 
