@@ -1,45 +1,70 @@
 """Quorate: an explicit-state model checker for distributed protocols written as Python classes.
 
 Subclass `Model` to describe a protocol and call `check` to explore its state space. Read `language/model.py` first.
+
+The imports below are the only list of public names. The redundant `as` marks a name as re-exported for type checkers.
 """
 
 from __future__ import annotations
 
+import ast
+import functools
 import importlib
 from typing import TYPE_CHECKING, Any
 
-from quorate.language.actions import action, init, receive, require, within
-from quorate.language.collection_arguments import elements
-from quorate.language.collections import Bag, Map, Seq, Set
-from quorate.language.declarations import Bool, Int, Message, Node, Option, Party, Record, Var
-from quorate.language.model import Model
-from quorate.language.networks import Network
-from quorate.language.params import Bound, Param
-from quorate.language.processes.declarations import process
-from quorate.language.properties.base import Property, constraint, invariant, reachable, step_invariant, violates
-from quorate.language.properties.fairness import strong, weak
-from quorate.language.properties.probabilistic import chance, expected
-from quorate.language.properties.temporal import (
-    always,
-    always_eventually,
-    and_,
-    eventually,
-    eventually_always,
-    implies,
-    leads_to,
-    not_,
-    or_,
-    recoverable,
-    until,
-)
-from quorate.language.random_arguments import Random
-from quorate.language.refinement import refines
-from quorate.language.state import State, Transition
-from quorate.language.timers import Timer
-from quorate.language.versions import Version
+from quorate.language.actions import action as action
+from quorate.language.actions import init as init
+from quorate.language.actions import receive as receive
+from quorate.language.actions import require as require
+from quorate.language.actions import within as within
+from quorate.language.collection_arguments import elements as elements
+from quorate.language.collections import Bag as Bag
+from quorate.language.collections import Map as Map
+from quorate.language.collections import Seq as Seq
+from quorate.language.collections import Set as Set
+from quorate.language.declarations import Bool as Bool
+from quorate.language.declarations import Int as Int
+from quorate.language.declarations import Message as Message
+from quorate.language.declarations import Node as Node
+from quorate.language.declarations import Option as Option
+from quorate.language.declarations import Party as Party
+from quorate.language.declarations import Record as Record
+from quorate.language.declarations import Var as Var
+from quorate.language.model import Model as Model
+from quorate.language.networks import Network as Network
+from quorate.language.params import Bound as Bound
+from quorate.language.params import Param as Param
+from quorate.language.processes.declarations import process as process
+from quorate.language.properties.base import Property as Property
+from quorate.language.properties.base import constraint as constraint
+from quorate.language.properties.base import invariant as invariant
+from quorate.language.properties.base import reachable as reachable
+from quorate.language.properties.base import step_invariant as step_invariant
+from quorate.language.properties.base import violates as violates
+from quorate.language.properties.fairness import strong as strong
+from quorate.language.properties.fairness import weak as weak
+from quorate.language.properties.probabilistic import chance as chance
+from quorate.language.properties.probabilistic import expected as expected
+from quorate.language.properties.temporal import always as always
+from quorate.language.properties.temporal import always_eventually as always_eventually
+from quorate.language.properties.temporal import and_ as and_
+from quorate.language.properties.temporal import eventually as eventually
+from quorate.language.properties.temporal import eventually_always as eventually_always
+from quorate.language.properties.temporal import implies as implies
+from quorate.language.properties.temporal import leads_to as leads_to
+from quorate.language.properties.temporal import not_ as not_
+from quorate.language.properties.temporal import or_ as or_
+from quorate.language.properties.temporal import recoverable as recoverable
+from quorate.language.properties.temporal import until as until
+from quorate.language.random_arguments import Random as Random
+from quorate.language.refinement import refines as refines
+from quorate.language.state import State as State
+from quorate.language.state import Transition as Transition
+from quorate.language.timers import Timer as Timer
+from quorate.language.versions import Version as Version
 
 if TYPE_CHECKING:
-    # The redundant `as` marks a name as re-exported for type checkers.
+    # These are imported on first use: `_lazy_exports` reads this block.
     from quorate.analyses.check.check import check as check
     from quorate.analyses.check.check import layout_report as layout_report
     from quorate.analyses.conformance.adapter import Adapter as Adapter
@@ -85,57 +110,11 @@ if TYPE_CHECKING:
     from quorate.language.database.declarations import table as table
     from quorate.language.database.declarations import transaction as transaction
     from quorate.language.display_hints import title as title
-    from quorate.language.faults.injection import with_faults
-
-_ERROR_NAMES = ("InternalError", "LoadError", "NothingCheckedError", "ParameterError", "QuorateError", "UsageError")
-_DATABASE_NAMES = (
-    "DatabaseError",
-    "DoesNotExist",
-    "F",
-    "IntegrityError",
-    "OperationalError",
-    "MariaDB",
-    "MySQL",
-    "Postgres",
-    "SQLite",
-    "autocommit",
-    "table",
-)
-_LAZY_EXPORTS = {
-    **dict.fromkeys(_ERROR_NAMES, "quorate.data.errors"),
-    **dict.fromkeys((*_DATABASE_NAMES, "transaction"), "quorate.language.database.declarations"),
-    "Adapter": "quorate.analyses.conformance.adapter",
-    "Machine": "quorate.analyses.conformance.simulation.simulated_host",
-    "NotAsTheModel": "quorate.analyses.conformance.adapter",
-    "bounded_check": "quorate.analyses.prove.bmc",
-    "check": "quorate.analyses.check.check",
-    "compare": "quorate.analyses.diff.diff",
-    "covers": "quorate.analyses.conformance.generated_tests",
-    "during": "quorate.analyses.conformance.reported_steps",
-    "explain_property": "quorate.execution.explain_property",
-    "FoundLemma": "quorate.data.results",
-    "LemmaSearch": "quorate.analyses.prove.find_lemmas",
-    "find_lemmas": "quorate.analyses.prove.find_lemmas",
-    "how_likely": "quorate.analyses.probabilistic.analysis",
-    "judged": "quorate.analyses.conformance.monitored_run",
-    "layout_report": "quorate.analyses.check.check",
-    "mend": "quorate.analyses.repair.repair",
-    "pause": "quorate.analyses.conformance.simulation.pause",
-    "prove": "quorate.analyses.prove.prove",
-    "rerun": "quorate.execution.rerun",
-    "schedules": "quorate.analyses.conformance.simulation.schedules",
-    "simulate": "quorate.analyses.simulate.simulate",
-    "stateful": "quorate.analyses.conformance.stateful",
-    "state_graph": "quorate.analyses.show.state_graph",
-    "step": "quorate.analyses.conformance.reported_steps",
-    "title": "quorate.language.display_hints",
-    "why": "quorate.execution.explain_step",
-    "with_faults": "quorate.language.faults.injection",
-}
-
-
-_LEGACY_ALIASES = {"prove_invariants": "prove"}
-"""The current name for each name that an earlier release exported."""
+    from quorate.language.faults.injection import with_faults as with_faults
+else:
+    # The modeling language and `check`. The other engines are omitted because `import *` would load them all.
+    __all__ = [name for name, value in globals().items() if getattr(value, "__module__", "").startswith("quorate.")]
+    __all__ += ["check", "with_faults"]
 
 
 def _compiles(model: Model, action: Any) -> bool:
@@ -147,71 +126,24 @@ def _compiles(model: Model, action: Any) -> bool:
 Model._compiles = _compiles
 
 
+@functools.cache
+def _lazy_exports() -> dict[str, tuple[str, str]]:
+    """Map each name in the `TYPE_CHECKING` block above to its module and its name in that module."""
+    # `get_data` also works in a zip file and with pytest's loader, which has no `get_source`.
+    source = globals()["__loader__"].get_data(__file__)
+    block = next(node for node in ast.parse(source).body if isinstance(node, ast.If))
+    imports = [node for node in block.body if isinstance(node, ast.ImportFrom)]
+    return {alias.asname or alias.name: (str(node.module), alias.name) for node in imports for alias in node.names}
+
+
 def __getattr__(name: str) -> Any:
-    # Import the engines and their dependencies on first use.
-    name = _LEGACY_ALIASES.get(name, name)
-    if name in _LAZY_EXPORTS:
-        return getattr(importlib.import_module(_LAZY_EXPORTS[name]), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-
-
-# The modeling language and `check`. The other engines are omitted because `import *` would load them all.
-__all__ = [
-    "Bag",
-    "Bool",
-    "Bound",
-    "Int",
-    "Map",
-    "Message",
-    "Model",
-    "Network",
-    "Node",
-    "Option",
-    "Param",
-    "Party",
-    "Property",
-    "Random",
-    "Record",
-    "Seq",
-    "Set",
-    "State",
-    "Timer",
-    "Transition",
-    "Var",
-    "Version",
-    "action",
-    "always",
-    "always_eventually",
-    "and_",
-    "chance",
-    "check",
-    "constraint",
-    "elements",
-    "eventually",
-    "eventually_always",
-    "expected",
-    "implies",
-    "init",
-    "invariant",
-    "leads_to",
-    "not_",
-    "or_",
-    "process",
-    "reachable",
-    "receive",
-    "recoverable",
-    "refines",
-    "require",
-    "step_invariant",
-    "strong",
-    "until",
-    "violates",
-    "weak",
-    "with_faults",
-    "within",
-]
+    if name not in _lazy_exports():
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    module, attribute = _lazy_exports()[name]
+    return getattr(importlib.import_module(module), attribute)
 
 
 def __dir__() -> list[str]:
-    """List the public names, including lazy exports, for tab completion."""
-    return sorted({*__all__, *_LAZY_EXPORTS, *(name for name in globals() if name.startswith("__"))})
+    """List the public names for tab completion, including lazy exports but not their legacy aliases."""
+    lazy = (attribute for _, attribute in _lazy_exports().values())
+    return sorted({*globals()["__all__"], *lazy, *(name for name in globals() if name.startswith("__"))})

@@ -8,6 +8,8 @@ import pytest
 import quorate
 
 RESULTS = ("CheckResult", "ProofResult", "PropertyResult", "Proof", "States", "Seconds", "ActionCoverage")
+# The rest of `__all__` belongs to the language reference.
+ENGINES = {name for name in dir(quorate) if not name.startswith("_") and name not in quorate.__all__} | {"check"}
 
 
 @pytest.fixture(scope="module")
@@ -15,8 +17,7 @@ def page(repository):
     return (repository / "docs" / "reference" / "python.md").read_text()
 
 
-# `with_faults` is imported lazily too, but belongs to the language reference
-@pytest.mark.parametrize("name", sorted({*quorate._LAZY_EXPORTS} - {"FoundLemma", "LemmaSearch", "with_faults"}))
+@pytest.mark.parametrize("name", sorted(ENGINES - {"FoundLemma", "LemmaSearch"}))
 def test_public_name_and_its_arguments_are_documented(page, name):
     value = getattr(quorate, name)
     assert f"`{name}`" in page

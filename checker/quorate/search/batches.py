@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable, Generator, Sequence
+from functools import reduce
 from itertools import accumulate, islice
+from operator import add, or_
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
@@ -21,7 +23,7 @@ MIN_BATCH_CAPACITY = 1 << 15
 
 
 class ThreadCounters:
-    """One thread's counter arrays for the `Job` cells COUNTS, CUTS, DROPPED and COVERAGE (actions only)."""
+    """One thread's counter arrays for the `Job` cells COUNTS, PRUNED, DROPPED and COVERAGE (actions only)."""
 
     def __init__(self, kernel: Kernel) -> None:
         system = kernel.system
@@ -43,6 +45,14 @@ class ThreadCounters:
         return [list(islice(values, size)) for size in self.sizes]
 
 
+def combine_counters(*counters: Sequence[Sequence[int]]) -> list[list[int]]:
+    """Combine the arrays of several `ThreadCounters`: add the counts, and unite the coverage bits."""
+    return [
+        [reduce(operator, column) for column in zip(*arrays, strict=True)]
+        for operator, arrays in zip((add, add, add, or_), zip(*counters, strict=True), strict=True)
+    ]
+
+
 class StateSource(Protocol):
     """An array of packed states to expand. `VisitedSet` documents the members."""
 
@@ -58,7 +68,7 @@ class SuccessorBatch:
     """A buffer of successors of the states `first` .. `end` - 1, with a snapshot of the thread's counters.
 
     It holds `count` successors after duplicate filtering, with their `origins` and `hashes`, and has one slot beyond
-    `capacity`. In the last batch of a block (`ends_block`), `live` has a byte of `StateFlags` flags per expanded state, and
+    `capacity`. In the last batch of a block (`ends_block`), `live` has a `StateFlags` byte per expanded state, and
     `orbit_sizes` their orbit sizes under symmetry reduction. If there is a `finding`, expansion stopped in `state`, at
     a step of `action` to `successor`; `detail` is `Job.DETAIL`.
     """
@@ -70,11 +80,7 @@ class SuccessorBatch:
         self.buffer = zeroed_array(ctypes.c_uint64, (self.capacity + 1) * self.words)
         self.origins = zeroed_array(ctypes.c_uint64, self.capacity + 1)
         self.hashes = zeroed_array(ctypes.c_uint32, self.capacity + 1)
-        self.addresses = (
-            ctypes.addressof(self.buffer),
-            ctypes.addressof(self.origins),
-            ctypes.addressof(self.hashes),
-        )
+        self.addresses = ctypes.addressof(self.buffer), ctypes.addressof(self.origins), ctypes.addressof(self.hashes)
         self.counters = b""
         self.count = 0
         self.first, self.end, self.ends_block, self.live = 0, 0, False, b""

@@ -54,6 +54,13 @@ class Violation:
         return replace(self, state=state)
 
 
+def step_violation(batch: SuccessorBatch) -> Violation:
+    """Return the runtime error or step invariant violation at which the expansion of a batch stopped."""
+    if batch.finding == ExpansionStop.FAULT:
+        return Violation("fault", batch.state, action=batch.action, site=batch.detail)
+    return Violation("step_invariant", batch.state, batch.detail, batch.action, batch.successor)
+
+
 class _RestartWithSymmetry(Exception):  # noqa: N818 - a control-flow signal, not an error
     """A signal to restart the search with symmetry reduction, storing one representative per orbit."""
 
@@ -198,11 +205,9 @@ class BreadthFirstSearch:
         while (parent := self.store.parent(ids[-1])) != NO_PARENT:
             ids.append(parent)
         path = [self.store.state(i) for i in reversed(ids)]
-        return (
-            path
-            if self.canonicalizer is None
-            else concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
-        )
+        if self.canonicalizer is None:
+            return path
+        return concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
         """Return a mask, as state words, of the bits that differ among all states, or among the first `limit`."""
@@ -251,7 +256,7 @@ class BreadthFirstSearch:
         checked = store.count
         for batch in batches:
             if batch.finding != ExpansionStop.NONE:
-                self._record_step_violation(batch)
+                stats.violations.append(step_violation(batch))
             self._insert_batch(batch)
             if not batch.ends_block:
                 continue
@@ -281,13 +286,6 @@ class BreadthFirstSearch:
         self.stats.depth = 1 if self.initial else 0
 
     # -- processing a batch
-
-    def _record_step_violation(self, batch: SuccessorBatch) -> None:
-        if batch.finding == ExpansionStop.FAULT:
-            violation = Violation("fault", batch.state, action=batch.action, site=batch.detail)
-        else:
-            violation = Violation("step_invariant", batch.state, batch.detail, batch.action, batch.successor)
-        self.stats.violations.append(violation)
 
     def _check_terminal_states(self, batch: SuccessorBatch) -> bool:
         """Count the block's terminal states and record the first deadlock. Return True if the search must stop."""
@@ -383,9 +381,6 @@ class BreadthFirstSearch:
     def _optimize_kernel(self) -> None:
         start = time.perf_counter()
         self.kernel.optimize()
-        self._record_compile_time(start)
-
-    def _record_compile_time(self, start: float) -> None:
         elapsed = time.perf_counter() - start
         self.compile_seconds += elapsed
         self.start_time += elapsed

@@ -8,15 +8,13 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Iterator
-from functools import reduce
-from operator import add, or_
 from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job
 from quorate.data.errors import UsageError
 from quorate.search import batches
-from quorate.search.batches import Batches, ExpanderThread, StateSource, SuccessorBatch
+from quorate.search.batches import Batches, ExpanderThread, StateSource, SuccessorBatch, combine_counters
 
 if TYPE_CHECKING:
     from quorate.search.parallel_expansion import ParallelExpander
@@ -70,14 +68,10 @@ class Expander:
     def memory_bytes(self) -> int:
         return sum(batch.memory_bytes for worker in (self.main, *self.workers) for batch in worker.batches)
 
-    def total_counters(self) -> tuple[list[int], ...]:
+    def total_counters(self) -> list[list[int]]:
         """Combine the counters of all threads, up to the last batch that the search has consumed."""
         snapshots = [worker.counters.unpack(worker.consumed_counters) for worker in (self.main, *self.workers)]
-        operators = (add, add, add, or_)
-        return tuple(
-            [reduce(operator, column) for column in zip(*arrays, strict=True)]
-            for operator, arrays in zip(operators, zip(*snapshots, strict=True), strict=True)
-        )
+        return combine_counters(*snapshots)
 
     def successors(self, state: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         """Yield (action index, successor) for the non-stuttering steps from any state, without counting them. The last

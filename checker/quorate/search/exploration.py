@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from dataclasses import replace
-from typing import Self
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Self
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory
-from quorate.data.reasons.symmetry import NoSymmetryReason
+from quorate.data.reasons.symmetry import AuditNeedsAllStates, HasTemporalProperties, NoSymmetryReason, SymmetryDisabled
 from quorate.data.results import CheckResult, Progress, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.processes import default_workers
@@ -20,52 +21,73 @@ from quorate.search.explosion_diagnosis import describe_busiest_action, describe
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
 from quorate.search.results import ExploredSpace
-from quorate.search.symmetry.reduction import Recheck, SymmetryFinder
+from quorate.search.symmetry.reduction import SymmetryFinder
 from quorate.search.verdicts import CheckResultBuilder
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
+
+
+@dataclass(frozen=True)
+class SearchOptions:
+    """The options of a search, which `quorate.check` documents. `Exploration` does not act on those from `audit` on.
+
+    `symmetry` must be None for analyses that read the visited set; the result then has no symmetry report.
+    `store_memory` is the memory limit of a disk search, whose default differs from that in `limits`.
+    """
+
+    limits: Limits
+    interrupted: Callable[[], bool]
+    deadlock: bool = False
+    keep_going: bool = False
+    threads: int | None = None
+    symmetry: bool | None = None
+    on_progress: Callable[[Progress], None] | None = None
+    audit: bool = False
+    with_digest: bool = False
+    z3_time: float | None = None
+    store: Path | None = None
+    store_memory: int | None = None
+    resume: bool = False
+    executor: Executor | None = None
 
 
 class Exploration:
-    """A context manager for one search of a model's state space, from compilation to the `CheckResult`.
+    """A context manager for one search, from compilation to the `CheckResult`. Raises LoadError for a compile error."""
 
-    Raises LoadError if the model does not compile. `interrupted` is polled between blocks of states.
-    """
-
-    def __init__(
-        self,
-        build: ModelBuild,
-        selected: tuple[Property, ...],
-        limits: Limits,
-        interrupted: Callable[[], bool],
-        *,
-        deadlock: bool = False,
-        keep_going: bool = False,
-        threads: int | None = None,
-        symmetry: bool = False,
-        why_not: NoSymmetryReason | None = None,
-        recheck: Recheck | None = None,
-        on_progress: Callable[[Progress], None] | None = None,
-    ) -> None:
-        """`symmetry` lets a large search use symmetry reduction, unless `why_not` gives a reason against it. Enable it
-        only for analyses that do not read the visited set."""
+    def __init__(self, build: ModelBuild, selected: tuple[Property, ...], options: SearchOptions) -> None:
         self.build, self.model, self.cache_dir = build, build.model, build.cache_dir
-        self.selected, self.deadlock = selected, deadlock
+        self.selected, self.options = selected, options
         self.is_complete = False
         """True if the visited set holds every reachable state, without symmetry reduction."""
         self.start_time = time.perf_counter()
         self.kernel = build.cached(kernel_for_build, selected)
         self.compile_end = time.perf_counter()
-        self.initial = enumerate_initial_states(self.model, self.kernel, limits, interrupted, on_progress=on_progress)
+        self.initial = enumerate_initial_states(
+            self.model, self.kernel, options.limits, options.interrupted, on_progress=options.on_progress
+        )
         self.search = BreadthFirstSearch(
             self.kernel,
             self.initial.states,
             self.initial.dropped,
-            limits,
-            deadlock=deadlock,
-            keep_going=keep_going,
-            threads=default_workers() if threads is None else threads,
-            symmetry_finder=SymmetryFinder(self.kernel.system, self.cache_dir, why_not, recheck) if symmetry else None,
+            options.limits,
+            deadlock=options.deadlock,
+            keep_going=options.keep_going,
+            threads=default_workers() if options.threads is None else options.threads,
+            symmetry_finder=None if options.symmetry is None else self.new_symmetry_finder(),
         )
-        self.search.interrupted = interrupted
+        self.search.interrupted = options.interrupted
+
+    def new_symmetry_finder(self) -> SymmetryFinder:
+        """Return a finder for one search. It is disabled if the options or properties rule out symmetry reduction."""
+        why_not: NoSymmetryReason | None = None
+        if not self.options.symmetry:
+            why_not = SymmetryDisabled()
+        elif temporal := tuple(prop.name for prop in self.selected if prop.is_temporal):
+            why_not = HasTemporalProperties(temporal)
+        elif self.options.audit:
+            why_not = AuditNeedsAllStates()
+        return SymmetryFinder(self.kernel.system, self.cache_dir, why_not)
 
     def __enter__(self) -> Self:
         return self
@@ -98,7 +120,7 @@ class Exploration:
         builder = CheckResultBuilder(
             self.model, self.kernel, search, self.selected, stopped, self.initial.cuts, self.cache_dir
         )
-        return builder.build(seconds, deadlock=self.deadlock)
+        return builder.build(seconds, deadlock=self.options.deadlock)
 
 
 def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:

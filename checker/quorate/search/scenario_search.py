@@ -181,11 +181,9 @@ class ScenarioRestriction:
         reason = None if prop.kind == "reachable" else explain_property(prop, *deciding) or Reason(prop.name)
         short = replace(full, kind=prop.kind, property=prop.name, steps=full.steps[: last + 1], decided_by=())
         short = with_property_info(with_explanation(short, reason), model)
-        return (
-            short
-            if last + 1 == len(full)
-            else replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))
-        )
+        if last + 1 == len(full):
+            return short
+        return replace(short, reasons=(*short.reasons, describe_note(ScenarioCanContinue())))
 
     def is_incomplete(self, trace: Trace) -> bool:
         """Return True if a trace of `model` ends before the scenario is complete, which it may never be."""

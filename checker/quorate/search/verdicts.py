@@ -73,10 +73,8 @@ class CheckResultBuilder:
         cache_dir: Path | None,
     ) -> None:
         self.model, self.kernel, self.search, self.selected = model, kernel, search, selected
-        self.safety, self.temporal = (
-            non_temporal_properties(selected),
-            tuple(prop for prop in selected if prop.is_temporal),
-        )
+        self.safety = non_temporal_properties(selected)
+        self.temporal = tuple(prop for prop in selected if prop.is_temporal)
         self.cache_dir = cache_dir
         self.stats, self.stopped = search.stats, stopped
         self.replayer = TraceReplayer(model, kernel, search, self.safety)
@@ -288,18 +286,11 @@ class CheckResultBuilder:
         fallback = stopped or self._default_verdict()
         verdicts += [(fallback, ())] * (len(self.temporal) - len(verdicts))
         return [
-            PropertyResult(
-                prop.name,
-                prop.kind,
-                verdict,
-                prop.doc,
-                self._explain_holds_despite_bounds(verdict),
-                fairness=fairness,
-            )
+            PropertyResult(prop.name, prop.kind, verdict, prop.doc, self._cutoff_note(verdict), fairness=fairness)
             for prop, (verdict, fairness) in zip(self.temporal, verdicts, strict=True)
         ]
 
-    def _explain_holds_despite_bounds(self, verdict: Verdict) -> HoldsBeforeCutoff | None:
+    def _cutoff_note(self, verdict: Verdict) -> HoldsBeforeCutoff | None:
         """Return a note if a temporal property holds unconditionally although the search was pruned or stopped."""
         if not isinstance(verdict, Holds) or not (self.cuts or self.stopped):
             return None

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import ctypes
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Protocol, Self
+from typing import Self
 
 from quorate.codegen.kernel import codegen_digest
 from quorate.codegen.llvm.jit import CompiledModule, compile_module
@@ -35,14 +35,6 @@ FILTER_ARGTYPES = [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _ADDRESS]
 _INSERT_ARGTYPES = [*[_ADDRESS] * 3, _I64, _ADDRESS, _I64, *[_ADDRESS] * 3, _I64]
 
 
-class VisitedSetCode(Protocol):
-    """A compiled module with the functions of `visited_set_codegen` for one state width."""
-
-    def function(self, name: str, result: type | None, arguments: Sequence[type]) -> Callable[..., Any]:
-        """Return the exported function `name` as a callable with the given ctypes signature."""
-        ...
-
-
 class VisitedSet:
     """Packed states in order of discovery, each with its parent's ID, and a hash index over them.
 
@@ -50,18 +42,18 @@ class VisitedSet:
     their addresses stay valid until `close`. The index moves when it grows.
     """
 
-    def __init__(self, code: VisitedSetCode, words: int, *, capacity: int | None = None) -> None:
+    def __init__(self, code: CompiledModule, words: int, *, capacity: int | None = None) -> None:
         """Create an empty set for states of `words` u64.
 
         `capacity`, in states, only reserves address space, and defaults to what physical memory could hold. Raises
         MemoryError if no address space can be reserved.
         """
         self.words = words
-        self._filter = code.function("sift", _I64, FILTER_ARGTYPES)
-        self._insert = code.function("absorb", _I64, _INSERT_ARGTYPES)
-        self._rehash = code.function("enter", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
+        self._filter = code.function("filter_duplicates", _I64, FILTER_ARGTYPES)
+        self._insert = code.function("insert", _I64, _INSERT_ARGTYPES)
+        self._rehash = code.function("rehash", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
         self._lookup = code.function("lookup", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
-        self._varying_bits = code.function("variation", None, [_ADDRESS, _I64, _ADDRESS])
+        self._varying_bits = code.function("varying_bits", None, [_ADDRESS, _I64, _ADDRESS])
         self._count = ctypes.c_int64(0)
         self._shift = _INITIAL_SHIFT
         self._index = _new_index(self._shift)
@@ -82,11 +74,6 @@ class VisitedSet:
         return self._states.address + 8 * self.words * state_id
 
     @property
-    def parents_address(self) -> int:
-        """The address of the u32 array of parent IDs."""
-        return self._parents.address
-
-    @property
     def hash_index(self) -> tuple[int, int]:
         """The address and shift of the hash index, valid until the next `grow`."""
         return self._index.address, self._shift
@@ -98,11 +85,7 @@ class VisitedSet:
 
     def bytes_after_grow(self) -> int:
         """Return the peak of `memory_bytes` during the next `grow`."""
-        return self._array_bytes() + (_SLOT_BYTES << (32 - self._next_shift))
-
-    @property
-    def _next_shift(self) -> int:
-        return self._shift - (2 if self._shift >= _LARGE_SHIFT else 1)
+        return self._array_bytes() + (_SLOT_BYTES << (32 - _next_shift(self._shift)))
 
     def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
         """Drop most duplicates among `count` states at `successors`, in place, and return how many remain.
@@ -145,10 +128,10 @@ class VisitedSet:
             raise QuorateError(f"one search keeps at most {MAX_STATES:,} states", hint="lower a parameter or a bound")
         if self.count >= self.capacity:
             raise MemoryError(f"the states do not fit into the {self._states.size:,} bytes the system gave for them")
-        larger = _new_index(self._next_shift)
+        larger = _new_index(_next_shift(self._shift))
         # The new index is rebuilt from the states alone, so the old one can be freed first.
         self._index.close()
-        self._index, self._shift = larger, self._next_shift
+        self._index, self._shift = larger, _next_shift(self._shift)
 
         def rehash_chunk(i: int) -> None:
             self._rehash(self._states.address, i, min(i + REHASH_CHUNK, self.count), larger.address, self._shift)
@@ -218,10 +201,14 @@ class VisitedSet:
 
 def estimate_memory(words: int, count: int) -> int:
     """Estimate the peak memory, in bytes, of a visited set with `count` states of `words` words."""
-    slots = 1 << (32 - _INITIAL_SHIFT)
-    while slots * _LOAD_NUMERATOR // _LOAD_DENOMINATOR <= count:
-        slots *= 2
-    return (8 * words + 4) * count + _SLOT_BYTES * slots + 2 * HUGE_PAGE
+    shift = _INITIAL_SHIFT
+    while shift > 0 and (1 << (32 - shift)) * _LOAD_NUMERATOR // _LOAD_DENOMINATOR <= count:
+        shift = _next_shift(shift)
+    return (8 * words + 4) * count + (_SLOT_BYTES << (32 - shift)) + 2 * HUGE_PAGE
+
+
+def _next_shift(shift: int) -> int:
+    return shift - (2 if shift >= _LARGE_SHIFT else 1)
 
 
 def _new_index(shift: int) -> ReservedMemory:

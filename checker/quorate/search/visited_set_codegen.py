@@ -25,20 +25,20 @@ SLOTS_PER_CACHE_LINE = 16
 def emit_visited_set(module: Module, words: int) -> None:
     """Add the visited set's five functions to a module, for states of `words` 64-bit words.
 
-    States are arrays of `words` u64; parents, hashes (`tags`) and index slots are u32. The index has 2**(32 - shift)
+    States are arrays of `words` u64; parents, hashes and index slots are u32. The index has 2**(32 - shift)
     slots, at least one of which must stay empty.
 
-    `sift(successors, origins, filled, tags, recent) -> remaining`
-        Drops most duplicates among `filled` successors, with their origins, and writes the hashes of the rest. `recent`
+    `filter_duplicates(successors, origins, count, hashes, recent) -> remaining`
+        Drops most duplicates among `count` successors, with their origins, and writes the hashes of the rest. `recent`
         caches `recent_cache_slots(words)` states across calls, and starts zeroed.
-    `absorb(store, parents, index, shift, count, limit, successors, origins, tags, pending) -> consumed`
+    `insert(store, parents, index, shift, count, limit, successors, origins, hashes, pending) -> consumed`
         Inserts the new states among `pending` successors, in order. An origin is a u64 with the parent's ID in its low
         half. `count` points to the number of states; insertion stops early when that reaches `limit`.
-    `enter(store, first, end, index, shift)`
+    `rehash(store, first, end, index, shift)`
         Rehashes the states `first` .. `end` - 1 into an index that lacks them. Disjoint ranges may run concurrently.
     `lookup(store, index, shift, state) -> id`
         Returns the ID of a state, or -1.
-    `variation(store, count, bits)`
+    `varying_bits(store, count, bits)`
         Writes to `bits` a mask of the state bits that differ among the first `count` states.
     """
     _emit_duplicate_filter(module, words)
@@ -155,7 +155,7 @@ def emit_probe(
 def _emit_duplicate_filter(module: Module, words: int) -> None:
     """Emit the branch-free duplicate filter. It drops most successors, because neighboring states share them."""
     b, (successors, origins, count, hashes, recent) = begin_function(
-        module, "sift", I64, successors=POINTER, origins=POINTER, filled=I64, tags=POINTER, recent=POINTER
+        module, "filter_duplicates", I64, successors=POINTER, origins=POINTER, count=I64, hashes=POINTER, recent=POINTER
     )
     remaining, zeros = b.variable(I64, i64(0)), [i64(0)] * words
     # The all-zero state maps to cell 0 and would look cached from the start. Put a state there that maps elsewhere.
@@ -174,20 +174,9 @@ def _emit_duplicate_filter(module: Module, words: int) -> None:
 
 
 def _emit_insert(module: Module, words: int) -> None:
+    visited = {"store": POINTER, "parents": POINTER, "index": POINTER, "shift": I64, "count": POINTER, "limit": I64}
     b, (store, parents, index, shift, count, limit, successors, origins, hashes, pending) = begin_function(
-        module,
-        "absorb",
-        I64,
-        store=POINTER,
-        parents=POINTER,
-        index=POINTER,
-        shift=I64,
-        count=POINTER,
-        limit=I64,
-        successors=POINTER,
-        origins=POINTER,
-        tags=POINTER,
-        pending=I64,
+        module, "insert", I64, **visited, successors=POINTER, origins=POINTER, hashes=POINTER, pending=I64
     )
     total, slots = b.variable(I64, b.load(count)), HashIndexEmitter(b, index, shift)
 
@@ -220,7 +209,7 @@ def _emit_insert(module: Module, words: int) -> None:
 
 def _emit_rehash(module: Module, words: int) -> None:
     b, (store, first, end, index, shift) = begin_function(
-        module, "enter", VOID, store=POINTER, first=I64, end=I64, index=POINTER, shift=I64
+        module, "rehash", VOID, store=POINTER, first=I64, end=I64, index=POINTER, shift=I64
     )
     slots = HashIndexEmitter(b, index, shift)
     hashes = b.stack_array(I64, REHASH_AHEAD)
@@ -229,7 +218,7 @@ def _emit_rehash(module: Module, words: int) -> None:
         with b.if_(b.icmp_signed(">=", b.sub(ahead, first), i64(REHASH_AHEAD))):
             hash32 = b.load(hash_address)
             probe, slot = _ProbeSequence(slots, hash32), slots.encode_slot(hash32, b.sub(ahead, i64(REHASH_AHEAD - 1)))
-            with b.region("entered") as done, b.while_(lambda: boolean(True)):
+            with b.region("inserted") as done, b.while_(lambda: boolean(True)):
                 with b.if_(b.icmp_unsigned("==", slots.load_slot(probe.position.get()), i64(0))):
                     b.branch_if(b.store_if_zero(b.gep(index, probe.position.get(), I32), slot), done)
                 probe.advance()
@@ -250,7 +239,7 @@ def _emit_lookup(module: Module, words: int) -> None:
 
 
 def _emit_varying_bits(module: Module, words: int) -> None:
-    b, (store, count, bits) = begin_function(module, "variation", VOID, store=POINTER, count=I64, bits=POINTER)
+    b, (store, count, bits) = begin_function(module, "varying_bits", VOID, store=POINTER, count=I64, bits=POINTER)
     first = load_state(b, store, i64(0), words)
     masks = [b.variable(I64, i64(0)) for _ in range(words)]
     with b.for_range(1, count) as position:

@@ -7,7 +7,7 @@ from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model, installed_model_names
 from quorate.search.compiled_initial_states import compile_initial_states
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.initial_states import MIN_CHOICES_TO_COMPILE
 from quorate.search.limits import Limits
 
@@ -112,7 +112,7 @@ def test_search_with_many_init_choices_finds_all_initial_states(tmp_path):
     model = Ring(size=10)
     assert MIN_CHOICES_TO_COMPILE < 10 * 2**10
     limits = Limits(None, None, None, None)
-    with Exploration(ModelBuild(model, tmp_path), (), limits, lambda: False, threads=1) as run:
+    with Exploration(ModelBuild(model, tmp_path), (), SearchOptions(limits, lambda: False, threads=1)) as run:
         states = {run.kernel.codec.encode(state) for state in model.initial_states()}
         assert set(run.initial.states) == states
         assert sum(run.initial.cuts.values()) == 8 * 2**10

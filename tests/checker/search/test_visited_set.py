@@ -147,9 +147,9 @@ class RawSearch:
         self.states = (ctypes.c_uint64 * (words * len(self.index)))()
         self.parents = (ctypes.c_uint32 * len(self.index))()
         self.count = i64(0)
-        self._sift, self.recent = code.function("sift", i64, FILTER_ARGTYPES), RecentStateCache(words)
-        self._absorb = code.function("absorb", i64, [address] * 3 + [i64, address, i64] + [address] * 3 + [i64])
-        self._enter = code.function("enter", None, [address, i64, i64, address, i64])
+        self._sift, self.recent = code.function("filter_duplicates", i64, FILTER_ARGTYPES), RecentStateCache(words)
+        self._absorb = code.function("insert", i64, [address] * 3 + [i64, address, i64] + [address] * 3 + [i64])
+        self._enter = code.function("rehash", None, [address, i64, i64, address, i64])
         self._lookup = code.function("lookup", i64, [address, address, i64, address])
 
     def sift(self, states: list[State]) -> tuple[list[State], list[int], ctypes.Array[ctypes.c_uint32]]:
@@ -228,12 +228,12 @@ def test_insertion_stops_at_the_first_new_state_over_the_limit(search_code: dict
 
 def test_state_and_parent_addresses_are_stable_across_growth(search_code: dict[int, CompiledModule]) -> None:
     with VisitedSet(search_code[1], 1) as store:
-        before = (store.states_address, store.parents_address)
+        before = (store.states_address, store._parents.address)
         states = [(k,) for k in range(30_000)]
         assert absorb_all(store, states, [(k, 0) for k in range(30_000)]) > 0
-        assert (store.states_address, store.parents_address) == before
+        assert (store.states_address, store._parents.address) == before
         assert list((ctypes.c_uint64 * 30_000).from_address(store.states_address)) == list(range(30_000))
-        assert list((ctypes.c_uint32 * 30_000).from_address(store.parents_address)) == list(range(30_000))
+        assert list((ctypes.c_uint32 * 30_000).from_address(store._parents.address)) == list(range(30_000))
 
 
 def test_growth_stays_within_the_predicted_memory(search_code: dict[int, CompiledModule]) -> None:

@@ -7,11 +7,10 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack, nullcontext
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError, join_names
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached
-from quorate.data.reasons.symmetry import AuditNeedsAllStates, HasTemporalProperties, NoSymmetryReason, SymmetryDisabled
 from quorate.data.results import CheckResult, Progress
 from quorate.data.verdict import Inconclusive, Violated, worst_verdict
 from quorate.host.deadline import Deadline
@@ -26,8 +25,7 @@ if TYPE_CHECKING:
     from quorate.analyses.disk_search.explore import DiskExploration
     from quorate.codegen.packing.layout import LayoutReport
     from quorate.compiler.build import ModelBuild
-    from quorate.language.types import Type
-    from quorate.search.exploration import Exploration
+    from quorate.search.exploration import Exploration, SearchOptions
     from quorate.search.results import ExploredSpace
 
 
@@ -90,99 +88,89 @@ def check(
     directory, and InternalError if two of Quorate's engines disagree.
     """
     # Imported lazily, so that `from quorate import *` in a model does not load the engines.
-    from quorate.analyses.prove.background_prover import BackgroundProver, attach_proofs
     from quorate.compiler.build import as_build
     from quorate.host.interrupt import DeferredInterrupt
-    from quorate.search.exploration import Exploration, ProgressAnnotator
+    from quorate.search.exploration import SearchOptions
     from quorate.search.limits import Limits, default_memory_limit
 
     build = as_build(model, cache_dir)
-    model, cache = build.model, build.cache_dir
-    reject_unbounded_ints(model)
+    reject_unbounded_ints(build.model)
     limits = Limits(max_states, max_depth, max_time, default_memory_limit() if max_memory is None else max_memory)
-    chosen = select_properties(model, properties)
-    _validate_store_options(store, chosen, store_optional=not resume and executor is None, audit=audit)
-    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop, ExitStack() as stack:
-        if along is not None:
-            from quorate.analyses.check.scenario_check import ScenarioChecker
-
-            def recheck(restricted: Model, names: Sequence[str], seconds: float | None) -> CheckResult:
-                # No `z3_time`: a proof that covers only the scenario's executions would be useless.
-                return check(
-                    restricted, properties=names, deadlock=deadlock, max_states=max_states, max_depth=max_depth,
-                    max_time=seconds, max_memory=max_memory, keep_going=keep_going, on_progress=on_progress,
-                    cache_dir=cache, interrupted=stop, audit=audit, with_digest=with_digest, threads=threads,
-                    symmetry=False, store=store, resume=resume, executor=executor,
-                )  # fmt: skip
-
-            checker = ScenarioChecker(
-                model, along, recheck, keep_going=keep_going, max_time=max_time, cache_dir=cache, interrupted=stop
-            )
-            result = checker.run(properties)
-            return _flag_vacuous(result, build, properties, stop) if z3_time else result
-        run = Exploration(
-            build,
-            chosen,
+    with DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop:
+        options = SearchOptions(
             limits,
             stop,
             deadlock=deadlock,
             keep_going=keep_going,
             threads=threads,
-            symmetry=True,
-            why_not=_why_no_symmetry(chosen, symmetry=symmetry, audit=audit),
-            recheck=_recheck_lazily,
+            symmetry=bool(symmetry),
             on_progress=on_progress,
+            audit=audit,
+            with_digest=with_digest,
+            z3_time=z3_time,
+            store=None if store is None else Path(store),
+            store_memory=max_memory,
+            resume=resume,
+            executor=executor,
         )
-        stack.enter_context(run)
+        _validate_store_options(options, select_properties(build.model, properties))
+        if along is None:
+            return _run_check(build, properties, options)
+        from quorate.analyses.check.scenario_check import ScenarioChecker
+
+        result = ScenarioChecker(build, along, options, _run_check).run(properties)
+        return _flag_vacuous(result, build, properties, options)
+
+
+def _run_check(build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions) -> CheckResult:
+    """Search in memory or on disk, then attach the requested proofs, vacuity findings, audit and digest."""
+    from quorate.analyses.prove.background_prover import BackgroundProver, attach_proofs
+    from quorate.search.exploration import Exploration, ProgressAnnotator
+
+    with Exploration(build, select_properties(build.model, properties), options) as run, ExitStack() as stack:
         engine: Exploration | DiskExploration = run
-        if store is not None:
+        if options.store is not None:
             from quorate.analyses.disk_search.explore import DiskExploration
 
-            engine = DiskExploration(
-                run, Path(store), resume=resume, executor=executor, threads=threads, max_memory=max_memory
-            )
-            stack.enter_context(engine)
+            engine = stack.enter_context(DiskExploration(run, options.store))
         search = engine.search
         prover = None
-        if z3_time is not None:
-            prover = BackgroundProver(build, chosen, run.start_time)
+        if options.z3_time is not None:
+            prover = BackgroundProver(build, run.selected, run.start_time)
             stack.callback(prover.close)
             search.on_long_search = prover.start
-        if on_progress is not None:
-            search.on_progress = ProgressAnnotator(search, on_progress)
+        if options.on_progress is not None:
+            search.on_progress = ProgressAnnotator(search, options.on_progress)
         result, search = engine.result(), engine.search
-        if prover is not None and z3_time is not None:
-            timeout = 0.0 if isinstance(result.verdict, Violated) else z3_time
-            result = attach_proofs(result, prover.wait_for_proofs(timeout), model, search)
-        if z3_time:
-            result = _flag_vacuous(result, build, properties, stop)
-        if audit:
-            result = _with_audit(result, run, max_time, stop)
-        if with_digest:
-            result = replace(result, digest=_digest_search(search, run.kernel.system.variables, cache))
+        if prover is not None and options.z3_time is not None:
+            timeout = 0.0 if isinstance(result.verdict, Violated) else options.z3_time
+            result = attach_proofs(result, prover.wait_for_proofs(timeout), build.model, search)
+        result = _flag_vacuous(result, build, properties, options)
+        if options.audit:
+            result = _with_audit(result, run)
+        if options.with_digest:
+            result = replace(result, digest=_digest_search(search, build.cache_dir))
         return replace(result, seconds=replace(result.seconds, total=time.perf_counter() - run.start_time))
 
 
 def _flag_vacuous(
-    result: CheckResult, build: ModelBuild, properties: Sequence[str] | None, interrupted: Callable[[], bool]
+    result: CheckResult, build: ModelBuild, properties: Sequence[str] | None, options: SearchOptions
 ) -> CheckResult:
-    """Mark the invariants that cannot fail, unless there is a counterexample to report instead."""
-    if isinstance(result.verdict, Violated) or interrupted():
+    """With `z3_time`, mark the invariants that cannot fail, unless there is a counterexample to report instead."""
+    if not options.z3_time or isinstance(result.verdict, Violated) or options.interrupted():
         return result
     from quorate.analyses.check.vacuity.vacuity import vacuous_invariants, with_vacuity
 
-    return with_vacuity(result, vacuous_invariants(build, properties, interrupted=interrupted))
+    return with_vacuity(result, vacuous_invariants(build, properties, interrupted=options.interrupted))
 
 
-def _validate_store_options(
-    store: Path | str | None, properties: Sequence[Property], *, store_optional: bool, audit: bool
-) -> None:
+def _validate_store_options(options: SearchOptions, properties: Sequence[Property]) -> None:
     """Raise UsageError if `store` is required but missing, or is combined with an audit or a temporal property."""
-    if store is None:
-        if not store_optional:
+    if options.store is None:
+        if options.resume or options.executor is not None:
             raise UsageError("a search is resumed or distributed by way of a folder", hint="name it with --store")
         return
-    if audit:
+    if options.audit:
         raise UsageError("an audit looks at states in memory", hint="leave out --store or --audit")
     temporal = [prop.name for prop in properties if prop.is_temporal]
     if temporal:
@@ -193,23 +181,7 @@ def _validate_store_options(
         )
 
 
-def _why_no_symmetry(properties: tuple[Property, ...], *, symmetry: bool, audit: bool) -> NoSymmetryReason | None:
-    temporal = tuple(prop.name for prop in properties if prop.is_temporal)
-    if not symmetry:
-        return SymmetryDisabled()
-    if temporal:
-        return HasTemporalProperties(temporal)
-    return AuditNeedsAllStates() if audit else None
-
-
-def _recheck_lazily(*args: Any) -> Any:
-    """Import and call `recheck_asymmetries`, which most checks never need."""
-    from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
-
-    return recheck_asymmetries(*args)
-
-
-def _digest_search(search: ExploredSpace, variables: tuple[tuple[str, Type], ...], cache_dir: Path) -> str:
+def _digest_search(search: ExploredSpace, cache_dir: Path) -> str:
     """Return the digest of all states that a search discovered, weighting each representative by its orbit size."""
     # Imported lazily because it loads the code generator.
     from quorate.analyses.check.state_digest import digest_states
@@ -217,19 +189,18 @@ def _digest_search(search: ExploredSpace, variables: tuple[tuple[str, Type], ...
     total = 0
     for address, count in search.state_arrays():
         sizes = None if search.canonicalizer is None else search.canonicalizer.orbit_sizes_at(address, count)
-        total += int(digest_states(variables, address, count, cache_dir, sizes), 16)
+        total += int(digest_states(search.kernel.system.variables, address, count, cache_dir, sizes), 16)
     return f"{total % 2**64:016x}"
 
 
-def _with_audit(
-    result: CheckResult, run: Exploration, max_time: float | None, interrupted: Callable[[], bool]
-) -> CheckResult:
+def _with_audit(result: CheckResult, run: Exploration) -> CheckResult:
     """Audit the search and attach the report. An unfinished audit makes a passing verdict inconclusive."""
-    from quorate.analyses.check.audit import audit_search as look_again
+    from quorate.analyses.check.audit import audit_search
 
+    max_time, interrupted = run.options.limits.max_time, run.options.interrupted
     passed = [prop.name for prop in result.properties if not isinstance(prop.verdict, Violated)]
     deadline = Deadline(None if max_time is None else run.start_time + max_time - time.perf_counter(), interrupted)
-    report, finished = look_again(run.build, run.search, non_temporal_properties(run.selected), passed, deadline)
+    report, finished = audit_search(run.build, run.search, non_temporal_properties(run.selected), passed, deadline)
     verdict = result.verdict
     if not finished:
         reason = Interrupted() if max_time is None or interrupted() else LimitReached("time", max_time, "audit")

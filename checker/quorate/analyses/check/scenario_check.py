@@ -10,7 +10,6 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import replace
-from pathlib import Path
 from typing import TypeAlias
 
 from quorate.codegen.kernel import kernel_for_build
@@ -24,32 +23,25 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import run_until_stopped
+from quorate.search.exploration import SearchOptions, run_until_stopped
 from quorate.search.limits import Limits
 from quorate.search.scenario_search import ScenarioRestriction
 
-CheckFunction: TypeAlias = Callable[[Model, Sequence[str], float | None], CheckResult]
-"""A function that checks the named properties of a model, within a time limit in seconds."""
+CheckFunction: TypeAlias = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]
+"""A function that checks the named properties of a model."""
+MIN_SECONDS = 0.001
+"""The time limit of a search that starts after the deadline. A limit must be positive."""
 
 
 class ScenarioChecker:
-    """A check of `model` along a scenario, built on the unrestricted `check` function. `max_time` is in seconds."""
+    """A check of a model along a scenario, built on the unrestricted `check` function."""
 
-    def __init__(
-        self,
-        model: Model,
-        scenario: str,
-        check: CheckFunction,
-        *,
-        keep_going: bool,
-        max_time: float | None,
-        cache_dir: Path,
-        interrupted: Callable[[], bool],
-    ) -> None:
-        self.model, self.check, self.keep_going = model, check, keep_going
-        self.cache_dir, self.interrupted = cache_dir, interrupted
-        self.scenario = ScenarioRestriction(model, scenario)
-        self.deadline = None if max_time is None else time.perf_counter() + max_time
+    def __init__(self, build: ModelBuild, scenario: str, options: SearchOptions, check: CheckFunction) -> None:
+        self.model, self.cache_dir, self.check = build.model, build.cache_dir, check
+        # No `z3_time`: a proof that covers only the scenario's executions would be useless.
+        self.options = replace(options, symmetry=False, z3_time=None)
+        self.scenario = ScenarioRestriction(build.model, scenario)
+        self.deadline = None if options.limits.max_time is None else time.perf_counter() + options.limits.max_time
 
     def run(self, properties: Sequence[str] | None) -> CheckResult:
         """Check the named properties, or all of them if `properties` is None."""
@@ -57,18 +49,22 @@ class ScenarioChecker:
         goals, rechecked = [prop.name for prop in self.scenario.goals], dict[str, PropertyResult]()
         while True:
             names = [name for name in chosen if name not in rechecked]
-            raw = self.check(self.scenario.model, [*names, *goals], self._seconds_left())
+            raw = self._search(self.scenario.model, [*names, *goals])
             early = [item for item in raw.properties if self._needs_recheck(item)]
             rechecked |= {item.name: self._recheck(item, chosen.get(item.name)) for item in early}
             result = self.scenario.translate_result(raw, rechecked, [*chosen])
-            must_stop = self._seconds_left() == 0 or self.interrupted()
-            is_decided = isinstance(result.verdict, Violated) and not self.keep_going
+            must_stop = self._seconds_left() == MIN_SECONDS or self.options.interrupted()
+            is_decided = isinstance(result.verdict, Violated) and not self.options.keep_going
             # Otherwise the search stopped at a premature violation, so repeat it without that property.
             if must_stop or is_decided or not any(isinstance(item.verdict, Violated) for item in early):
                 return result
 
+    def _search(self, model: Model, properties: Sequence[str]) -> CheckResult:
+        limits = replace(self.options.limits, max_time=self._seconds_left())
+        return self.check(ModelBuild(model, self.cache_dir), properties, replace(self.options, limits=limits))
+
     def _seconds_left(self) -> float | None:
-        return None if self.deadline is None else max(0.0, self.deadline - time.perf_counter())
+        return None if self.deadline is None else max(MIN_SECONDS, self.deadline - time.perf_counter())
 
     def _needs_recheck(self, item: PropertyResult) -> bool:
         """Return True if a violation or witness precedes the end of the scenario. Runtime errors always count."""
@@ -88,7 +84,7 @@ class ScenarioChecker:
         """Search for an execution that completes the scenario and violates or reaches `prop` on the way."""
         scenario = ScenarioRestriction(self.model, self.scenario.text, prop)
         assert scenario.unseen is not None
-        verdict = self.check(scenario.model, [scenario.unseen.name], self._seconds_left()).verdict
+        verdict = self._search(scenario.model, [scenario.unseen.name]).verdict
         item = replace(item, witness=None)
         match verdict:
             case Violated(trace) if trace.fault is None:
@@ -108,6 +104,6 @@ class ScenarioChecker:
         kernel = kernel_for_build(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
         last = kernel.codec.encode(model.state_from_data(trace.steps[-1].state))
         with closing(BreadthFirstSearch(kernel, [last], [], Limits(max_time=self._seconds_left()))) as search:
-            search.interrupted = self.interrupted
+            search.interrupted = self.options.interrupted
             run_until_stopped(search.run)
             return any(violation.kind == "invariant" for violation in search.stats.violations)

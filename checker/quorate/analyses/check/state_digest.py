@@ -8,7 +8,6 @@ The digest is the sum of the states' hashes. Symmetric nodes are hashed by their
 from __future__ import annotations
 
 import ctypes
-import hashlib
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +16,7 @@ from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.jit import compile_module
 from quorate.codegen.llvm.module import I64, POINTER, Module, i64
 from quorate.codegen.packing.layout import state_layout
+from quorate.host.digest import digest
 from quorate.language.types import Type
 from quorate.search.symmetry.permutations import symmetric_node_types
 from quorate.search.symmetry.signatures_codegen import SignatureEmitter
@@ -30,7 +30,7 @@ def digest_states(
 ) -> str:
     """Return a non-cryptographic digest, as 16 hex digits, of the `count` packed states at `address`. Under symmetry
     reduction, `sizes` is a u64 array with each state's orbit size."""
-    key = hashlib.sha256(f"digest\n{codegen_digest('search', 'analyses/check')}\n{variables!r}".encode()).hexdigest()
+    key = digest(f"digest\n{codegen_digest('search', 'analyses/check')}\n{variables!r}")
 
     def emit() -> Module:
         module = Module()

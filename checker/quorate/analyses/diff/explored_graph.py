@@ -13,7 +13,7 @@ from quorate.data.errors import UsageError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive
 from quorate.language.state import State
-from quorate.search.exploration import Exploration, run_until_stopped
+from quorate.search.exploration import Exploration, SearchOptions, run_until_stopped
 from quorate.search.limits import Limits
 from quorate.search.liveness.graph import TransitionGraph, packed_states
 from quorate.search.liveness.lasso import bfs_path
@@ -28,7 +28,7 @@ def exploration_of(
     cached: Exploration | None = build.space
     if cached is not None and cached.search.store.count <= (limits.max_states or math.inf):
         return nullcontext(cached)
-    return Exploration(build, (), limits, interrupted, threads=1)
+    return Exploration(build, (), SearchOptions(limits, interrupted, threads=1))
 
 
 class ExploredModel:

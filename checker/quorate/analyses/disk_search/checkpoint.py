@@ -6,9 +6,7 @@ counts are stored under a stable key: the site's kind and its rank among the sou
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass, field
-from operator import or_
 from typing import Any
 
 from quorate.analyses.disk_search.sorted_arrays import PackedState
@@ -26,9 +24,9 @@ BOTH_OUTCOMES_SEEN = 3
 class Checkpoint:
     """The state of a disk search after a complete BFS level.
 
-    `old` is the visited set: files that together hold all states of `levels`. `counters` are the expander's `ThreadCounters`,
-    and `coverage` belongs to the properties. `violations` and `witnesses` include their zero-based level.
-    `has_symmetry` is false if symmetry reduction was abandoned. `paths` caches the reconstructed traces.
+    `old` is the visited set: files that together hold all states of `levels`. `counters` are the arrays of
+    `ThreadCounters`, and `coverage` belongs to the properties. `violations` and `witnesses` include their zero-based
+    level. `has_symmetry` is false if symmetry reduction was abandoned. `paths` caches the reconstructed traces.
     """
 
     levels: list[list[StateSegment]] = field(default_factory=list)
@@ -57,23 +55,23 @@ class CheckpointCodec:
     def __init__(self, system: ir.System, plans: tuple[CoveragePlan, ...]) -> None:
         self.system, self.plans = system, plans
         spans: dict[str, dict[Span, int]] = {}
-        self.places: list[str] = []
+        self.site_keys: list[str] = []
         self.sites: dict[str, int] = {}
         for number, site in enumerate(system.sites):
             # A helper is inlined at every call, but all its copies share one key.
             ranks = spans.setdefault(site.kind, {})
-            self.places.append(f"{site.kind} {ranks.setdefault(site.span, len(ranks))}")
-            self.sites.setdefault(self.places[-1], number)
+            self.site_keys.append(f"{site.kind} {ranks.setdefault(site.span, len(ranks))}")
+            self.sites.setdefault(self.site_keys[-1], number)
 
     def to_data(self, checkpoint: Checkpoint) -> dict[str, Any]:
         counts, cuts, dropped, action_words = checkpoint.counters
         words = [*action_words, *checkpoint.coverage[len(action_words) :]]
         coverage: dict[str, int] = {}
         for site, first, second in decode_coverage(self.plans, words):
-            key = self.places[site]
+            key = self.site_keys[site]
             coverage[key] = coverage.get(key, 0) | first | second << 1
         cuts_by_key: dict[str, int] = {}
-        for key, count in zip(self.places, cuts, strict=True):
+        for key, count in zip(self.site_keys, cuts, strict=True):
             if count:
                 cuts_by_key[key] = cuts_by_key.get(key, 0) + count
         return {
@@ -123,15 +121,11 @@ class CheckpointCodec:
     def _coverage_words(self, bits_by_key: dict[str, int]) -> list[int]:
         """Pack the stored coverage bits into the word layout of `quorate.codegen.coverage`."""
         words = [0] * sum(plan.words for plan in self.plans)
-        for word, shift, site in self._coverage_positions():
-            words[word] = or_(words[word], bits_by_key.get(self.places[site], BOTH_OUTCOMES_SEEN) << shift)
-        return words
-
-    def _coverage_positions(self) -> Iterator[tuple[int, int, int]]:
-        """Yield the word index, bit shift and site number of each site with coverage bits."""
         for plan in self.plans:
             for number, site in enumerate(plan.sites):
-                yield plan.first_word + number // SITES_PER_WORD, 2 * (number % SITES_PER_WORD), site
+                bits = bits_by_key.get(self.site_keys[site], BOTH_OUTCOMES_SEEN)
+                words[plan.first_word + number // SITES_PER_WORD] |= bits << 2 * (number % SITES_PER_WORD)
+        return words
 
     def _site_for_key(self, key: str) -> int:
         if key not in self.sites:
@@ -147,7 +141,7 @@ class CheckpointCodec:
             "property": violation.property,
             "action": violation.action,
             "successor": violation.successor,
-            "place": None if violation.site is None else self.places[violation.site],
+            "place": None if violation.site is None else self.site_keys[violation.site],
         }
 
     def _violation_from_data(self, data: dict[str, Any]) -> tuple[int, StateFinding]:

@@ -22,14 +22,13 @@ from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorker
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline
-from quorate.host.processes import default_workers
 from quorate.language.types import NodeType
 from quorate.search.batches import MIN_BATCH_CAPACITY
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration, run_until_stopped
 from quorate.search.limits import Limits
 from quorate.search.symmetry.permutations import symmetric_node_types
-from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT, SMT_TIME_FRACTION, SymmetryFinder
+from quorate.search.symmetry.reduction import MIN_STATES_FOR_SMT, SMT_TIME_FRACTION
 from quorate.search.visited_set import estimate_memory
 
 BASELINE_BYTES = 200_000_000
@@ -47,49 +46,39 @@ MAX_TASK_STATES = 1 << 23
 class DiskExploration:
     """A context manager for one disk search. `search` is the search that produces the result.
 
-    Tasks run on local `threads` or on an `executor` that shares the directory, each with a thread's share of memory.
+    Tasks run on local threads or on an executor that shares the directory, each with a thread's share of memory.
     """
 
-    def __init__(
-        self,
-        run: Exploration,
-        path: Path,
-        *,
-        resume: bool,
-        executor: Executor | None,
-        threads: int | None,
-        max_memory: int | None,
-    ) -> None:
+    def __init__(self, run: Exploration, path: Path) -> None:
         """Open the directory for `run`, the equivalent in-memory exploration, which must not have started. Raises
         UsageError if the search cannot run on disk, or not in this directory."""
         self.in_memory, self.path = run, path
-        threads = default_workers() if threads is None else threads
-        self.max_memory = max_memory or DEFAULT_MAX_MEMORY
+        options, threads = run.options, run.search.threads
+        self.max_memory = options.store_memory or DEFAULT_MAX_MEMORY
         capacity = _task_capacity(run, threads, self.max_memory)
+        # The in-memory search may run later, so it keeps its own symmetry finder.
+        self.finder = run.new_symmetry_finder()
         with ExitStack() as cleanup:
-            self.folder = cleanup.enter_context(self._open_directory(resume))
+            self.folder = cleanup.enter_context(self._open_directory())
             nodes = self._symmetric_node_types()
             model = write_model_file(self.folder.path, run.kernel.system)
             self.folder.pinned.add(model)
             cleanup.callback(self.folder.remove_data_files, [model])
-            if executor is None:
-                executor = cleanup.enter_context(ThreadPoolExecutor(threads, "quorate-level"))
+            executor = options.executor or cleanup.enter_context(ThreadPoolExecutor(threads, "quorate-level"))
+            folder, cache_dir = self.folder.path, run.cache_dir
             config = TaskConfig(
-                self.folder.path, model, code_digest(), capacity, BLOCK_STATES, run.deadlock, nodes, True, run.cache_dir
+                folder, model, code_digest(), capacity, BLOCK_STATES, options.deadlock, nodes, True, cache_dir
             )
             self.bfs = self._create_bfs(config, executor)
             self.cleanup = cleanup.pop_all()
         self.search: ExternalBFS | BreadthFirstSearch = self.bfs
 
-    def _open_directory(self, resume: bool) -> SearchDirectory:
-        run, search, system = self.in_memory, self.in_memory.search, self.in_memory.kernel.system
-        # The in-memory search may run later, so it keeps its own symmetry finder.
-        other = search.symmetry_finder
-        reason = None if other is None or other.is_pending else other.why_not
-        self.finder = SymmetryFinder(system, run.cache_dir, reason, None if other is None else other.recheck)
-        options = {"deadlock": run.deadlock, "keep_going": search.keep_going, "symmetry": self.finder.is_pending}
-        make_key = partial(compute_resume_key, run.model, system, run.selected, options)
-        return SearchDirectory(self.path, make_key, CheckpointCodec(system, run.kernel.coverage_plans), resume=resume)
+    def _open_directory(self) -> SearchDirectory:
+        run, options = self.in_memory, self.in_memory.options
+        flags = {"deadlock": options.deadlock, "keep_going": options.keep_going, "symmetry": self.finder.is_pending}
+        make_key = partial(compute_resume_key, run.model, run.kernel.system, run.selected, flags)
+        codec = CheckpointCodec(run.kernel.system, run.kernel.coverage_plans)
+        return SearchDirectory(self.path, make_key, codec, resume=options.resume)
 
     def _create_bfs(self, config: TaskConfig, pool: Executor) -> ExternalBFS:
         """Create the search from the last checkpoint. Raises UsageError if the initial states have changed."""

@@ -11,7 +11,7 @@ from concurrent.futures import Executor
 from dataclasses import replace
 from functools import reduce
 from itertools import pairwise
-from operator import add, or_, xor
+from operator import or_, xor
 
 from quorate.analyses.disk_search.checkpoint import Checkpoint
 from quorate.analyses.disk_search.results import StoredLevels, chunk_size, split_level
@@ -33,6 +33,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress
+from quorate.search.batches import combine_counters
 from quorate.search.bfs import LONG_SEARCH_SECONDS, PROGRESS_SECONDS, Violation
 from quorate.search.initial_states import InitialStates
 from quorate.search.limits import Limits, StopAtLimit
@@ -73,7 +74,7 @@ class ExternalBFS(StoredLevels):
         self.level_counts = [0, 0, 0, 0]
 
     def run(self) -> None:
-        """Search until the state space is exhausted or a violation ends it. Raises like `BreadthFirstSearch.run`, and OSError."""
+        """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError."""
         try:
             while not self.checkpoint.is_over:
                 self._check_limits()
@@ -123,17 +124,10 @@ class ExternalBFS(StoredLevels):
         violations = [*last.violations, *((len(last.levels) - 1, f) for f in findings)]
         if findings and (findings[0].what.kind != "deadlock" or not self.keep_going):
             return replace(last, violations=violations, is_over=True)
-        combiners = (add, add, add, or_)
-        counters = [
-            [reduce(operator, column) for column in zip(*arrays, strict=True)]
-            for operator, arrays in zip(
-                combiners, zip(last.counters, *(result.counters for result in results), strict=True), strict=True
-            )
-        ]
         last = replace(
             last,
             violations=violations,
-            counters=counters,
+            counters=combine_counters(last.counters, *(result.counters for result in results)),
             terminal=last.terminal + sum(result.terminal for result in results),
             expanded=last.expanded + sum(segment.size for segment in last.levels[-1]),
         )
@@ -211,6 +205,7 @@ class ExternalBFS(StoredLevels):
     # -- progress and limits
 
     def _on_expanded(self, result: ExpandTaskResult) -> None:
+        self.level_counts[0] += result.expanded
         if result.counters:
             self.level_counts[1] += sum(result.counters[0][1::2])
 

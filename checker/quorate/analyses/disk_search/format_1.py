@@ -16,6 +16,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
+from quorate.analyses.disk_search.kernel_serialization import make_enum
 from quorate.analyses.disk_search.resume_key import describe_mismatch
 from quorate.analyses.disk_search.tasks import StateFinding, StateSegment
 from quorate.codegen.coverage import plan_coverage
@@ -72,11 +73,8 @@ class Format1Reader:
         return CheckpointCodec(self.stored_system, plan_coverage(self.stored_system)).to_data(Checkpoint(**attributes))
 
     def read_symmetric_types(self) -> list[str]:
-        return (
-            [canonical_type(node) for node in self._unpickle(SYMMETRY_FILE)[0]]
-            if (self.folder / SYMMETRY_FILE).exists()
-            else []
-        )
+        nodes = self._unpickle(SYMMETRY_FILE)[0] if (self.folder / SYMMETRY_FILE).exists() else ()
+        return [canonical_type(node) for node in nodes]
 
     def remove_legacy_files(self) -> None:
         for name in (MODEL_FILE, SYMMETRY_FILE, LEVELS_FILE):
@@ -123,10 +121,6 @@ class _DiscardedObject:
         pass
 
 
-def _make_enum(name: str, members: list[str]) -> type[enum.Enum]:
-    return enum.Enum(name, members)  # type: ignore[return-value]
-
-
 def _enum_member(owner: Any, name: str) -> Any:
     """Look up an enum member. This replaces the `getattr` that the pickle refers to."""
     return owner[name] if isinstance(owner, enum.EnumMeta) else None
@@ -139,7 +133,7 @@ _ALLOWED_GLOBALS: dict[tuple[str, str], Any] = {
     ("quorate.explore.levels.folder", "Known"): SimpleNamespace,
     ("quorate.explore.levels.tasks", "Part"): StateSegment,
     ("quorate.explore.levels.tasks", "Seen"): StateFinding,
-    ("quorate.explore.levels.portable", "_enumeration"): _make_enum,
+    ("quorate.explore.levels.portable", "_enumeration"): make_enum,
     ("builtins", "getattr"): _enum_member,
     ("quorate.language.types", "Enumeration"): types.EnumType,
     **{("quorate.language.types", name): getattr(types, f"{name}Type") for name in ("Bool", "Int", "Node", "Option")},

@@ -16,14 +16,14 @@ class _EnumByValuePickler(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, enum.EnumMeta):
             members: list[Any] = list(value)
-            factory = make_label_enum if issubclass(value, ProcessLabel) else _make_enum
+            factory = make_label_enum if issubclass(value, ProcessLabel) else make_enum
             return factory, (value.__name__, tuple(member.name for member in members))
         if isinstance(value, enum.Enum):
             return getattr, (type(value), value.name)
         return NotImplemented
 
 
-def _make_enum(name: str, members: tuple[str, ...]) -> type[enum.Enum]:
+def make_enum(name: str, members: tuple[str, ...]) -> type[enum.Enum]:
     return enum.Enum(name, members)  # type: ignore[return-value]
 
 

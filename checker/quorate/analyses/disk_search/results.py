@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from operator import add
 
 import numpy as np
@@ -76,7 +77,7 @@ class StoredLevels:
 
     def disable_symmetry(self) -> None:
         self.symmetry_finder.give_up()
-        self.config = self.config.without_symmetry()
+        self.config = replace(self.config, symmetric=())
 
     @property
     def canonicalizer(self) -> Canonicalizer | None:
@@ -99,7 +100,7 @@ class StoredLevels:
 
     @property
     def stats(self) -> SearchStats:
-        """The statistics of the complete levels. Violations and witnesses are numbered as `path` expects."""
+        """The statistics of the complete levels. Violations and witnesses are numbered as in `path_to`."""
         checkpoint, first = self.checkpoint, self.first
         counts, cuts, dropped, _ = checkpoint.counters
         return SearchStats(
@@ -195,7 +196,7 @@ class StoredLevels:
         return StateFileReader(self.folder.path / segment.name, get_engine(self.config).arrays)
 
     def path_to(self, state_id: int) -> list[PackedState]:
-        """Return the packed states of a shortest trace to the tally's state number `state`, up to symmetry. The trace
+        """Return the packed states of a shortest trace to the state `state_id` of `stats`, up to symmetry. The trace
         is saved in the checkpoint for a resumed search."""
         violations, witnesses = self.checkpoint.violations, self.checkpoint.witnesses
         if state_id < len(violations):
@@ -226,11 +227,9 @@ class StoredLevels:
             assert parent is not None, "a state of a level has no state before it"
             path.append(parent)
         path.reverse()
-        return (
-            path
-            if self.canonicalizer is None
-            else concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
-        )
+        if self.canonicalizer is None:
+            return path
+        return concretize_path(path, self.initial, self.canonicalizer, self.expander.successors)
 
 
 def chunk_size(count: int, max_size: int) -> int:

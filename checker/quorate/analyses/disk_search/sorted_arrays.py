@@ -38,12 +38,12 @@ class ArrayOps:
         self.words, self.max_encoded_bytes = words, max_encoded_bytes(words)
         code = compile_array_ops(words, cache_dir)
         self._merge = code.function("merge", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
-        self._merge_sort = code.function("order", _I64, [_ADDRESS, _ADDRESS, _I64])
-        self._radix_sort = code.function("order_by", None, [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _I64])
-        self._variation = compile_visited_set(words, cache_dir).function("variation", None, [_ADDRESS, _I64, _ADDRESS])
-        self._deduplicate = code.function("distinct", _I64, [_ADDRESS, _I64])
+        self._merge_sort = code.function("merge_sort", _I64, [_ADDRESS, _ADDRESS, _I64])
+        self._radix_sort = code.function("radix_sort", None, [_ADDRESS, _ADDRESS, _I64, _ADDRESS, _I64])
+        self._varying = compile_visited_set(words, cache_dir).function("varying_bits", None, [_ADDRESS, _I64, _ADDRESS])
+        self._deduplicate = code.function("deduplicate", _I64, [_ADDRESS, _I64])
         self._subtract = code.function("subtract", _I64, [_ADDRESS, _ADDRESS, _ADDRESS, _I64])
-        self._lower_bounds = code.function("places", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
+        self._lower_bounds = code.function("lower_bounds", None, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
         self._encode = code.function("encode", None, [_ADDRESS, _I64, _I64, _ADDRESS, _ADDRESS])
         self._decode = code.function("decode", None, [_ADDRESS, _ADDRESS, _I64, _I64, _ADDRESS])
         self._profiles = code.function("profiles", _I64, [_ADDRESS, _I64, _ADDRESS, _I64, _ADDRESS])
@@ -55,7 +55,7 @@ class ArrayOps:
     def varying_bits(self, states: StateArray) -> list[int]:
         bits = (ctypes.c_uint64 * self.words)()
         if len(states):
-            self._variation(states.ctypes.data, len(states), bits)
+            self._varying(states.ctypes.data, len(states), bits)
         return list(bits)
 
     def profile_hashes(self, states: StateArray, terms: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64] | None:

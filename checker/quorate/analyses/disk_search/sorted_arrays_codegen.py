@@ -23,20 +23,20 @@ RADIX_BITS = 11
 def emit_sorted_array_ops(module: Module, words: int) -> None:
     """Emit the array functions for states of `words` 64-bit words.
 
-    `merge(left, lefts, right, rights, out) -> count`
+    `merge(left, n_left, right, n_right, out) -> count`
         Write the sorted union of two sorted arrays to `out`.
-    `order(states, spare, count) -> moved`
+    `merge_sort(states, spare, count) -> moved`
         Merge sort. If `moved` is 1, the result is in `spare`, an array of the same size.
-    `order_by(states, spare, count, digits, passes)`
+    `radix_sort(states, spare, count, digits, passes)`
         LSD radix sort, in which each pass moves the states to the other array.
         A digit is a (word, shift) pair and spans `RADIX_BITS`. A dummy digit must follow the last one.
-    `distinct(states, count) -> kept`
+    `deduplicate(states, count) -> kept`
         Remove adjacent duplicates in place.
     `subtract(states, cursor, old, count)`
         Remove the states of the sorted array `old` from `states` in place. `old` may arrive in ascending chunks;
         `cursor` holds the read index, the number of states kept, and the total count between calls.
-    `places(states, count, wanted, wanteds, out)`
-        For each of the sorted states `wanted`, write the number of smaller states in the sorted array `states`.
+    `lower_bounds(states, count, targets, target_count, out)`
+        For each of the sorted states `targets`, write the number of smaller states in the sorted array `states`.
     """
     _emit_merge(module, words, "merge", keep_duplicates=False)
     _emit_merge_sort(module, words, _emit_merge(module, words, "merge_all", keep_duplicates=True))
@@ -55,7 +55,7 @@ def _emit_less_than(b: LLVMBuilder, left: list[Value], right: list[Value]) -> Va
 
 def _emit_merge(module: Module, words: int, name: str, *, keep_duplicates: bool) -> Function:
     b, (left, n_left, right, n_right, out) = begin_function(
-        module, name, I64, left=POINTER, lefts=I64, right=POINTER, rights=I64, out=POINTER
+        module, name, I64, left=POINTER, n_left=I64, right=POINTER, n_right=I64, out=POINTER
     )
     i, j, written = (b.variable(I64, i64(0)) for _ in range(3))
     # Branch-free, because the comparison is unpredictable.
@@ -76,7 +76,7 @@ def _emit_merge(module: Module, words: int, name: str, *, keep_duplicates: bool)
 
 
 def _emit_merge_sort(module: Module, words: int, merge: Function) -> None:
-    b, (states, spare, count) = begin_function(module, "order", I64, states=POINTER, spare=POINTER, count=I64)
+    b, (states, spare, count) = begin_function(module, "merge_sort", I64, states=POINTER, spare=POINTER, count=I64)
     source, target = b.variable(POINTER, states), b.variable(POINTER, spare)
     width, moved = b.variable(I64, i64(1)), b.variable(I64, i64(0))
 
@@ -101,7 +101,7 @@ def _emit_merge_sort(module: Module, words: int, merge: Function) -> None:
 
 def _emit_radix_sort(module: Module, words: int) -> None:
     b, (states, spare, count, digits, passes) = begin_function(
-        module, "order_by", VOID, states=POINTER, spare=POINTER, count=I64, digits=POINTER, passes=I64
+        module, "radix_sort", VOID, states=POINTER, spare=POINTER, count=I64, digits=POINTER, passes=I64
     )
     offsets, counts = (b.stack_array(I32, 1 << RADIX_BITS) for _ in range(2))
     source, target = b.variable(POINTER, states), b.variable(POINTER, spare)
@@ -142,7 +142,7 @@ def _emit_radix_sort(module: Module, words: int) -> None:
 
 
 def _emit_deduplicate(module: Module, words: int) -> None:
-    b, (states, count) = begin_function(module, "distinct", I64, states=POINTER, count=I64)
+    b, (states, count) = begin_function(module, "deduplicate", I64, states=POINTER, count=I64)
     with b.if_(b.icmp_signed("<", count, i64(2))):
         b.ret(count)
     kept = b.variable(I64, i64(1))
@@ -192,7 +192,7 @@ def _emit_subtract(module: Module, words: int) -> None:
     def skip_new_states() -> None:
         """Skip a long stretch of new states, which is the common case, and then move it down in one loop."""
         first = read.get()
-        with b.region("alike") as stop, b.while_(lambda: both_have(_LANES)):
+        with b.region("overlap") as stop, b.while_(lambda: both_have(_LANES)):
             gallop(states, read, end, load_state(b, old, j.get(), words))
             gallop(old, j, count, load_state(b, states, read.get(), words))
             if words == 1:
@@ -206,7 +206,7 @@ def _emit_subtract(module: Module, words: int) -> None:
 
     with b.while_(lambda: both_have(1)):
         skip_new_states()
-        with b.region("some") as done, b.for_range(0, _COMPARE_ROUNDS):
+        with b.region("compared") as done, b.for_range(0, _COMPARE_ROUNDS):
             b.branch_if(b.not_(both_have(1)), done)
             state, visited = load_state(b, states, read.get(), words), load_state(b, old, j.get(), words)
             is_new, is_ahead = _emit_less_than(b, state, visited), _emit_less_than(b, visited, state)
@@ -221,7 +221,7 @@ def _emit_subtract(module: Module, words: int) -> None:
 
 def _emit_lower_bounds(module: Module, words: int) -> None:
     b, (states, count, targets, target_count, out) = begin_function(
-        module, "places", VOID, states=POINTER, count=I64, wanted=POINTER, wanteds=I64, out=POINTER
+        module, "lower_bounds", VOID, states=POINTER, count=I64, targets=POINTER, target_count=I64, out=POINTER
     )
     low = b.variable(I64, i64(0))
     with b.for_range(0, target_count) as number:

@@ -8,7 +8,7 @@ import os
 import pickle
 import tempfile
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
@@ -46,9 +46,6 @@ class TaskConfig:
     quick: bool
     cache_dir: Path | None
 
-    def without_symmetry(self) -> TaskConfig:
-        return replace(self, symmetric=())
-
 
 class TaskEngine:
     """A model's compiled kernel, with the array operations and canonicalizer for its states. It is thread-safe."""
@@ -58,7 +55,8 @@ class TaskEngine:
         self.arrays = ArrayOps(words, cache_dir)
         self.profiler = StateProfiler(kernel.system.variables, self.arrays)
         self.canonical = Canonicalizer(kernel.system.variables, symmetric, cache_dir) if symmetric else None
-        self.sift = compile_visited_set(words, cache_dir).function("sift", ctypes.c_int64, FILTER_ARGTYPES)
+        visited_set = compile_visited_set(words, cache_dir)
+        self.filter_duplicates = visited_set.function("filter_duplicates", ctypes.c_int64, FILTER_ARGTYPES)
 
     def initial_level(self, states: Sequence[Sequence[int]]) -> StateArray:
         """Return the initial states as a sorted array, canonicalized if symmetry reduction is on."""
@@ -110,7 +108,7 @@ class ArrayStateSource:
     """An adapter that presents a NumPy array of states as a `StateSource` for expansion."""
 
     def __init__(self, engine: TaskEngine) -> None:
-        self.filter_duplicates, self.states = engine.sift, engine.arrays.empty(0)
+        self.filter_duplicates, self.states = engine.filter_duplicates, engine.arrays.empty(0)
 
     @property
     def count(self) -> int:
@@ -125,8 +123,7 @@ class ArrayStateSource:
 
 
 class ArrayExpander:
-    """A single-threaded successor generator. It has no reference cycles, so its buffers are freed when its task
-    ends."""
+    """A single-threaded successor generator. It has no reference cycles, so its buffers are freed with its task."""
 
     def __init__(self, engine: TaskEngine) -> None:
         self.source = ArrayStateSource(engine)

@@ -20,7 +20,7 @@ from quorate.analyses.disk_search.state_files import StateFileReader, write_stat
 from quorate.analyses.disk_search.task_kernel import ArrayExpander, TaskConfig, TaskEngine, get_engine
 from quorate.codegen.kernel_abi import STRIP, ExpansionStop, Job
 from quorate.search.batches import SuccessorBatch
-from quorate.search.bfs import Violation
+from quorate.search.bfs import Violation, step_violation
 
 BLOCK_PAGES = 32
 """The approximate number of pages in a block. Smaller pages let duplicate detection skip more of a file."""
@@ -49,10 +49,11 @@ class StateFinding:
 
 @dataclass
 class ExpandTaskResult:
-    """The sorted successor runs, expander counters, terminal state count and findings of one `expand_blocks` task."""
+    """The sorted successor runs, counters, expanded and terminal state counts and findings of `expand_blocks`."""
 
     runs: list[StateSegment] = field(default_factory=list)
     counters: list[list[int]] = field(default_factory=list)
+    expanded: int = 0
     terminal: int = 0
     findings: list[StateFinding] = field(default_factory=list)
 
@@ -82,6 +83,7 @@ def expand_blocks(config: TaskConfig, segment: StateSegment, begin: int, end: in
                     return result
                 runs.add(batch)
                 if batch.ends_block:
+                    result.expanded += batch.expanded_count
                     result.terminal += batch.terminal_count
                     if config.deadlock and not result.findings:
                         expanded = states[batch.first :]
@@ -97,11 +99,8 @@ def _earliest_step_finding(expander: ArrayExpander, states: StateArray, batch: S
     """Find the first state with a failing step. The batch may report a later one, because it runs action by action."""
     for i in range(batch.state // STRIP * STRIP, batch.state + 1):
         for solo in expander.successor_batches(states[i : i + 1]):
-            if solo.finding == ExpansionStop.FAULT:
-                return StateFinding(state_at(states, i), Violation("fault", 0, action=solo.action, site=solo.detail))
-            if solo.finding == ExpansionStop.STEP_VIOLATION:
-                violation = Violation("step_invariant", 0, solo.detail, solo.action, solo.successor)
-                return StateFinding(state_at(states, i), violation)
+            if solo.finding != ExpansionStop.NONE:
+                return StateFinding(state_at(states, i), step_violation(solo).with_state(0))
     raise AssertionError("the finding of a batch is gone")
 
 

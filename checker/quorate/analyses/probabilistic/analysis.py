@@ -41,7 +41,7 @@ from quorate.language.params import evaluate_constant
 from quorate.language.properties.base import Property
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.types import version_types
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.replay import TraceReplayer
 from quorate.search.verdicts import collect_cuts
@@ -97,7 +97,7 @@ def how_likely(
     limits = Limits(max_states, None, max_time, default_memory_limit() if max_memory is None else max_memory)
     with (
         DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop,
-        Exploration(build, (), limits, stop, threads=threads) as run,
+        Exploration(build, (), SearchOptions(limits, stop, threads=threads)) as run,
     ):
         stopped = run.run()
         if run.search.stats.violations:

@@ -11,7 +11,7 @@ from quorate.data.trace import Trace
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.replay import TraceReplayer
 
@@ -93,7 +93,7 @@ class ReachableSet:
         return run
 
     def _explore(self, properties: tuple[Property, ...], *, keep_going: bool) -> Exploration:
-        run = Exploration(self.build, properties, self.limits, self.interrupted, keep_going=keep_going)
+        run = Exploration(self.build, properties, SearchOptions(self.limits, self.interrupted, keep_going=keep_going))
         self._exit_stack.enter_context(run)
         self.hit_limit |= run.run() is not None
         return run

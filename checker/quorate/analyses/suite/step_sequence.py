@@ -15,7 +15,7 @@ from quorate.data.verdict import Inconclusive, Violated
 from quorate.execution.explain_step import Attempt, why
 from quorate.host.interrupt import DeferredInterrupt
 from quorate.language.model import Model, iter_initial_states
-from quorate.search.exploration import Exploration, ProgressAnnotator
+from quorate.search.exploration import Exploration, ProgressAnnotator, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.scenario_search import ScenarioRestriction
 
@@ -64,7 +64,9 @@ def follow_sequence(
     properties = (*scenario.goals[:-1], scenario.unfinished)
     with (
         DeferredInterrupt() if interrupted is None else nullcontext(interrupted) as stop,
-        Exploration(ModelBuild(scenario.model), properties, limits, stop, threads=threads) as exploration,
+        Exploration(
+            ModelBuild(scenario.model), properties, SearchOptions(limits, stop, threads=threads)
+        ) as exploration,
     ):
         if on_progress is not None:
             exploration.search.on_progress = ProgressAnnotator(exploration.search, on_progress)

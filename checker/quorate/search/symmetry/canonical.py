@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ctypes
-import hashlib
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -13,6 +12,7 @@ from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.codegen.llvm.jit import compile_module
 from quorate.codegen.llvm.module import Module
 from quorate.codegen.packing.layout import state_layout
+from quorate.host.digest import digest
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import count_permutations, node_offsets
 
@@ -45,16 +45,16 @@ class Canonicalizer:
             emit_canonicalizer(module, variables, nodes)
             return module
 
-        key = hashlib.sha256(f"canonical\n{codegen_digest('search')}\n{variables!r}\n{nodes!r}".encode()).hexdigest()
+        key = digest(f"canonical\n{codegen_digest('search')}\n{variables!r}\n{nodes!r}")
         code = compile_module(emit, key, cache_dir)
         self._canonicalize = code.function("canonical", ctypes.c_int64, [ADDRESS, ctypes.c_int64, ADDRESS])
-        self._transpose = code.function("exchange", None, [ADDRESS, ctypes.c_int64])
+        self._transpose = code.function("transpose", None, [ADDRESS, ctypes.c_int64])
 
     def canonicalize(self, address: int, count: int, sizes: Any = None) -> None:
         """Replace `count` packed states at `address` with their orbit representatives. Any thread may call this.
 
-        `sizes`, if given, is a u64 array that receives the orbit sizes. Raises `TooManyPermutations` if a state needs too
-        many permutations tried, leaving the array partly canonicalized.
+        `sizes`, if given, is a u64 array that receives the orbit sizes. Raises `TooManyPermutations` if a state needs
+        too many permutations tried, leaving the array partly canonicalized.
         """
         if self._canonicalize(address, count, sizes) < count:
             raise TooManyPermutations
@@ -67,9 +67,7 @@ class Canonicalizer:
 
     def orbit_sizes(self, states: Sequence[Sequence[int]]) -> list[int]:
         buffer = (ctypes.c_uint64 * (self.words * len(states)))(*(word for state in states for word in state))
-        sizes = (ctypes.c_uint64 * len(states))()
-        self.canonicalize(ctypes.addressof(buffer), len(states), sizes)
-        return list(sizes)
+        return list(self.orbit_sizes_at(ctypes.addressof(buffer), len(states)))
 
     def orbit_sizes_at(self, address: int, count: int) -> Any:
         """Return a u64 array with the orbit sizes of `count` packed states at `address`."""

@@ -18,6 +18,7 @@ from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.permutations import count_permutations, node_offsets
 from quorate.search.symmetry.signature_tables_codegen import TableSignatureEmitter
 from quorate.search.symmetry.transposition_codegen import TranspositionEmitter
+from quorate.search.visited_set_codegen import emit_states_equal, load_state
 
 MAX_ORDERS = math.factorial(8)
 """The maximum number of permutations of tied nodes to try for one state."""
@@ -29,7 +30,7 @@ def emit_canonicalizer(module: Module, variables: tuple[tuple[str, Type], ...], 
     `canonical(states, count, sizes) -> done`
         Canonicalizes `count` packed states in place, and writes their orbit sizes to the u64 array `sizes` unless it is
         null. It stops at a state whose tied nodes have more than `MAX_ORDERS` permutations.
-    `exchange(state, number)`
+    `transpose(state, number)`
         Swaps the node with the global index `number` and the next node.
     """
     _CanonicalizerEmitter(module, variables, nodes).emit()
@@ -55,24 +56,24 @@ class _CanonicalizerEmitter:
         for node, start in zip(self.nodes, self.offsets, strict=True):
             for first in range(node.n - 1):
                 indices.append(start + first)
-                b, (state,) = begin_function(self.module, f"exchange_{start + first}", VOID, state=POINTER)
+                b, (state,) = begin_function(self.module, f"transpose_{start + first}", VOID, state=POINTER)
                 b.function.internal = True
                 b.function.attributes.append("noinline")
                 emitter = TranspositionEmitter(b, node, first)
                 for name, kind in self.variables:
                     emitter.transpose(state_var_ref(b, self.layout, name, kind, state))
                 b.ret_void()
-        b, (state, selector) = begin_function(self.module, "exchange", VOID, state=POINTER, number=I64)
+        b, (state, selector) = begin_function(self.module, "transpose", VOID, state=POINTER, number=I64)
         for index in indices:
             with b.if_(b.icmp_unsigned("==", selector, i64(index))):
-                b.call(self.module.functions[f"exchange_{index}"], [state])
+                b.call(self.module.functions[f"transpose_{index}"], [state])
                 b.ret_void()
         b.ret_void()
 
     def transpose(self, b: LLVMBuilder, state: Value, index: Value) -> None:
-        b.call(self.module.functions["exchange"], [state, index])
+        b.call(self.module.functions["transpose"], [state, index])
 
-    # -- copying and comparing states
+    # -- copying states
 
     def clone(self, b: LLVMBuilder, source: Value) -> Value:
         target = b.stack_array(I64, self.layout.words)
@@ -83,23 +84,17 @@ class _CanonicalizerEmitter:
         for word in range(self.layout.words):
             b.store_at(target, word, b.load_at(source, word))
 
-    def states_differ(self, b: LLVMBuilder, left: Value, right: Value) -> Value:
-        difference = i64(0)
-        for word in range(self.layout.words):
-            difference = b.or_(difference, b.xor(b.load_at(left, word), b.load_at(right, word)))
-        return b.icmp_unsigned("!=", difference, i64(0))
-
     # -- permutations of tied nodes
 
     def _emit_minimize(self) -> None:
-        """Emit `least`, which recursively permutes the nodes from `first` on, keeping node i before `ends[i]`.
+        """Emit `minimize`, which recursively permutes the nodes from `first` on, keeping node i before `ends[i]`.
 
         It stores the smallest state in `best` and counts the permutations that produce it. The caller provides scratch
         space for one state per node, because calls have no stack frame of their own in the browser.
         """
-        pointers = dict.fromkeys(("state", "best", "same", "ends"), POINTER)
+        pointers = dict.fromkeys(("state", "best", "hits", "ends"), POINTER)
         b, (state, best, hits, ends, first, scratch) = begin_function(
-            self.module, "least", VOID, **pointers, first=I64, own=POINTER
+            self.module, "minimize", VOID, **pointers, first=I64, scratch=POINTER
         )
         b.function.internal = True
         cursor = b.variable(I64, first)
@@ -156,7 +151,7 @@ class _CanonicalizerEmitter:
                         b.ret(position)
                     hits = b.variable(I64, i64(0))
                     best, scratch = self.clone(b, state), b.stack_array(I64, self.node_count * self.layout.words)
-                    b.call(self.module.functions["least"], [state, best, hits.address, ends, i64(0), scratch])
+                    b.call(self.module.functions["minimize"], [state, best, hits.address, ends, i64(0), scratch])
                     self.copy_state(b, best, state)
                     stabilizer.set(b.mul(stabilizer.get(), hits.get()))
                 size.set(b.udiv(size.get(), stabilizer.get()))
@@ -216,7 +211,8 @@ class _CanonicalizerEmitter:
                 with b.if_(b.icmp_unsigned("==", changed.get(), i64(0))):
                     swapped = self.clone(b, state)
                     self.transpose(b, swapped, b.sub(i, i64(1)))
-                    changed.set(b.zext(self.states_differ(b, state, swapped), I64))
+                    old, new = (load_state(b, address, i64(0), self.layout.words) for address in (state, swapped))
+                    changed.set(b.zext(b.not_(emit_states_equal(b, old, new)), I64))
             with b.if_else(b.icmp_unsigned("==", changed.get(), i64(0))) as (symmetric, asymmetric):
                 with symmetric:
                     stabilizer.set(b.mul(stabilizer.get(), perms.get()))

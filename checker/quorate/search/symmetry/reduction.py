@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.compiler import ir
@@ -18,7 +18,6 @@ from quorate.data.reasons.symmetry import (
     NoSymmetricNodes,
     NoSymmetryReason,
     SearchIsSmall,
-    SymmetryBreak,
     TooFewNodes,
     TooManyNodes,
     TooManyTiedNodes,
@@ -29,7 +28,6 @@ from quorate.search.symmetry.permutations import count_permutations
 
 if TYPE_CHECKING:
     from quorate.search.symmetry.canonical import Canonicalizer
-    from quorate.search.symmetry.static_check import ModelPart
 
 MIN_STATES_TO_REDUCE = 100_000
 """The number of states from which symmetry reduction pays off."""
@@ -43,24 +41,15 @@ SMT_TIME_FRACTION = 0.1
 MAX_REASONS = 3
 MIN_PERMUTATIONS = 6
 """The smallest symmetry group worth exploiting: the six permutations of three nodes."""
-Asymmetries: TypeAlias = "dict[NodeType, dict[ModelPart, SymmetryBreak]]"
-Recheck: TypeAlias = "Callable[[ir.System, Path | None, Asymmetries, Deadline], Asymmetries]"
-"""A precise check that returns the suspected asymmetries it cannot rule out. It raises if its deadline expires."""
 
 
 class SymmetryFinder:
     """A detector of interchangeable node types, which also decides when a search should try symmetry reduction.
     `why_not` is the reason why reduction is not in use, or None if it is."""
 
-    def __init__(
-        self,
-        system: ir.System,
-        cache_dir: Path | None,
-        why_not: NoSymmetryReason | None = None,
-        recheck: Recheck | None = None,
-    ) -> None:
+    def __init__(self, system: ir.System, cache_dir: Path | None, why_not: NoSymmetryReason | None = None) -> None:
         """Passing `why_not` disables symmetry reduction for that reason."""
-        self.system, self.cache_dir, self.recheck = system, cache_dir, recheck
+        self.system, self.cache_dir = system, cache_dir
         self.is_pending, self.threshold = why_not is None, MIN_STATES_TO_REDUCE
         self.why_not: NoSymmetryReason | None = why_not or SearchIsSmall(MIN_STATES_TO_REDUCE)
 
@@ -99,10 +88,12 @@ class SymmetryFinder:
         from quorate.search.symmetry.static_check import find_asymmetries
 
         suspects = {node: parts for node, parts in find_asymmetries(self.system).items() if node.n > 1}
-        if self.recheck is not None and any(suspects.values()) and count_permutations(suspects) >= MIN_PERMUTATIONS:
+        if any(suspects.values()) and count_permutations(suspects) >= MIN_PERMUTATIONS:
             try:
                 if state_count >= MIN_STATES_FOR_SMT:
-                    suspects = self.recheck(self.system, self.cache_dir, suspects, deadline)
+                    from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
+
+                    suspects = recheck_asymmetries(self.system, self.cache_dir, suspects, deadline)
                 else:
                     self.is_pending, self.threshold = True, MIN_STATES_FOR_SMT
             except DeadlineExceeded:

@@ -128,8 +128,8 @@ class TableSignatureEmitter(SignatureEmitter):
     def _table(self, index: int, rows: int, fill: Callable[[SignatureEmitter, Callable[[Value], None]], None]) -> Value:
         """Return the lookup table for the variable at `index`, and emit a function that fills it at load time."""
         module = self.b.module
-        table = module.global_array(f"colours_{index}", rows * self.stride)
-        with table_initializer(module, f"colours_{index}", attribute="optnone") as b:
+        table = module.global_array(f"signatures_{index}", rows * self.stride)
+        with table_initializer(module, f"signatures_{index}", attribute="optnone") as b:
             inner = SignatureEmitter(b, self.variables, self.layout, dict.fromkeys(self.signatures, table))
             fill(
                 inner,

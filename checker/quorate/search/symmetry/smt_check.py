@@ -59,10 +59,8 @@ def _prove_commutes(
 
     if isinstance(part, ir.ActionIR):
         before, index = fresh_state(), system.actions.index(part)
-        original, swapped = (
-            encode_action(system, index, before, "a"),
-            encode_action(system, index, permute(before), "b"),
-        )
+        original = encode_action(system, index, before, "a")
+        swapped = encode_action(system, index, permute(before), "b")
         kinds = [choice.domain.type for choice in part.choices]
         choices = zip(kinds, original.choices, swapped.choices, strict=True)
         premise = and_(*(encoder_for(kind).equal(transpose_value(kind, a, node, first), b) for kind, a, b in choices))

@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
 from pathlib import Path
 
 from quorate.compiler import ir
-from quorate.data.reasons.symmetry import SymmetryBreak
 from quorate.host.cache import write_cache_entry
 from quorate.host.deadline import Deadline
+from quorate.host.digest import digest
 from quorate.language.types import NodeType
-from quorate.search.symmetry.static_check import ModelPart
+from quorate.search.symmetry.static_check import Asymmetries, ModelPart
 from quorate.smt.cache_key import solver_cache_key
 
 QUERY_SECONDS = 2.0
 """z3's time limit for one query."""
-Asymmetries = dict[NodeType, dict[ModelPart, SymmetryBreak]]
 
 
 def recheck_asymmetries(
@@ -36,7 +34,7 @@ def _is_symmetric(
 ) -> bool:
     """Return True if z3 proves an action or property symmetric in a node type. Answers are cached on disk."""
     key = f"{solver_cache_key('search/symmetry')}{system!r}{part.name}{node!r}"
-    entry = None if cache_dir is None else cache_dir / f"{hashlib.sha256(key.encode()).hexdigest()}.blind.json"
+    entry = None if cache_dir is None else cache_dir / f"{digest(key)}.blind.json"
     proved = _read_cached_answer(entry)
     if proved is None:
         # Imported lazily because z3 is slow to load.

@@ -26,13 +26,12 @@ COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bit
 SUBTRACTIVE_OPERATORS = ("sub", "difference")
 """The operators that are order-independent only if the accumulator is the first operand."""
 ModelPart: TypeAlias = ir.ActionIR | ir.PropertyIR
+Asymmetries: TypeAlias = dict[NodeType, dict[ModelPart, SymmetryBreak]]
 
 
-def find_asymmetries(system: ir.System) -> dict[NodeType, dict[ModelPart, SymmetryBreak]]:
+def find_asymmetries(system: ir.System) -> Asymmetries:
     """Map each node type to the actions and non-temporal properties that may break its symmetry, with the reasons."""
-    asymmetries: dict[NodeType, dict[ModelPart, SymmetryBreak]] = {
-        node: {} for _, kind in system.variables for node in symmetric_node_types(kind)
-    }
+    asymmetries: Asymmetries = {node: {} for _, kind in system.variables for node in symmetric_node_types(kind)}
     parts: tuple[ModelPart, ...] = (*system.actions, *system.constraints, *system.properties)
     for part in parts:
         for node, reason in _asymmetries_in(part, system):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 from typing import Any
 
 from quorate.codegen.collections import CollectionEmitter
@@ -11,6 +10,7 @@ from quorate.codegen.llvm.lookup_tables import has_initializer, table_initialize
 from quorate.codegen.llvm.module import I64, Value, i64
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_kind, width, word_count
+from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
 
@@ -159,17 +159,17 @@ class TranspositionEmitter(CollectionEmitter):
     def _transpose_sparse_bitset(self, lvalue: PackedRef) -> None:
         """Emit the permutation of a bitset one member at a time. Sets of compound elements usually have few members."""
         kind: Any = lvalue.type
-        b, table, result = self.b, self._ranks(kind.element), self.allocate_zeroed(kind)
+        b, table, result = self.b, self._rank_table(kind.element), self.allocate_zeroed(kind)
         for iteration in self.rank_loops(kind, self.load(lvalue)):
             with iteration as rank:
                 address, bit = self.locate_bit(result, b.load_at(table, rank))
                 b.store(b.or_(b.load(address), b.shl(i64(1), bit)), address)
         self.store(lvalue, self.load(result))
 
-    def _ranks(self, kind: Type) -> Value:
+    def _rank_table(self, kind: Type) -> Value:
         """Return a table, filled at load time, that maps the rank of each value of a type to its transposed rank."""
         module = self.b.module
-        name = f"ranks_{self.first}_{hashlib.sha256(f'{self.node!r}{kind!r}'.encode()).hexdigest()[:16]}"
+        name = f"ranks_{self.first}_{digest(f'{self.node!r}{kind!r}')[:16]}"
         table = module.global_array(name, kind.cardinality)
         if not has_initializer(module, name):
             with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:

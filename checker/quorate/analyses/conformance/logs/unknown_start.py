@@ -9,14 +9,16 @@ from quorate.data.errors import UsageError
 from quorate.execution.state_estimation import MAX_POSSIBLE_STATES
 from quorate.language.model import Model
 from quorate.language.state import State
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, SearchOptions
 from quorate.search.limits import Limits, default_memory_limit
 
 
 def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[State]:
     """Return all reachable states. Raises LoadError if compilation fails, and UsageError if there are too many."""
-    limits = Limits(MAX_POSSIBLE_STATES, None, None, default_memory_limit())
-    with ModelBuild(model) as build, Exploration(build, (), limits, interrupted, keep_going=True) as exploration:
+    options = SearchOptions(
+        Limits(MAX_POSSIBLE_STATES, max_memory=default_memory_limit()), interrupted, keep_going=True
+    )
+    with ModelBuild(model) as build, Exploration(build, (), options) as exploration:
         stopped = exploration.run()
         if interrupted():
             raise KeyboardInterrupt
