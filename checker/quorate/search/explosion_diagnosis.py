@@ -38,7 +38,7 @@ def describe_widest_variable(search: ExploredSpace) -> str:
     """Describe the variable with the most distinct values in a sample of the last BFS level."""
     sample = _sample_as_ints(search, -1)
     widest = max(_count_distinct_values(search, sample), key=lambda item: item[1])
-    return f"{widest[0]} takes {widest[1]:,} values in {len(sample):,} states"
+    return f"{widest[0]} takes {widest[1]:,} values in {len(sample):,} sampled states"
 
 
 def describe_busiest_action(search: ExploredSpace) -> str | None:

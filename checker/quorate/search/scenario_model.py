@@ -112,7 +112,9 @@ class ScenarioModelBuilder:
                 states = ("old", "new") if prop.kind == "step_invariant" else ("new",)
                 yield templates.holds_at_end.function(END=end, STATES=states, **parts)
             else:
-                raise ParameterError(f"{prop.name} is not a property of states or steps, and has no end to check")
+                raise ParameterError(
+                    f"{prop.name} cannot be checked at the end of a scenario: it is not a state or step property"
+                )
 
     # -- matching action arguments
 
@@ -151,8 +153,8 @@ class ScenarioModelBuilder:
                 for index, element in enumerate(pattern):
                     yield from self._match(subscript(value, ast.Constant(index)), kind.element, element)
             case _:
-                hint = "leave it out, or write ... for it"
-                raise ParameterError(f"a {kind.describe()} cannot be asked for", hint=hint)
+                hint = "omit the value, or write ... in its place"
+                raise ParameterError(f"a scenario cannot match a value of type {kind.describe()}", hint=hint)
 
     def _match_elements(self, value: ast.expr, element: Type, patterns: list[Data]) -> Iterator[ast.expr]:
         yield templates.has_length.expression(VALUE=value, LENGTH=len(patterns))

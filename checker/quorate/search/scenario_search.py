@@ -50,7 +50,7 @@ def _parse_scenario(text: str) -> ScenarioPattern:
     calls = tuple(item for item in items if item is not ...)
     if len(calls) > MAX_STEPS:
         raise ParameterError(
-            f"{len(calls)} steps are too many: {MAX_STEPS} are the most", hint="write ... for some of them"
+            f"the scenario has {len(calls)} steps, but the limit is {MAX_STEPS}", hint="replace some steps with ..."
         )
     gaps = (sum(item is not ... for item in items[:index]) for index, item in enumerate(items) if item is ...)
     return ScenarioPattern(calls, tuple(dict.fromkeys(gaps)))

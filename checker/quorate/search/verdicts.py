@@ -269,7 +269,7 @@ class CheckResultBuilder:
             # Imported lazily because loading NumPy takes longer than a small check.
             from quorate.search.liveness.liveness import LivenessChecker
 
-            assert isinstance(self.search, BreadthFirstSearch), "only a search in memory can go back to each state"
+            assert isinstance(self.search, BreadthFirstSearch), "liveness checking needs an in-memory search"
             try:
                 liveness = LivenessChecker(
                     self.model, self.search, self.temporal, self.cuts, self.stopped, self.cache_dir
@@ -316,7 +316,7 @@ def _strip_outer_parentheses(text: str) -> str:
 def fault_result(trace: Trace) -> PropertyResult:
     """Return the violation of the implicit property that no step fails."""
     name = "assertions" if trace.fault is not None and trace.fault.kind == "assert" else "no fault"
-    return PropertyResult(name, "fault", Violated(trace), "Every step that is taken is defined.")
+    return PropertyResult(name, "fault", Violated(trace), "No step fails an assertion or raises a runtime error.")
 
 
 def is_network_full(trace: Trace) -> bool:

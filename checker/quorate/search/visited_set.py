@@ -125,9 +125,11 @@ class VisitedSet:
         """Enlarge the hash index and rehash all states, in parallel if there are many. Raises MemoryError if memory or
         address space runs out, and QuorateError at `MAX_STATES`."""
         if self.count >= MAX_STATES:
-            raise QuorateError(f"one search keeps at most {MAX_STATES:,} states", hint="lower a parameter or a bound")
+            raise QuorateError(
+                f"an in-memory search can store at most {MAX_STATES:,} states", hint="lower a parameter or a bound"
+            )
         if self.count >= self.capacity:
-            raise MemoryError(f"the states do not fit into the {self._states.size:,} bytes the system gave for them")
+            raise MemoryError(f"the states do not fit in the {self._states.size:,} bytes reserved for them")
         larger = _new_index(_next_shift(self._shift))
         # The new index is rebuilt from the states alone, so the old one can be freed first.
         self._index.close()

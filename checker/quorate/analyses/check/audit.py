@@ -88,27 +88,27 @@ class _InterpreterAuditor:
         store, codec = self.search.store, self.search.kernel.codec
         for step in self.all_steps(state_id):
             if step.fault is not None:
-                self._fail(f"{step.action} fails there ({step.fault.message})", state_id)
+                self._fail(f"{step.action} fails ({step.fault.message})", state_id)
         for new in self._allowed_successors(state_id):
             if store.find(codec.encode(new)) < 0:
-                self._fail(f"a step leads from there to this state, which the search has not:\n{new}", state_id)
+                self._fail(f"the search missed this successor:\n{new}", state_id)
         parent, state = store.parent(state_id), self.state(state_id)
         if parent != NO_PARENT and state not in self._allowed_successors(parent):
-            self._fail("no step leads there from the state before", state_id)
+            self._fail("no step leads to the state from its recorded parent", state_id)
 
     def compare_properties(self, state_id: int, claimed: dict[int, Property]) -> None:
         """Check that each property has the value in this state that the search reported."""
         state = self.state(state_id)
         for position, prop in claimed.items():
             if prop.kind == "invariant" and not self._evaluate(prop, state_id, state):
-                self._fail(f"it violates {prop.name}", state_id)
+                self._fail(f"{prop.name} is violated", state_id)
             unwitnessed = prop.kind == "reachable" and position not in self.search.stats.witnesses
             if unwitnessed and self._evaluate(prop, state_id, state):
-                self._fail(f"it satisfies {prop.name}", state_id)
+                self._fail(f"{prop.name} is reached", state_id)
             if prop.kind == "step_invariant":
                 for new in self._allowed_successors(state_id):
                     if not self._evaluate(prop, state_id, state, new):
-                        self._fail(f"the step from there to this state violates {prop.name}:\n{new}", state_id)
+                        self._fail(f"{prop.name} is violated by the step to this successor:\n{new}", state_id)
 
     def _allowed_successors(self, state_id: int) -> list[State]:
         """Return the successors of a state that satisfy all constraints."""
@@ -121,7 +121,7 @@ class _InterpreterAuditor:
         try:
             return bool(prop(*map(self.model.at, states)))
         except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-            self._fail(f"{prop.name} fails there ({type(error).__name__}: {error})", state_id)
+            self._fail(f"{prop.name} fails ({type(error).__name__}: {error})", state_id)
 
     def compare_counts(self) -> None:
         """Check the search's step count for each action, and its total of pruned steps."""
@@ -133,16 +133,14 @@ class _InterpreterAuditor:
         native = Counter(step.action for step in steps if step.state is not None)
         for name in reported:
             if native[name] != reported[name]:
-                self._fail(f"{name} has {native[name]:,} steps, and {reported[name]:,} in the search")
+                self._fail(f"{name} has {native[name]:,} steps, but {reported[name]:,} in the search")
         cuts = sum(step.cut for step in steps)
         if cuts != sum(stats.cuts):
-            self._fail(f"bounds cut {cuts:,} steps, and {sum(stats.cuts):,} in the search")
+            self._fail(f"bounds prune {cuts:,} steps, but {sum(stats.cuts):,} in the search")
 
     def _fail(self, detail: str, state_id: int | None = None) -> NoReturn:
-        where = "" if state_id is None else f" of the state\n{self.state(state_id)}\n"
-        raise InternalError(
-            f"the audit disagrees with the search: native Python says{where or ' '}that {detail}", hint=BUG_REPORT_HINT
-        )
+        where = "" if state_id is None else f"\nin the state:\n{self.state(state_id)}"
+        raise InternalError(f"the audit disagrees with the search: in CPython, {detail}{where}", hint=BUG_REPORT_HINT)
 
 
 def _z3_confirm(
@@ -173,9 +171,9 @@ def _z3_confirm(
         solver.add(to_z3_bool(encoding.is_one_of(symbolic.values, batch)))
         status = check_sat(solver, deadline)
         if status != z3.unsat:
-            outcome = "finds a state that violates an invariant" if status == z3.sat else "does not know"
-            raise InternalError(
-                f"the audit disagrees with the search: z3 {outcome} among its states", hint=BUG_REPORT_HINT
-            )
+            message = "the audit disagrees with the search: z3 finds an explored state that violates an invariant"
+            if status != z3.sat:
+                message = "the audit failed: z3 cannot decide whether the explored states satisfy the invariants"
+            raise InternalError(message, hint=BUG_REPORT_HINT)
         solver.pop()
         yield len(batch)

@@ -168,15 +168,15 @@ def _validate_store_options(options: SearchOptions, properties: Sequence[Propert
     """Raise UsageError if `store` is required but missing, or is combined with an audit or a temporal property."""
     if options.store is None:
         if options.resume or options.executor is not None:
-            raise UsageError("a search is resumed or distributed by way of a folder", hint="name it with --store")
+            raise UsageError("a resumed or distributed search needs a folder", hint="add --store FOLDER")
         return
     if options.audit:
-        raise UsageError("an audit looks at states in memory", hint="leave out --store or --audit")
+        raise UsageError("--audit works only with an in-memory search", hint="leave out --store or --audit")
     temporal = [prop.name for prop in properties if prop.is_temporal]
     if temporal:
         only_flags = " ".join(f"--only {prop.name}" for prop in non_temporal_properties(properties))
         raise UsageError(
-            f"{join_names(temporal)}: a property of whole runs is checked in memory only",
+            f"{join_names(temporal)}: temporal properties can be checked only in memory",
             hint=f"with --store, use {only_flags}" if only_flags else "leave out --store",
         )
 

@@ -129,7 +129,9 @@ class CheckpointCodec:
 
     def _site_for_key(self, key: str) -> int:
         if key not in self.sites:
-            raise QuorateError("this search counts what this version of Quorate does not", hint="name a new folder")
+            raise QuorateError(
+                "the stored search is incompatible with this version of Quorate", hint="name a new folder"
+            )
         return self.sites[key]
 
     def _violation_to_data(self, level: int, finding: StateFinding) -> dict[str, Any]:

@@ -89,7 +89,7 @@ class DiskExploration:
         if run.initial.stopped is None and not bfs.has_same_initial_states():
             name = type(run.model).__name__
             raise UsageError(
-                f"--store {self.path}: {name} has other initial states than when this search began",
+                f"--store {self.path}: the initial states of {name} have changed since this search began",
                 hint="name a new folder",
             )
         bfs.interrupted = search.interrupted
@@ -187,7 +187,7 @@ def _task_capacity(exploration: Exploration, threads: int, max_bytes: int) -> in
     if capacity < minimum:
         needed = -(-(BASELINE_BYTES + minimum * bytes_per_state) // 10**6)
         raise UsageError(
-            f"{max_bytes // 10**6} MB of memory are too few for a search in a folder with {threads} threads",
-            hint=f"--max-memory {needed}MB",
+            f"{max_bytes // 10**6} MB of memory is not enough for a disk search with {threads} threads",
+            hint=f"use --max-memory {needed}MB",
         )
     return min(capacity, MAX_TASK_STATES)

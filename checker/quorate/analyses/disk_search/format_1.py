@@ -42,7 +42,7 @@ class Format1Reader:
         try:
             return _RestrictedUnpickler(io.BytesIO(content)).load()
         except (pickle.UnpicklingError, EOFError, ValueError, TypeError, AttributeError, IndexError) as error:
-            raise QuorateError(f"{self.folder / name} is damaged", hint="begin anew with an empty folder") from error
+            raise QuorateError(f"{self.folder / name} is damaged", hint="start over in an empty folder") from error
 
     def describe_mismatch(self) -> str | None:
         """Describe how the stored search differs from the wanted one, or return None if they match."""

@@ -48,7 +48,7 @@ class DirectoryLock:
             self.file.close()
             raise UsageError(
                 f"--store {self.folder}: another search is using this folder: {owner.read_text('utf-8').strip()}",
-                hint=f"if that one was killed, delete {owner}",
+                hint=f"if that search was killed, delete {owner}",
             ) from None
         self.has_owner_file = True
 

@@ -224,7 +224,7 @@ class StoredLevels:
             parent = self.runner.find_first(
                 [(find_parent, self.config, *span, path[-1]) for span in split_level(parts)]
             )
-            assert parent is not None, "a state of a level has no state before it"
+            assert parent is not None, "a state has no predecessor in the previous level"
             path.append(parent)
         path.reverse()
         if self.canonicalizer is None:

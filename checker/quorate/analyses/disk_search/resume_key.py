@@ -57,14 +57,16 @@ def compute_resume_key(
 def describe_mismatch(old: dict[str, Any], wanted: dict[str, Any]) -> str | None:
     """Describe how the stored resume key `old` differs from the `wanted` one, or return None if they match."""
     if old["model"] != wanted["model"]:
-        return f"this is a search of {old['model']}, not of {wanted['model']}"
+        return f"the stored search is of {old['model']}, not of {wanted['model']}"
     if old["parameters"] != wanted["parameters"]:
-        return f"this search has {', '.join(f'{name}={value}' for name, value in old['parameters'].items())}"
+        return f"the stored search uses {', '.join(f'{name}={value}' for name, value in old['parameters'].items())}"
     if [name for name, _ in old["properties"]] != [name for name, _ in wanted["properties"]]:
-        return f"this search is about {join_names([name for name, _ in old['properties']]) or 'no property'}"
+        return f"the stored search checks {join_names([name for name, _ in old['properties']]) or 'no property'}"
     if old["options"] != wanted["options"]:
         old, wanted = old["options"], wanted["options"]
-        return f"this search has {', '.join(f'{name}={old[name]}' for name in wanted if old[name] != wanted[name])}"
+        return (
+            f"the stored search uses {', '.join(f'{name}={old[name]}' for name in wanted if old[name] != wanted[name])}"
+        )
     edited = [
         str(entry[0])
         for section in ("variables", "actions", "constraints", "properties")

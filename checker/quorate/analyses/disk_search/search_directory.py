@@ -42,7 +42,7 @@ class SearchDirectory:
         self.resume_key = make_key(Fingerprinter)
         try:
             if self.path.exists() and not self.path.is_dir():
-                raise UsageError(f"--store {path}: this is no folder", hint="name a new folder")
+                raise UsageError(f"--store {path}: not a folder", hint="name a new folder")
             self.path.mkdir(parents=True, exist_ok=True)
             self._reject_foreign_files()
             self.lock = DirectoryLock(self.path)
@@ -62,7 +62,7 @@ class SearchDirectory:
         """Raise UsageError if the directory is neither empty nor marked as a search directory by its lock file."""
         names = {entry.name for entry in self.path.iterdir()}
         if names and LOCK_FILE not in names:
-            raise UsageError(f"--store {self.path}: there are other files in this folder", hint="name a new folder")
+            raise UsageError(f"--store {self.path}: the folder contains unrelated files", hint="name a new folder")
 
     def _load_metadata(self, resume: bool) -> dict[str, Any] | None:
         """Validate and return the stored metadata, migrating older formats. Return None if no search was started."""
@@ -73,7 +73,7 @@ class SearchDirectory:
         if version > FORMAT_VERSION:
             raise UsageError(
                 f"--store {self.path}: a newer version of Quorate began this search (format {version})",
-                hint="go on with that version, or name a new folder",
+                hint="resume with that version, or name a new folder",
             )
         if version == 1:
             from quorate.analyses.disk_search.format_1 import Format1Reader
@@ -97,8 +97,8 @@ class SearchDirectory:
             raise UsageError(f"--store {self.path}: {mismatch}", hint="name a new folder")
         if not resume:
             raise UsageError(
-                f"--store {self.path}: there is a search in this folder",
-                hint="--resume continues it; or name a new folder",
+                f"--store {self.path}: the folder already contains a search",
+                hint="continue it with --resume, or name a new folder",
             )
 
     def write_metadata(self, symmetric: list[str]) -> None:
@@ -111,7 +111,7 @@ class SearchDirectory:
         return None if data is None else self.codec.from_data(data)
 
     def remove_orphans(self, checkpoint: Checkpoint) -> None:
-        """Delete the data files that the checkpoint does not use: those of incomplete levels and abandoned tasks."""
+        """Delete the data files that the checkpoint does not use, left by incomplete levels and abandoned tasks."""
         self.remove_data_files({entry.name for entry in self.path.iterdir()} - checkpoint.file_names - self.pinned)
 
     def save_checkpoint(self, checkpoint: Checkpoint) -> None:
@@ -128,7 +128,7 @@ class SearchDirectory:
         except FileNotFoundError:
             return None
         except ValueError as error:
-            raise QuorateError(f"{self.path / name} is damaged", hint="begin anew with an empty folder") from error
+            raise QuorateError(f"{self.path / name} is damaged", hint="start over in an empty folder") from error
         return data
 
     def write_json(self, name: str, data: dict[str, Any]) -> None:

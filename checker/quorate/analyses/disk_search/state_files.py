@@ -36,7 +36,7 @@ class StateFileReader:
             self.count, self.page_size, self.offsets, self.first_states, self.profiles = self._read_index()
         except (struct.error, ValueError) as error:
             self.file.close()
-            raise QuorateError(f"{path} is damaged", hint="begin anew with an empty folder") from error
+            raise QuorateError(f"{path} is damaged", hint="start over in an empty folder") from error
 
     def _read_index(self) -> tuple[int, int, IndexArray, StateArray, ProfileSet]:
         size = self.file.seek(0, os.SEEK_END)

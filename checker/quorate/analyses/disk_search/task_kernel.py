@@ -93,7 +93,9 @@ def _load_engine(
     folder: Path, model_file: str, digest: str, symmetric: tuple[NodeType, ...], quick: bool, cache_dir: Path
 ) -> TaskEngine:
     if digest != code_digest():
-        raise UsageError("a worker has another version of Quorate", hint="install the same one on all machines")
+        raise UsageError(
+            "a worker runs a different version of Quorate", hint="install the same version on all machines"
+        )
     system = pickle.loads((folder / model_file).read_bytes())
     return TaskEngine(build_kernel(system, cache_dir, quick=quick), symmetric, cache_dir)
 

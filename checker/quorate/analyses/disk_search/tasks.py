@@ -101,7 +101,7 @@ def _earliest_step_finding(expander: ArrayExpander, states: StateArray, batch: S
         for solo in expander.successor_batches(states[i : i + 1]):
             if solo.finding != ExpansionStop.NONE:
                 return StateFinding(state_at(states, i), step_violation(solo).with_state(0))
-    raise AssertionError("the finding of a batch is gone")
+    raise AssertionError("no single state reproduces the batch's violation")
 
 
 class _SortedRunWriter:

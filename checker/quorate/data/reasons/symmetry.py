@@ -105,26 +105,26 @@ NoSymmetryReason: TypeAlias = (
 def describe_reason(reason: NoSymmetryReason) -> str:
     match reason:
         case SymmetryDisabled():
-            return "symmetry was turned off"
+            return "symmetry reduction was turned off"
         case ScenarioMayNameNodes():
-            return "the sequence of steps may name nodes"
+            return "the scenario may name specific nodes"
         case HasTemporalProperties(properties):
-            predicate = "is a property" if len(properties) == 1 else "are properties"
-            return f"{join_names(properties)} {predicate} of whole runs"
+            predicate = "is a temporal property" if len(properties) == 1 else "are temporal properties"
+            return f"{join_names(properties)} {predicate}"
         case AuditNeedsAllStates():
-            return "the audit looks at every state"
+            return "the audit needs the unreduced state space"
         case SearchIsSmall(threshold):
-            return f"symmetry is used from {threshold:,} states on"
+            return f"symmetry reduction starts at {threshold:,} states"
         case NoSymmetricNodes():
             return "the model has no interchangeable nodes"
         case TooFewNodes():
-            return "there are too few nodes for symmetry to pay"
+            return "there are too few nodes for symmetry reduction to pay off"
         case TooManyNodes():
-            return "there are too many nodes"
+            return "there are too many permutations of the nodes"
         case TooManyTiedNodes():
-            return "a state has more than eight nodes that look alike, but are not interchangeable"
+            return "a state has more than eight nodes that have the same signature but are not interchangeable"
         case AsymmetricInitialStates(nodes):
-            return f"the initial states tell {join_names(nodes)} apart"
+            return f"the initial states are not symmetric in {join_names(nodes)}"
         case AsymmetricModel(breaks):
             return "; ".join(map(_describe_break, breaks))
         case _:
@@ -135,18 +135,18 @@ def _describe_break(asymmetry: SymmetryBreak) -> str:
     part, node = asymmetry.part, asymmetry.node
     match asymmetry.how:
         case "names one":
-            return f"{part} names one {node}"
+            return f"{part} names a specific {node}"
         case "lists in order":
-            return f"{part} makes a list in the order of a loop over {node}"
+            return f"{part} builds a list whose order depends on a loop over {node}"
         case "any may fail" | "all may fail":
-            return f"{part} may fail or not in its `{asymmetry.how[:3]}` over {node}, by what comes first"
+            return f"{part} may fail in `{asymmetry.how[:3]}` over {node}, depending on the iteration order"
         case "ends early":
-            return f"{part} ends a loop over {node} early"
+            return f"{part} exits a loop over {node} early"
         case "ends differ":
-            return f"{part} may end in several ways in a loop over {node}, by what comes first"
+            return f"{part} may be disabled, pruned or fail in a loop over {node}, depending on the iteration order"
         case "keeps":
-            return f"{part} keeps something from one {node} to the next in a loop"
+            return f"{part} carries a local variable between iterations of a loop over {node}"
         case "same place":
-            return f"{part} changes the same place for each {node} in a loop"
+            return f"{part} may write a location that other iterations of a loop over {node} also access"
         case _:
             assert_never(asymmetry.how)

@@ -129,9 +129,7 @@ def concretize_path(
     for target in representatives:
         state = next((words for words in candidates if canonicalizer.representative(words) == target), None)
         if state is None:
-            raise InternalError(
-                "no step leads from a state to where a step from a renaming of it leads", hint=BUG_REPORT_HINT
-            )
+            raise InternalError("symmetry reduction produced a path that the model cannot follow", hint=BUG_REPORT_HINT)
         path.append(state)
         candidates = (new for _, new in successors(state))
     return path

@@ -127,7 +127,7 @@ def transpose_value(kind: Type, value: Value, node: NodeType, first: int) -> Val
                     result = merge(slot.present, extended, result)
             return result
         case _:
-            raise CannotEncode(f"unsupported renaming of nodes in {kind.describe()}")
+            raise CannotEncode(f"unsupported permutation of nodes in {kind.describe()}")
 
 
 def _reorder(ranks: Sequence[int], items: Sequence[Any]) -> tuple[Any, ...]:

@@ -41,12 +41,14 @@ def cluster_executor(address: str | None) -> Iterator[Executor | None]:
     try:
         client = dask.Client(address, timeout=CONNECT_TIMEOUT)
     except (OSError, ValueError) as error:
-        raise UsageError(f"--cluster {address}: no scheduler answers ({error})", hint="dask scheduler") from None
+        raise UsageError(
+            f"--cluster {address}: cannot connect to the scheduler ({error})", hint="start one with `dask scheduler`"
+        ) from None
     with client:
         try:
             client.wait_for_workers(1, timeout=WORKER_TIMEOUT)
         except TimeoutError:
             raise UsageError(
-                f"--cluster {address}: the scheduler has no workers", hint=f"dask worker {address}"
+                f"--cluster {address}: the scheduler has no workers", hint=f"start one with `dask worker {address}`"
             ) from None
         yield client.get_executor(pure=False)
