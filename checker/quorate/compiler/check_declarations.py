@@ -10,7 +10,7 @@ from quorate.compiler.check_temporal_formulas import boolean_operator_errors
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import write_set
 from quorate.compiler.source import SourceFunction
-from quorate.data.errors import Diagnostic, did_you_mean
+from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.model import Model, user_classes
@@ -22,6 +22,11 @@ from quorate.language.source.locations import (
     redefined_methods,
 )
 from quorate.language.types import BagType, BoolType, MapType, NodeType, OptionType, SeqType, SetType, Type
+
+
+def declaration_span(model: Model, name: str) -> Span | None:
+    declared = find_declaration(type(model), name)
+    return None if declared is None else declared.span()
 
 
 def signature_error(action: Action, function: SourceFunction, types: Mapping[str, Type]) -> CompileError | None:
@@ -59,9 +64,8 @@ def signature_error(action: Action, function: SourceFunction, types: Mapping[str
                 message = f"{action.name} takes {name} in the place of the message it receives"
                 hint = f"write def {action.name}(self, m, {name})"
                 return CompileError("Q602", message, function.span(parameters[1]), hint)
-            return CompileError(
-                "Q602", message, span, f"write def {action.name}({', '.join([*fixed[:1], *names, name])})"
-            )
+            signature = ", ".join([*function.parameters, name])
+            return CompileError("Q602", message, span, f"write def {action.name}({signature})")
     return None
 
 
@@ -94,8 +98,7 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
     seen: dict[str, Property] = {}
     for prop in (*model.model_properties(), *model.constraints()):
         if prop.name in seen:
-            declared = find_declaration(type(model), prop.name)
-            span = None if declared is None else declared.span()
+            span = declaration_span(model, prop.name)
             yield Diagnostic("Q607", f"there are two properties named {prop.name}", span, "rename one of them")
         seen[prop.name] = prop
 

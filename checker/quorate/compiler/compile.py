@@ -10,6 +10,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_errors, missing_init_warnings, uninitialized_errors
+from quorate.compiler.compile_error import source_order
 from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.refinement_mapping import mapping_errors
@@ -57,7 +58,7 @@ class ModelCompiler:
         if errors:
             count = len(errors)
             errors |= dict.fromkeys(missing_init_warnings(model))
-            ordered = sorted(errors, key=lambda d: (d.span.path, d.span.line, d.span.column) if d.span else ("",))
+            ordered = sorted(errors, key=source_order)
             raise LoadError(
                 f"{type(model).__name__} has {count} mistake{'s' if count > 1 else ''}", diagnostics=tuple(ordered)
             )

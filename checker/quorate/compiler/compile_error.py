@@ -19,3 +19,9 @@ class CompileError(Exception):
 
 class CascadingError(CompileError):
     """An error that occurs only because of an earlier error, which is already reported."""
+
+
+def source_order(diagnostic: Diagnostic) -> tuple[str, int, int]:
+    """Return the key that sorts diagnostics by location."""
+    span = diagnostic.span
+    return (span.path, span.line, span.column) if span is not None else ("", 0, 0)

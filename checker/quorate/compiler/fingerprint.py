@@ -10,7 +10,7 @@ import enum
 import hashlib
 import itertools
 import os
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import BuiltinFunctionType, FunctionType
@@ -86,9 +86,6 @@ class Fingerprinter:
         """List the types of an action's arguments in the order of its parameters, which is part of its source."""
         return [action.arguments[name] for name in action.arg_names if name in action.arguments]
 
-    def _classes(self) -> Iterable[type]:
-        return self.model._declaring_classes()
-
     def _describe_function(self, function: FunctionType, closure: DependencyClosure) -> list[str]:
         """Describe a function's source, and the value of each name that it uses."""
         try:
@@ -134,7 +131,7 @@ class Fingerprinter:
         if name in self.model.types:
             yield name, self.model.types[name]
             return
-        for base in self._classes():
+        for base in self.model._declaring_classes():
             if name in vars(base):
                 yield name, vars(base)[name]
 

@@ -11,8 +11,9 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.check_declarations import missing_init_warnings
+from quorate.compiler.check_declarations import declaration_span, missing_init_warnings
 from quorate.compiler.compile import compile_model
+from quorate.compiler.compile_error import source_order
 from quorate.compiler.ir_walk import has_assert, read_set, write_set
 from quorate.compiler.never_enabled import unsatisfiable_guards
 from quorate.data.errors import Diagnostic, LoadError, QuorateError, Span
@@ -21,7 +22,7 @@ from quorate.language.loading.finder import find_models
 from quorate.language.model import Model, user_classes
 from quorate.language.params import Constant
 from quorate.language.reserved_names import is_dunder
-from quorate.language.source.locations import attributes_in_conditions, find_declaration
+from quorate.language.source.locations import attributes_in_conditions
 from quorate.language.source.parse_cache import parse_file, referenced_names
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import loss_actions
@@ -39,7 +40,7 @@ def lint(spec: str) -> tuple[Diagnostic, ...]:
         return _diagnostics_or_raise(error)
     for model in models:
         diagnostics |= dict.fromkeys(lint_model(model))
-    return tuple(sorted(diagnostics, key=_source_order))
+    return tuple(sorted(diagnostics, key=source_order))
 
 
 def lint_model(model: type[Model]) -> tuple[Diagnostic, ...]:
@@ -102,12 +103,7 @@ def lint_warnings(model: Model, system: ir.System) -> tuple[Diagnostic, ...]:
     general = [*missing_init_warnings(model), *_lint_variables(model, system), *_lint_decorators(model)]
     per_action = [*_lint_dead_guards(model, system), *_lint_late_guards(model, system)]
     per_action += no_op_warnings(model, system).values()
-    return tuple(sorted(dict.fromkeys([*general, *per_action]), key=_source_order))
-
-
-def _source_order(diagnostic: Diagnostic) -> tuple[str, int, int]:
-    span = diagnostic.span
-    return (span.path, span.line, span.column) if span is not None else ("", 0, 0)
+    return tuple(sorted(dict.fromkeys([*general, *per_action]), key=source_order))
 
 
 def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
@@ -125,10 +121,10 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
         if index not in writes and not set_by_init:
             detail = "nothing is ever sent through it" if isinstance(kind, NetworkType) else "no action writes it"
             message = f"{name} is never written: {detail}"
-            yield _warning("Q901", message, _declaration_span(model, name), "make a constant a Param; or write it")
+            yield _warning("Q901", message, declaration_span(model, name), "make a constant a Param; or write it")
         if index not in reads and name not in query_names:
             message = f"{name} is never read: no action and no property asks for it"
-            yield _warning("Q902", message, _declaration_span(model, name), "take it out, or state a property of it")
+            yield _warning("Q902", message, declaration_span(model, name), "take it out, or state a property of it")
 
 
 def _lint_decorators(model: Model) -> Iterator[Diagnostic]:
@@ -137,10 +133,10 @@ def _lint_decorators(model: Model) -> Iterator[Diagnostic]:
         name = method.__name__
         if _is_action_like(method.__code__):
             message = f"{name} changes the state or asks for something, and nothing calls it"
-            yield _warning("Q906", message, _declaration_span(model, name), "write @action() above it; or take it out")
+            yield _warning("Q906", message, declaration_span(model, name), "write @action() above it; or take it out")
         elif _is_invariant_like(model, method.__code__):
             message = f"{name} looks at the state, and nothing calls it"
-            yield _warning("Q907", message, _declaration_span(model, name), "write @invariant above it; or take it out")
+            yield _warning("Q907", message, declaration_span(model, name), "write @invariant above it; or take it out")
 
 
 def undecorated_invariants(model: Model) -> list[str]:
@@ -190,11 +186,6 @@ def _is_action_like(code: CodeType) -> bool:
     return stores or not {"require", "within"}.isdisjoint(code.co_names)
 
 
-def _declaration_span(model: Model, name: str) -> Span | None:
-    declared = find_declaration(type(model), name)
-    return None if declared is None else declared.span()
-
-
 def _lint_dead_guards(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about actions with a guard that the types alone make false."""
     for action in system.actions:
@@ -214,7 +205,7 @@ def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
         ):
             message = f"{action.name} changes nothing: it only says when it is possible"
             hint = "write what the step changes; or take it out"
-            warnings[action.name] = _warning("Q908", message, _declaration_span(model, action.name), hint)
+            warnings[action.name] = _warning("Q908", message, declaration_span(model, action.name), hint)
     return warnings
 
 

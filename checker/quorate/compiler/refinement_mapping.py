@@ -11,6 +11,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.compiler import ir
+from quorate.compiler.check_declarations import declaration_span
 from quorate.compiler.lowering.bodies import BodyLowerer, packed_variables
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.source import SourceCache
@@ -19,7 +20,7 @@ from quorate.language.actions import Action
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.model import Model, derive_model
 from quorate.language.refinement import Refinement
-from quorate.language.source.locations import find_declaration, node_span
+from quorate.language.source.locations import node_span
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_statements
 from quorate.language.types import BoolType, NetworkType, Type, version_types
@@ -110,11 +111,8 @@ def compile_mapping(
 
 
 def mapping_errors(model: Model, prop: Refinement) -> tuple[Diagnostic, ...]:
-    decl = find_declaration(type(model), prop.name)
     try:
-        compile_mapping(
-            model, prop.mapping, prop.abstract_model(model).variables, None if decl is None else decl.span()
-        )
+        compile_mapping(model, prop.mapping, prop.abstract_model(model).variables, declaration_span(model, prop.name))
     except LoadError as error:
         return error.diagnostics
     return ()

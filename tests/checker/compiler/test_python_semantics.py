@@ -135,3 +135,15 @@ def test_a_single_fairness_condition_needs_no_list(model):
 def test_an_override_cannot_rename_the_arguments_of_a_property(model):
     members = "def p(self, i): return True\ndef q(self, i): return True\nanswered = leads_to(p, q, i=Small)"
     assert "renames them" in errors_of(lambda: model("pass", members, "def q(self, j): return False"))
+
+
+def test_a_local_is_not_captured_by_a_membership_test(model):
+    body = "one_of_them = 3\nif one_of_them not in self.cells.values():\n    self.x = 9"
+    example = model(body, "from quorate import Map\ncells = Map(Small, Small, init=0)\ndel Map")
+    assert "not_nine fails" in str(check(example))
+
+
+def test_a_local_is_not_captured_by_a_new_version(model):
+    body = "_version_1 = 9\nv = self.Ver.new()\nself.x = _version_1\nself.uses[self.Ver.new() > v] += 1"
+    members = "import quorate as q\nVer = q.Version(3)\nuses = q.Map(q.Bool(), Small, init=0)\ndel q"
+    assert "not_nine fails" in str(check(model(body, members)))

@@ -15,10 +15,11 @@ from quorate.compiler.diagnostics.proofs import PROOF_ERRORS
 from quorate.compiler.diagnostics.values import LOOP_ERRORS, TYPE_ERRORS, WRITE_ERRORS
 from quorate.compiler.diagnostics.warnings import WARNINGS
 
-_METHOD_ENTRIES = (*METHOD_ERRORS, *PROCESS_ERRORS, *DATABASE_ERRORS)
 _UNSORTED = (
     *DECLARATION_ERRORS,
-    *_METHOD_ENTRIES,
+    *METHOD_ERRORS,
+    *PROCESS_ERRORS,
+    *DATABASE_ERRORS,
     *CONSTRUCT_ERRORS,
     *NAME_ERRORS,
     *TYPE_ERRORS,

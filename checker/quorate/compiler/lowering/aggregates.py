@@ -7,12 +7,13 @@ from typing import TypeVar
 
 from quorate.compiler import ir
 from quorate.compiler.lowering import type_error_hints
-from quorate.compiler.lowering.coercion import BOOL, int_range, is_int_enum, join
+from quorate.compiler.lowering.coercion import BOOL, int_range, is_int_enum, join, non_optional
 from quorate.compiler.lowering.comprehensions import ComprehensionLowerer
+from quorate.compiler.lowering.conversion import ZERO
 from quorate.compiler.lowering.scope import Static
-from quorate.language.types import BoolType, IntType, MapType, NodeType, OptionType, Type, VersionType
+from quorate.language.types import BoolType, IntType, MapType, NodeType, Type, VersionType
 
-Node = TypeVar("Node", bound=ast.AST)
+AstNode = TypeVar("AstNode", bound=ast.AST)
 CANDIDATES_NAME, BEST_KEY_NAME = "what is chosen from", "the best key"
 """Names for temporaries. They are not identifiers, so they cannot clash with user names."""
 
@@ -41,8 +42,7 @@ class AggregateLowerer(ComprehensionLowerer):
         is_boolean = isinstance(element.type, BoolType)
         if is_boolean:
             element = self.apply_op("int", (element,), node)
-        if isinstance(element.type, OptionType) and isinstance(element.type.of, IntType):
-            element = ir.Convert(element.type.of, element, self.new_site("none", node))
+        element = self.unwrap_if(element, IntType, node)
         if isinstance(element.type, VersionType) and kind == "sum":
             message = f"only the order of a {element.type.describe()} matters: a sum has no meaning"
             raise self.error("Q305", message, node, "a number to compute with is an Int(lo, hi)")
@@ -72,7 +72,7 @@ class AggregateLowerer(ComprehensionLowerer):
         site = self.new_site("overflow" if kind == "sum" else "empty", node)
         folded = ir.Fold(result, kind, loops, element, fallback, site)
         # The minimum or maximum of booleans is a boolean.
-        return self.not_equals(folded, ir.Const(IntType(0, 0), 0)) if is_boolean else folded
+        return self.not_equals(folded, ZERO) if is_boolean else folded
 
     def lower_min_max(self, kind: str, node: ast.Call) -> ir.Expr:
         """Lower `min` or `max` of several arguments, or of one iterable with an optional default."""
@@ -122,7 +122,7 @@ class AggregateLowerer(ComprehensionLowerer):
             return best
         fallback = self.lower_value(default, best.type)
         common = self.common_type(best, fallback, node)
-        is_empty = ir.Operate(BOOL, "eq", (self.length_of(items), ir.Const(IntType(0, 0), 0)))
+        is_empty = ir.Operate(BOOL, "eq", (self.length_of(items), ZERO))
         return ir.Choose(common, is_empty, self.convert(fallback, common, node), self.convert(best, common, node))
 
     def _select_best(self, kind: str, items: ast.expr, keys: list[tuple[str, ast.expr]], node: ast.AST) -> ir.Expr:
@@ -163,7 +163,7 @@ def _has_single_parameter(parameters: ast.arguments) -> bool:
 
 def _is_ordered(kind: Type) -> bool:
     """Return True for non-symmetric node types and IntEnums, including optional ones."""
-    kind = kind.of if isinstance(kind, OptionType) else kind
+    kind = non_optional(kind)
     return is_int_enum(kind) or (isinstance(kind, NodeType) and not kind.symmetric)
 
 
@@ -177,5 +177,5 @@ def _ordinal_key(location: ast.AST, kind: Type) -> ast.expr:
     return _locate(location, ast.Lambda(arguments, number))
 
 
-def _locate(location: ast.AST, node: Node) -> Node:
+def _locate(location: ast.AST, node: AstNode) -> AstNode:
     return ast.copy_location(node, location)

@@ -11,8 +11,17 @@ from typing import Any
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering.aggregates import AggregateLowerer
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, describe_type, infer_set_type, int_bounds, set_op_type
+from quorate.compiler.lowering.coercion import (
+    BOOL,
+    MAX_SEQ_LENGTH,
+    NOTHING,
+    describe_type,
+    infer_set_type,
+    int_bounds,
+    set_op_type,
+)
 from quorate.compiler.lowering.constant_tables import is_dict_table
+from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import VIEW_METHODS
 from quorate.compiler.lowering.names import Lowered
 from quorate.compiler.lowering.python_containers import tag_native
@@ -52,7 +61,7 @@ class CallLowerer(AggregateLowerer):
         """Inline a helper call, and return its statements and result (implemented in `functions`)."""
 
     def lower_call(self, node: ast.Call, expected: Type | None) -> Lowered:
-        if isinstance(node.func, ast.Attribute) and not _is_super_call(node.func.value):
+        if isinstance(node.func, ast.Attribute) and not is_super_method(node.func):
             result = self.lower_collection_method(node, node.func)
             if result is not None:
                 return result
@@ -102,7 +111,7 @@ class CallLowerer(AggregateLowerer):
     def resolve_callee(self, node: ast.Call) -> Lowered:
         """Resolve the target of a call. `super().name` follows the method resolution order."""
         function = node.func
-        if isinstance(function, ast.Attribute) and _is_super_call(function.value):
+        if isinstance(function, ast.Attribute) and is_super_method(function):
             bases, owner = self.resolve_super(function.value)
             for base in bases:
                 if function.attr in vars(base):
@@ -187,23 +196,18 @@ class CallLowerer(AggregateLowerer):
             raise self.error("Q301", f"this is {self.describe(right)}, not a set of such elements", node)
         pair = (self.convert(left, common, node), self.convert(right, common, node))
         overlap = ir.Operate(common, "intersection", pair, self.new_site("capacity", node))
-        return ir.Operate(BOOL, "eq", (self.length_of(overlap), ir.Const(IntType(0, 0), 0)))
+        return ir.Operate(BOOL, "eq", (self.length_of(overlap), ZERO))
 
     def lower_index_of(self, sequence: ir.Expr, item: ir.Expr, node: ast.Call) -> ir.Expr:
         """Lower `sequence.index(item)`. A missing item is a runtime error."""
         element = self.element_type(sequence.type, node)
         indices = IntType(0, max(0, int_bounds(self.length_of(sequence).type)[1] - 1))
-
-        def first_match(items: ir.Expr) -> ir.Expr:
-            i = ir.Local(indices, self.new_slot(indices))
-            matches = self.equals(ir.Index(element, items, i, self.new_site("index", node)), sought, node)
-            loop = ir.Loop(i.slot, ir.Range(indices, ir.Const(IntType(0, 0), 0), self.length_of(items)), (), (matches,))
-            return ir.Fold(indices, "min", (loop,), i, None, self.new_site("empty", node))
-
         prelude: list[ir.Assign] = []
-        sequence, sought = self.hoist(sequence, prelude), self.hoist(item, prelude)
-        result = first_match(sequence)
-        return ir.Do(indices, tuple(prelude), result) if prelude else result
+        sequence, item = self.hoist(sequence, prelude), self.hoist(item, prelude)
+        i = ir.Local(indices, self.new_slot(indices))
+        matches = self.equals(ir.Index(element, sequence, i, self.new_site("index", node)), item, node)
+        loop = ir.Loop(i.slot, ir.Range(indices, ZERO, self.length_of(sequence)), (), (matches,))
+        return with_prelude(prelude, ir.Fold(indices, "min", (loop,), i, None, self.new_site("empty", node)))
 
     def positional_args(self, node: ast.Call) -> list[ast.expr]:
         if node.keywords:
@@ -258,8 +262,7 @@ class CallLowerer(AggregateLowerer):
             value = self.lower_value(arguments[0])
             if value.type == BOOL:
                 return self.apply_op("int", (value,), node)
-            if isinstance(value.type, OptionType) and isinstance(value.type.of, IntType):
-                value = ir.Convert(value.type.of, value, self.new_site("none", node))
+            value = self.unwrap_if(value, IntType, node)
             if not isinstance(value.type, IntType):
                 raise self.error("Q305", f"{self.describe(value)} is no number", arguments[0])
             return value
@@ -298,7 +301,9 @@ class CallLowerer(AggregateLowerer):
         with self.nested_scope():
             loop, element = self.loop_over(arguments[0])
         self.check_iteration_order(loop.domain, arguments[0])
-        kind = tag_native(builtin, SeqType(element.type, min(4096, self.max_iterations((loop,)))), element.type)
+        kind = tag_native(
+            builtin, SeqType(element.type, min(MAX_SEQ_LENGTH, self.max_iterations((loop,)))), element.type
+        )
         return ir.Fold(kind, "seq", (loop,), element, None, self.new_site("capacity", node))
 
     def lower_set(self, builtin: type, node: ast.Call, arguments: list[ast.expr], expected: Type | None) -> ir.Expr:
@@ -355,7 +360,7 @@ class CallLowerer(AggregateLowerer):
             name = getattr(method.function, "__name__", "this")
             message = f"{name} returns nothing, so it has no value here"
             raise self.error("Q311", message, node, "return the value, or call it as a statement")
-        return ir.Do(result.type, body, result) if body else result
+        return with_prelude(body, result)
 
 
 def _list_fields(names: list[str]) -> str:
@@ -367,5 +372,9 @@ def _call_hint(record: RecordType) -> str:
     return f"write {record.name}({', '.join(f'{name}=...' for name in record.fields)})"
 
 
-def _is_super_call(node: ast.expr) -> bool:
-    return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "super"
+def is_super_method(node: ast.expr) -> bool:
+    """Return True for `super().name`."""
+    match node:
+        case ast.Attribute(ast.Call(ast.Name("super"))):
+            return True
+    return False

@@ -25,10 +25,15 @@ from quorate.language.types import (
 
 MAX_BITSET_SIZE = 4096
 """Sets over a type with more values than this store their elements in slots instead of a bitset."""
-
+MAX_SEQ_LENGTH = 4096
+"""The maximum length of a sequence that an expression builds."""
 
 NOTHING = NothingType()
 BOOL = BoolType()
+
+
+def non_optional(kind: Type) -> Type:
+    return kind.of if isinstance(kind, OptionType) else kind
 
 
 def int_range(lo: int, hi: int) -> IntType:
@@ -50,10 +55,7 @@ def _join_shapes(left: Type, right: Type) -> Type | None:
     if isinstance(right, NothingType):
         return left
     if isinstance(left, OptionType) or isinstance(right, OptionType):
-        inner = _join_shapes(
-            left.of if isinstance(left, OptionType) else left,
-            right.of if isinstance(right, OptionType) else right,
-        )
+        inner = _join_shapes(non_optional(left), non_optional(right))
         return None if inner is None else OptionType(inner)
     if isinstance(left, VersionType) or isinstance(right, VersionType):
         return join_versions(left, right)
@@ -93,8 +95,7 @@ def storage_join(left: Type, right: Type) -> Type | None:
     Unlike `join`, this combines unrelated message types into a union: they can be stored together but not compared.
     """
     common = join(left, right)
-    unwrapped = [kind.of if isinstance(kind, OptionType) else kind for kind in (left, right)]
-    records = [kind for kind in unwrapped if isinstance(kind, MessageType | UnionType)]
+    records = [kind for kind in map(non_optional, (left, right)) if isinstance(kind, MessageType | UnionType)]
     if common is not None or len(records) < 2:
         return common
     union = union_type(*records)
@@ -122,7 +123,7 @@ def describe_type(kind: Type, constant: object = None) -> str:
 
 def is_int_enum(kind: Type) -> bool:
     """Return True for an IntEnum type, including an optional one."""
-    kind = kind.of if isinstance(kind, OptionType) else kind
+    kind = non_optional(kind)
     return isinstance(kind, EnumType) and issubclass(kind.enum, enum.IntEnum)
 
 
@@ -163,7 +164,7 @@ def is_assignable(source: Type, target: Type) -> bool:
     if source == target or isinstance(source, NothingType):
         return True
     if isinstance(target, OptionType):
-        return is_assignable(source.of if isinstance(source, OptionType) else source, target.of)
+        return is_assignable(non_optional(source), target.of)
     if isinstance(source, OptionType):
         return is_assignable(source.of, target)
     if isinstance(source, VersionType) or isinstance(target, VersionType):

@@ -18,9 +18,11 @@ from quorate.compiler.lowering.coercion import (
     infer_set_type,
     is_int_enum,
     join,
+    non_optional,
     record_names,
     storage_join,
 )
+from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import INFIX_OPERATORS, ExpressionLowerer, negate
 from quorate.compiler.lowering.python_containers import has_list_tuple_mismatch, inherit_tags, is_hashable, tag_native
 from quorate.compiler.lowering.scope import Static
@@ -91,14 +93,14 @@ class CollectionLowerer(ExpressionLowerer):
             numbers = (self.apply_op("int", (x,), node) if x.type == BOOL else x for x in (first, second))
             if_unequal = self.compare_order(next(numbers), op, next(numbers), node)
             result = ir.Choose(BOOL, self.equals(first, second, node), result, if_unequal)
-        return ir.Do(BOOL, tuple(prelude), result) if prelude else result
+        return with_prelude(prelude, result)
 
     def compare_order(self, first: ir.Expr, op: ast.cmpop, second: ir.Expr, node: ast.AST) -> ir.Expr:
         """Lower `<`, `<=`, `>` or `>=` between two numbers or two nodes of a non-symmetric type."""
         if isinstance(first.type, SeqType) and isinstance(second.type, SeqType):
             hint = "write out both tuples with the same length, as in (a[0], a[1]) <= (b[0], b[1])"
             raise self.error("Q305", "sequences cannot be ordered", node, hint)
-        first, second = self.unwrap_node(first, node), self.unwrap_node(second, node)
+        first, second = self.unwrap_if(first, NodeType, node), self.unwrap_if(second, NodeType, node)
         if isinstance(first.type, NodeType) and first.type == second.type:
             if first.type.symmetric:
                 raise self.error(
@@ -108,18 +110,9 @@ class CollectionLowerer(ExpressionLowerer):
             first, second = ir.Operate(ranks, "rank", (first,)), ir.Operate(ranks, "rank", (second,))
         return self.apply_op(INFIX_OPERATORS[type(op)], (first, second), node)
 
-    def unwrap_node(self, value: ir.Expr, node: ast.AST) -> ir.Expr:
-        """Unwrap an optional node for an order comparison. None is a runtime error."""
-        kind = value.type
-        if isinstance(kind, OptionType) and isinstance(kind.of, NodeType):
-            return ir.Convert(kind.of, value, self.new_site("none", node))
-        return value
-
     def compare_static(self, left: ast.expr, right: ast.expr, *, by_identity: bool) -> bool | None:
         """Compare two compile-time objects, such as types or strings. Return None for other operands."""
-        if not isinstance(left, ast.Name | ast.Attribute | ast.Constant) or not isinstance(
-            right, ast.Name | ast.Attribute | ast.Constant
-        ):
+        if not all(isinstance(side, ast.Name | ast.Attribute | ast.Constant) for side in (left, right)):
             return None
         first, second = self.lower(left), self.lower(right)
         if isinstance(first, Static) and isinstance(second, Static) and not self.to_constant(first.value):
@@ -190,7 +183,7 @@ class CollectionLowerer(ExpressionLowerer):
             prelude: list[ir.Assign] = []
             values = [self.hoist(part, prelude) for part in parts]
             result = ir.Lazy(BOOL, "or", tuple(self.matches_row(values, row, node) for row in rows))
-            return ir.Do(BOOL, tuple(prelude), result) if prelude else result
+            return with_prelude(prelude, result)
         value = self.lower_value(item)
         values = [value, *(self.lower_value(element, value.type) for element in display.elts)]
         if isinstance(display, ast.Set):
@@ -200,7 +193,7 @@ class CollectionLowerer(ExpressionLowerer):
         prelude = []
         operands = [self.hoist(operand, prelude) for operand in values]
         result = ir.Lazy(BOOL, "or", tuple(self.equals(operands[0], operand, node) for operand in operands[1:]))
-        return ir.Do(BOOL, tuple(prelude), result) if prelude else result
+        return with_prelude(prelude, result)
 
     def mixed_tuple_parts(self, node: ast.expr) -> list[ir.Expr]:
         """Lower the items of a tuple display whose types have no join, so that it is not a value; else return []."""
@@ -234,7 +227,7 @@ class CollectionLowerer(ExpressionLowerer):
         """Return `use(value)`, with `value` evaluated exactly once however often `use` refers to it."""
         prelude: list[ir.Assign] = []
         result = use(self.hoist(value, prelude))
-        return ir.Do(result.type, tuple(prelude), result) if prelude else result
+        return with_prelude(prelude, result)
 
     def is_in_type(self, value: ir.Expr, kind: Type, node: ast.AST) -> ir.Expr:
         """Build the condition that `value` is one of the values of the type `kind`."""
@@ -275,7 +268,7 @@ class CollectionLowerer(ExpressionLowerer):
             self.check_set_lookup(item, node)
         if self.is_subtype(item.type, element):
             return ir.Operate(BOOL, "contains", (container, self.convert(item, element, node)))
-        return ir.Operate(BOOL, "gt", (self.count_equal(container, item, node), ir.Const(IntType(0, 0), 0)))
+        return ir.Operate(BOOL, "gt", (self.count_equal(container, item, node), ZERO))
 
     @staticmethod
     def is_subtype(source: Type, target: Type) -> bool:
@@ -384,7 +377,7 @@ def _tuple_rows(elements: Sequence[ast.expr], width: int) -> list[list[ast.expr]
 
 def _supports_identity(value: ir.Expr) -> bool:
     """Return True if equal values of this type are the same Python object, so that `is` means `==`."""
-    kind = value.type.of if isinstance(value.type, OptionType) else value.type
+    kind = non_optional(value.type)
     return isinstance(kind, NothingType | BoolType | EnumType)
 
 

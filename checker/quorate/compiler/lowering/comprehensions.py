@@ -10,8 +10,9 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.lowering.coercion import BOOL, NOTHING, infer_set_type, int_bounds, int_range
+from quorate.compiler.lowering.coercion import BOOL, MAX_SEQ_LENGTH, NOTHING, infer_set_type, int_bounds, int_range
 from quorate.compiler.lowering.constant_lookups import LookupLowerer
+from quorate.compiler.lowering.conversion import ZERO, with_prelude
 from quorate.compiler.lowering.expressions import VIEW_METHODS
 from quorate.compiler.lowering.python_containers import inherit_tags, tag_native
 from quorate.compiler.lowering.scope import Static
@@ -51,7 +52,7 @@ class ComprehensionLowerer(LookupLowerer):
             element = self.lower_value(node.elt, hint)
             if hint is not None and self.is_subtype(element.type, hint):
                 element = self.convert(element, hint, node.elt)
-            max_size = min(4096, self.max_iterations(loops))
+            max_size = min(MAX_SEQ_LENGTH, self.max_iterations(loops))
             result: Type = SeqType(element.type, max_size)
             if builtin in (set, frozenset):
                 self.check_hashable(element, "be in a set", node.elt)
@@ -73,7 +74,7 @@ class ComprehensionLowerer(LookupLowerer):
         counted = condition if kind == "any" else ir.Operate(BOOL, "not", (condition,))
         hit = ir.Operate(IntType(0, 1), "int", (counted,))
         n = ir.Fold(int_range(0, self.max_iterations(loops)), "sum", loops, hit, None, self.new_site("overflow", node))
-        return ir.Operate(BOOL, "gt" if kind == "any" else "eq", (n, ir.Const(IntType(0, 0), 0)))
+        return ir.Operate(BOOL, "gt" if kind == "any" else "eq", (n, ZERO))
 
     def lower_dict_comprehension(self, node: ast.DictComp, expected: Type | None) -> ir.Expr:
         with self.nested_scope():
@@ -117,7 +118,7 @@ class ComprehensionLowerer(LookupLowerer):
         map_type = tag_native(dict, MapType(kind, value_type), value_type)
         loop = ir.Loop(loop_key.slot, ir.AllOf(kind), (), ())
         result = ir.Fold(map_type, "map", (loop,), last, None, self.new_site("range", node))
-        return ir.Do(map_type, tuple(prelude), result) if prelude else result
+        return with_prelude(prelude, result)
 
     def max_iterations(self, loops: tuple[ir.Loop, ...]) -> int:
         count = 1
@@ -205,7 +206,7 @@ class ComprehensionLowerer(LookupLowerer):
                 values = ir.Local(values.type, snapshot)
             row = ir.Local(indices, slot)
             cells.append(ir.Index(self.element_type(values.type, source), values, row, self.new_site("index", source)))
-        ends = ir.Const(IntType(0, 0), 0), ir.Const(IntType(row_count, row_count), row_count)
+        ends = ZERO, ir.Const(IntType(row_count, row_count), row_count)
         return self._bind_names(target, cells, slot, ir.Range(indices, *ends))
 
     def _bind_names(
@@ -268,18 +269,18 @@ class ComprehensionLowerer(LookupLowerer):
 
     def range_domain(self, source: ast.Call) -> ir.Range:
         arguments = source.args
-        if source.keywords or not 1 <= len(arguments) <= 2:
+        if source.keywords or not arguments:
+            raise self.error("Q210", "range takes one or two positional arguments", source)
+        if len(arguments) > 2:
             raise self.unsupported(source, "a range with a step", "multiply inside the loop")
         values = [self._range_bound(argument) for argument in arguments]
-        start: ir.Expr = values[0] if len(values) == 2 else ir.Const(IntType(0, 0), 0)
+        start: ir.Expr = values[0] if len(values) == 2 else ZERO
         stop = values[-1]
         lo, hi = int_bounds(start.type)[0], int_bounds(stop.type)[1]
         return ir.Range(int_range(lo, max(lo, hi - 1)), start, stop)
 
     def _range_bound(self, node: ast.expr) -> ir.Expr:
-        value = self.lower_value(node)
-        if isinstance(value.type, OptionType) and isinstance(value.type.of, IntType):
-            value = ir.Convert(value.type.of, value, self.new_site("none", node))
+        value = self.unwrap_if(self.lower_value(node), IntType, node)
         if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
             hint = "go through a variable that holds some" if isinstance(value.type, VersionType) else None
             raise self.error("Q305", f"a range goes over integers, not {self.describe(value)}", node, hint)

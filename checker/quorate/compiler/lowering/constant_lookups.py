@@ -9,6 +9,7 @@ from typing import Any, cast
 from quorate.compiler import ir
 from quorate.compiler.lowering.collections import CollectionLowerer
 from quorate.compiler.lowering.constant_tables import is_dict_table, item_literal, table_literal
+from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.scope import Static
 from quorate.language.types import EnumType, IntType, NodeType
 
@@ -90,7 +91,7 @@ class LookupLowerer(CollectionLowerer):
             hoisted = [self.hoist(part, prelude) for part in items]
             rows = ([item_literal(part, node) for part in k] for k in table)
             index = first_match([self.matches_row(hoisted, row, key) for row in rows])
-            index = ir.Do(indices, tuple(prelude), index) if prelude else index
+            index = with_prelude(prelude, index)
         else:
             keys = [self.lower_value(item_literal(k, node)) for k in table]
             index = self.eval_once(self.lower_value(key), lambda x: first_match([self.equals(x, k, key) for k in keys]))

@@ -8,14 +8,14 @@ from __future__ import annotations
 import ast
 from typing import Any, cast
 
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH
+
 TABLE_TYPES = (tuple, list, set, frozenset)
-MAX_RANGE_LENGTH = 4096
-"""Longer ranges are not expanded into literals."""
 
 
 def table_literal(value: Any, location: ast.AST) -> ast.expr | None:
     """Return the syntax tree of a literal for `value`, or None if `value` is not a non-empty table."""
-    value = tuple(value) if isinstance(value, range) and len(value) <= MAX_RANGE_LENGTH else value
+    value = tuple(value) if isinstance(value, range) and len(value) <= MAX_SEQ_LENGTH else value
     if type(value) not in TABLE_TYPES or not value:
         return None
     literal: ast.expr

@@ -5,8 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.coercion import BOOL
+from quorate.compiler.lowering.coercion import BOOL, non_optional
 from quorate.language.types import BagType, IntType, MapType, OptionType, SeqType, SetType, Type, UnionType
+
+ZERO = ir.Const(IntType(0, 0), 0)
+
+
+def with_prelude(prelude: Sequence[ir.Statement], result: ir.Expr) -> ir.Expr:
+    """Return an expression that executes `prelude` and then evaluates `result`."""
+    return ir.Do(result.type, tuple(prelude), result) if prelude else result
 
 
 def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable[[Type], int]) -> ir.Expr:
@@ -14,8 +21,8 @@ def build_conversion(value: ir.Expr, target: Type, site: int, new_slot: Callable
     source = value.type
     if source == target:
         return value
-    inner = source.of if isinstance(source, OptionType) else source
-    inner_target = target.of if isinstance(target, OptionType) else target
+    inner = non_optional(source)
+    inner_target = non_optional(target)
     if not isinstance(inner, SetType | SeqType | BagType | MapType) and not (
         isinstance(inner, UnionType) and isinstance(inner_target, UnionType) and inner != inner_target
     ):

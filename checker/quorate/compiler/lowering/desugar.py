@@ -205,7 +205,7 @@ def is_values_call(node: ast.Call) -> bool:
 
 def equality_generator(item: ast.expr, source: ast.expr) -> ast.GeneratorExp:
     """Build the generator `item == x for x in source`, so that `item in source` can be lowered as `any`."""
-    name = "one_of_them"
+    name = "the compared value"  # Not an identifier, so it cannot capture a name in `item`.
     test = ast.Compare(item, [ast.Eq()], [ast.Name(name, ast.Load())])
     loop = ast.comprehension(ast.Name(name, ast.Store()), source, [], 0)
     generator = ast.copy_location(ast.GeneratorExp(test, [loop]), source)

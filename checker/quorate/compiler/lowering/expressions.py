@@ -13,6 +13,7 @@ from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering import desugar, type_error_hints
 from quorate.compiler.lowering.coercion import (
     BOOL,
+    MAX_SEQ_LENGTH,
     NOTHING,
     describe_type,
     int_bounds,
@@ -21,11 +22,12 @@ from quorate.compiler.lowering.coercion import (
     is_int_enum,
     join,
     join_versions,
+    non_optional,
     set_op_type,
     storage_join,
 )
 from quorate.compiler.lowering.constant_tables import is_dict_table, table_literal
-from quorate.compiler.lowering.conversion import build_conversion, is_none
+from quorate.compiler.lowering.conversion import ZERO, build_conversion, is_none
 from quorate.compiler.lowering.names import Lowered, NameLowerer
 from quorate.compiler.lowering.python_containers import inherit_tags, is_hashable, mixes_list_and_tuple, tag_result
 from quorate.compiler.lowering.scope import Method, Self, Static
@@ -186,11 +188,11 @@ class ExpressionLowerer(NameLowerer):
             case BoolType():
                 return value
             case IntType() if not isinstance(value.type, VersionType):
-                return self.not_equals(value, ir.Const(IntType(0, 0), 0))
+                return self.not_equals(value, ZERO)
             case MapType() if not self.is_fifo_network(value):
                 return ir.Const(BOOL, True)
             case SetType() | SeqType() | BagType() | MapType():
-                return ir.Operate(BOOL, "gt", (self.length_of(value), ir.Const(IntType(0, 0), 0)))
+                return ir.Operate(BOOL, "gt", (self.length_of(value), ZERO))
         raise self.error(
             "Q306",
             f"a condition is a boolean, and this is {self.describe(value)}",
@@ -258,7 +260,7 @@ class ExpressionLowerer(NameLowerer):
 
     def resolve_reference(self, node: ast.Name | ast.Attribute) -> Lowered | ast.expr:
         """Resolve a name or attribute. A constant table resolves to the syntax tree of its literal."""
-        resolved = self.name(node) if isinstance(node, ast.Name) else self.lower_attribute(node)
+        resolved = self.lower_name(node) if isinstance(node, ast.Name) else self.lower_attribute(node)
         return (table_literal(resolved.value, node) if isinstance(resolved, Static) else None) or resolved
 
     def lower_subscript(self, node: ast.Subscript) -> ir.Expr:
@@ -340,7 +342,7 @@ class ExpressionLowerer(NameLowerer):
             hint = "write both in the same brackets, or tuple(...) around the list"
             raise self.error("Q313", "Python does not add a list and a tuple", node, hint)
         m, n = left_type.max_len, right_type.max_len
-        if m + n > 4096:
+        if m + n > MAX_SEQ_LENGTH:
             raise self.error("Q312", "this sequence has no bound that fits", node, "cut the parts with a slice")
         pair = (self.convert(left, SeqType(element, m), node), self.convert(right, SeqType(element, n), node))
         return ir.Operate(tag_result(SeqType(element, m + n), left_type, right_type), "concat", pair)
@@ -374,8 +376,8 @@ class ExpressionLowerer(NameLowerer):
         for argument, kind in zip(arguments, row.operands, strict=True):
             if kind == "int" and is_int_enum(argument.type):
                 argument = self.int_enum_value(argument, node)
-            if kind == "int" and isinstance(argument.type, OptionType) and isinstance(argument.type.of, IntType):
-                argument = ir.Convert(argument.type.of, argument, self.new_site("none", node))
+            if kind == "int":
+                argument = self.unwrap_if(argument, IntType, node)
             if not isinstance(argument.type, IntType if kind == "int" else BoolType):
                 needed = "integers" if kind == "int" else "booleans"
                 message = f"{row.symbol} needs {needed}, and this is {self.describe(argument)}"
@@ -393,7 +395,7 @@ class ExpressionLowerer(NameLowerer):
 
     def int_enum_value(self, member: ir.Expr, node: ast.AST) -> ir.Expr:
         """Convert an IntEnum member to its integer value. None is a runtime error."""
-        kind = member.type.of if isinstance(member.type, OptionType) else member.type
+        kind = non_optional(member.type)
         assert isinstance(kind, EnumType)
         *values, last = (int(option.value) for option in kind.members)
         int_type, temp = int_range(min([*values, last]), max([*values, last])), ir.Local(kind, self.new_slot(kind))
@@ -445,7 +447,7 @@ class ExpressionLowerer(NameLowerer):
                 return self.apply_op("int", (operand,), node)
             case ast.UAdd(), _:
                 is_number = isinstance(operand.type, IntType)
-                return operand if is_number else self.apply_op("add", (operand, ir.Const(IntType(0, 0), 0)), node)
+                return operand if is_number else self.apply_op("add", (operand, ZERO), node)
         return self.apply_op({ast.USub: "neg", ast.Invert: "invert"}[type(node.op)], (operand,), node)
 
     def lower_if_expression(self, node: ast.IfExp, expected: Type | None) -> Lowered:
@@ -474,10 +476,7 @@ class ExpressionLowerer(NameLowerer):
 
         A map's keys follow from its type, so only callers that read its values pass `MapType` as `extra`.
         """
-        kind = value.type
-        if isinstance(kind, OptionType) and isinstance(kind.of, SetType | SeqType | BagType | extra):
-            return ir.Convert(kind.of, value, self.new_site("none", node))
-        return value
+        return self.unwrap_if(value, SetType | SeqType | BagType | extra, node)
 
     def check_hashable(self, value: ir.Expr, use: str, node: ast.AST) -> None:
         """Reject a value that Python cannot use as a set element or dict key."""
@@ -501,10 +500,8 @@ class ExpressionLowerer(NameLowerer):
         return kind if isinstance(kind, NetworkType) else None
 
     def is_fifo_network(self, value: ir.Expr) -> bool:
-        if not isinstance(value, ir.Variable):
-            return False
-        kind = self.model.variables[self.shared.variables[value.index]]
-        return isinstance(kind, NetworkType) and kind.form == "fifo"
+        kind = self.network_type(value)
+        return kind is not None and kind.form == "fifo"
 
     def lower_cardinality(self, kind: Type, node: ast.AST | None) -> ir.Expr:
         """Return the number of values of a type as a constant that keeps the parameter expression behind it."""
@@ -533,12 +530,12 @@ class ExpressionLowerer(NameLowerer):
 
 def _max_slice_length(start: ir.Expr | None, stop: ir.Expr | None) -> int:
     """Return an upper bound on the length of a slice, using whichever of its bounds are constant."""
-    first, last = _constant_bound(start, 0), _constant_bound(stop, 4096)
+    first, last = _constant_bound(start, 0), _constant_bound(stop, MAX_SEQ_LENGTH)
     if first is None or last is None:
-        return 4096 if last is None or last < 0 else last
+        return MAX_SEQ_LENGTH if last is None or last < 0 else last
     if stop is None and first < 0:
         return -first
-    return max(0, last - first) if (first < 0) == (last < 0) else max(4096 if last < 0 else last, 0)
+    return max(0, last - first) if (first < 0) == (last < 0) else max(MAX_SEQ_LENGTH if last < 0 else last, 0)
 
 
 def _constant_bound(bound: ir.Expr | None, default: int) -> int | None:

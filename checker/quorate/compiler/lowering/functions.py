@@ -11,7 +11,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CascadingError
 from quorate.compiler.lowering import desugar
-from quorate.compiler.lowering.calls import CallLowerer
+from quorate.compiler.lowering.calls import CallLowerer, is_super_method
 from quorate.compiler.lowering.constant_tables import table_literal
 from quorate.compiler.lowering.names import Lowered
 from quorate.compiler.lowering.scope import Binding, Method, Scope, Self, Static
@@ -68,7 +68,7 @@ class FunctionLowerer(CallLowerer):
         if inspect.iscoroutinefunction(method.function) or inspect.isgeneratorfunction(method.function):
             message = f"{name} does not return at once"
             raise self.error("Q211", message, node, "write def, and return; what happens later is an action")
-        if (process := self._owning_process(method.function)) is not None and not _calls_super(node):
+        if (process := self._owning_process(method.function)) is not None and not is_super_method(node.func):
             hint = f"to share code, write a helper method, and call it in {process} and here"
             raise self.error("Q615", f"{name} is a step of {process}, and cannot be called", node, hint)
         function = self.shared.sources.function(method.function)
@@ -154,11 +154,6 @@ class FunctionLowerer(CallLowerer):
         self.scope.names[name] = slot
         self.scope.assigned.add(name)
         return ir.Assign(slot, self.convert(value, kind, node, "overflow"))
-
-
-def _calls_super(node: ast.Call) -> bool:
-    """Return True for a call of the form `super().step(...)`."""
-    return isinstance(node.func, ast.Attribute) and isinstance(node.func.value, ast.Call)
 
 
 def _is_none_literal(node: ast.expr) -> bool:

@@ -104,7 +104,7 @@ class NameLowerer(UnionLowerer):
         text = str(getattr(value, "__name__", None) or getattr(value, "name", None) or repr(value))
         return text if len(text) < 40 else f"this {type(value).__name__}"
 
-    def name(self, node: ast.Name) -> Lowered:
+    def lower_name(self, node: ast.Name) -> Lowered:
         scope = self.scope
         if node.id in scope.poisoned:
             raise CascadingError("Q202", f"{node.id} has no value because of the mistake above", self.span(node))
@@ -168,8 +168,7 @@ class NameLowerer(UnionLowerer):
                     ) from None
             case Method():
                 raise self.error("Q209", f"a function has no attribute {node.attr}", node)
-        if isinstance(owner.type, OptionType) and isinstance(owner.type.of, RecordType | UnionType | NodeType):
-            owner = ir.Convert(owner.type.of, owner, self.new_site("none", node))
+        owner = self.unwrap_if(owner, RecordType | UnionType | NodeType, node)
         if isinstance(owner.type, UnionType):
             fields = dict.fromkeys(name for option in owner.type.options for name in option.fields)
             if node.attr not in fields:

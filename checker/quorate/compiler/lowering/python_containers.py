@@ -12,10 +12,10 @@ from typing import Any, TypeVar
 
 from quorate.language.types import MapType, OptionType, SeqType, SetType, Type
 
-Kind = TypeVar("Kind", bound=Type)
+Shape = TypeVar("Shape", bound=Type)
 
 
-def tag_native(builtin: type, shape: Kind, item_type: Type) -> Kind:
+def tag_native(builtin: type, shape: Shape, item_type: Type) -> Shape:
     """Return a copy of `shape` tagged as the container `builtin`, whose items take their tags from `item_type`."""
     attribute = _item_attribute(shape)
     assert attribute is not None
@@ -25,7 +25,7 @@ def tag_native(builtin: type, shape: Kind, item_type: Type) -> Kind:
     return tagged
 
 
-def inherit_tags(shape: Kind, *sources: Type) -> Kind:
+def inherit_tags(shape: Shape, *sources: Type) -> Shape:
     """Return `shape` with the native container tags of `sources`, merged at every nesting level."""
     unwrapped = [source.of if isinstance(source, OptionType) else source for source in sources]
     attribute = _item_attribute(shape)
@@ -45,7 +45,7 @@ def inherit_tags(shape: Kind, *sources: Type) -> Kind:
     return tagged
 
 
-def tag_result(result: Kind, left: Type, right: Type) -> Kind:
+def tag_result(result: Shape, left: Type, right: Type) -> Shape:
     """Tag the result type of a binary collection operator: it is native only if both operands are."""
     tagged = copy.copy(result)
     tagged.made_as = left.made_as | right.made_as if left.made_as and right.made_as else frozenset()

@@ -10,7 +10,7 @@ from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CascadingError, CompileError
 from quorate.compiler.lowering import desugar
 from quorate.compiler.lowering.calls import MUTATING_METHODS
-from quorate.compiler.lowering.coercion import describe_type, record_names
+from quorate.compiler.lowering.coercion import describe_type, non_optional, record_names
 from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.scope import Self
 from quorate.compiler.lowering.versions import VersionLowerer
@@ -136,7 +136,7 @@ class WriteLowerer(VersionLowerer):
         kind: Any = owner.type if in_variant else self.lower_target(function.value).type
         if (in_variant or isinstance(kind, OptionType)) and len(arguments) == 1:
             updated = desugar.mutation_as_operator(function.value, name, arguments[0], node)
-            inner = kind.of if isinstance(kind, OptionType) else kind
+            inner = non_optional(kind)
             if updated is not None and isinstance(inner, SetType | SeqType):
                 stored = self.convert(self.lower_value(updated), kind, node, "capacity")
                 if isinstance(function.value, ast.Attribute) and in_variant:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import copy
 import inspect
 from collections.abc import Iterator
 from types import FunctionType
@@ -11,6 +12,7 @@ from typing import Any, cast
 from quorate.compiler import builtin_hints, ir
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering import desugar
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH, non_optional
 from quorate.compiler.lowering.functions import Body
 from quorate.compiler.lowering.scope import Binding, Method, Self, Static
 from quorate.compiler.lowering.state_writes import WriteLowerer
@@ -42,7 +44,6 @@ UNSUPPORTED_STATEMENTS = {
 }
 JUMP_STATEMENTS = (ast.Return, ast.Break, ast.Continue)
 SUSPENDING_CODE_FLAGS = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
-MAX_SEQ_LENGTH = 4096
 RESULT_NAME = "what a helper returns"
 """The name of the temporary for a helper's result. It is not an identifier, so it cannot clash with user names."""
 
@@ -216,13 +217,14 @@ class StatementLowerer(WriteLowerer):
 
     def lower_augmented_assign(self, node: ast.AugAssign) -> list[ir.Statement]:
         """Lower `target op= value` as `target = target op value`."""
-        reading = ast.copy_location(ast.parse(ast.unparse(node.target), mode="eval").body, node.target)
+        reading = copy.deepcopy(node.target)
+        reading.ctx = ast.Load()
         for part in ast.walk(reading):
             ast.copy_location(part, node.target)
         combined = ast.copy_location(ast.BinOp(reading, node.op, node.value), node)
         if isinstance(node.target, ast.Name):
             kind = self.lower_value(reading).type
-            if isinstance(kind.of if isinstance(kind, OptionType) else kind, SetType | SeqType | BagType):
+            if isinstance(non_optional(kind), SetType | SeqType | BagType):
                 raise self.unsupported(
                     node, "changing a local collection in place", f"write {node.target.id} = {node.target.id} op ...",
                     "Q503",
@@ -293,14 +295,12 @@ class StatementLowerer(WriteLowerer):
         self.scope.assigned, self.scope.names, self.narrowed = assigned, names, narrowed
         self.narrow_types(node.test, False)
         otherwise = self.lower_block(node.orelse)
-        if _ends_in_jump(node.orelse):
-            self.narrowed = then_narrowed
-        elif not _ends_in_jump(node.body):
-            self.narrowed = dict(then_narrowed.items() & self.narrowed.items())
         # A branch that always jumps away does not affect which names are assigned afterward.
         if _ends_in_jump(node.orelse):
             self.scope.assigned, self.scope.names = then_scope
+            self.narrowed = then_narrowed
         elif not _ends_in_jump(node.body):
+            self.narrowed = dict(then_narrowed.items() & self.narrowed.items())
             copies = self.merge_branches(then_scope, node)
             then, otherwise = (*then, *copies[0]), (*otherwise, *copies[1])
         site = None if is_generated(node) else self.new_site("branch", node.test)

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.coercion import BOOL, join, record_names
+from quorate.compiler.lowering.coercion import BOOL, join, non_optional, record_names
 from quorate.compiler.lowering.conversion import build_conversion, dispatch_on_type, has_type, is_none
 from quorate.compiler.lowering.scope import Lowerer, Static
 from quorate.language.types import OptionType, RecordType, Type, UnionType
@@ -19,6 +19,12 @@ class UnionLowerer(Lowerer):
     @abstractmethod
     def lower(self, node: ast.expr, expected: Type | None = None) -> Any:
         """Lower an expression (implemented in `expressions`)."""
+
+    def unwrap_if(self, value: ir.Expr, kinds: Any, node: ast.AST) -> ir.Expr:
+        """Unwrap an optional value whose inner type is an instance of `kinds`. None is a runtime error."""
+        if isinstance(value.type, OptionType) and isinstance(value.type.of, kinds):
+            return ir.Convert(value.type.of, value, self.new_site("none", node))
+        return value
 
     def apply_narrowing(self, value: ir.Local, node: ast.AST) -> ir.Expr:
         """Convert a local to the type that earlier `isinstance` tests have narrowed it to, if any."""
@@ -114,7 +120,7 @@ class UnionLowerer(Lowerer):
                     value = value.value
                 if not isinstance(value, ir.Local) or names is None:
                     return
-                union = value.type.of if isinstance(value.type, OptionType) else value.type
+                union = non_optional(value.type)
                 if isinstance(union, UnionType):
                     rest = [option for option in union.options if (option.name in names) == outcome]
                     if len(rest) == 1:

@@ -35,7 +35,8 @@ class VersionLowerer(FunctionLowerer):
             parts = part if isinstance(part, list) else [part]
             for position, child in enumerate(parts):
                 if (kind := self.new_version_type(child)) is not None:
-                    name = ast.copy_location(ast.Name(f"_version_{len(self.slot_types)}", ast.Load()), child)
+                    # Not an identifier, so it cannot clash with user names.
+                    name = ast.copy_location(ast.Name(f"<new version {len(self.slot_types)}>", ast.Load()), child)
                     prelude += self.allocate_version(name.id, kind, child)
                     parts[position] = name
                 elif isinstance(child, ast.AST) and not isinstance(child, LAZY_NODES):
