@@ -39,7 +39,7 @@ def signature_error(action: Action, function: SourceFunction, types: Mapping[str
     if len(parameters) < len(fixed):
         needed = " and ".join(fixed)
         return CompileError(
-            "Q601", f"{action.name} takes {needed} first", def_span, f"write def {action.name}(self, ...)"
+            "Q601", f"{action.name} must take {needed} first", def_span, f"write def {action.name}(self, ...)"
         )
     rest = parameters[len(fixed) :]
     for parameter in rest:
@@ -59,9 +59,9 @@ def signature_error(action: Action, function: SourceFunction, types: Mapping[str
                 if keyword.arg == name
             ]
             span = function.span(keywords[0]) if keywords else def_span
-            message = f"{name} has a type, but {action.name} takes no argument {name}"
+            message = f"the decorator declares {name}, but {action.name} takes no argument {name}"
             if action.message is not None and parameters[1].arg == name:
-                message = f"{action.name} takes {name} in the place of the message it receives"
+                message = f"{action.name} takes {name} where the received message belongs"
                 hint = f"write def {action.name}(self, m, {name})"
                 return CompileError("Q602", message, function.span(parameters[1]), hint)
             signature = ", ".join([*function.parameters, name])
@@ -87,12 +87,12 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
         yield Diagnostic("Q006", f"the init= of {name} does not fit its type: {message}", span, hint)
     for owner in user_classes(type(model)):
         for name, span in redefined_methods(owner):
-            problem = f"{name} is defined twice in the class, and Python keeps the other one"
-            yield Diagnostic("Q608", problem, span, "rename one of them, or take it out")
+            problem = f"{name} is defined twice in the class; the later definition replaces this one"
+            yield Diagnostic("Q608", problem, span, "rename or remove one of them")
         replaced = find_redefined_class(owner)
         if replaced is not None:
-            problem = f"{owner.__name__} is defined twice in the file, and Python keeps the other one"
-            yield Diagnostic("Q609", problem, replaced, "rename one of them, or take it out")
+            problem = f"{owner.__name__} is defined twice in the file; the later definition replaces this one"
+            yield Diagnostic("Q609", problem, replaced, "rename or remove one of them")
     # Deduplicate, because classes in one module share its top-level assignments.
     yield from dict.fromkeys(error for owner in user_classes(type(model)) for error in boolean_operator_errors(owner))
     seen: dict[str, Property] = {}
@@ -115,9 +115,9 @@ def missing_init_warnings(model: Model) -> Iterator[Diagnostic]:
     used = names_read_in_classes(user_classes(type(model))) if collections else set()
     for name, declared in collections.items():
         if declared is not None and declared.value is not None and name not in used:
-            message = f"{name} names a type that no declaration uses, and is no variable"
+            message = f"{name} has no init=, so it declares an unused type, not a state variable"
             suggestion = suggest_init(type(model), name, model.types[name])
-            hint = f"write {suggestion or 'a value behind init='}, if it is a state variable"
+            hint = f"write {suggestion or 'init= with an initial value'} to make it a state variable"
             yield Diagnostic("Q905", message, declared.span(), hint, "warning")
 
 
@@ -146,12 +146,12 @@ def uninitialized_errors(model: Model, inits: Sequence[tuple[SourceFunction, ir.
             hint = f"write {suggestion}; or an @init method that assigns self.{name}"
             if suggestion is None:
                 hint = f"write an @init method that assigns self.{name}"
-            yield Diagnostic("Q606", f"nothing initialises {name}", span, hint)
+            yield Diagnostic("Q606", f"{name} is never initialized", span, hint)
         return
     names = list(model.variables)
     for function, action in inits:
         assigned = write_set(action.body)
         for name in deferred:
             if names.index(name) not in assigned:
-                message = f"{action.name} gives {name} no value, and it was declared with init=..."
+                message = f"{action.name} does not assign {name}, which is declared with init=..."
                 yield Diagnostic("Q606", message, function.name_span(), f"assign self.{name} there")

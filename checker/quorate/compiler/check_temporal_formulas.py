@@ -10,9 +10,9 @@ from quorate.language.declaration_hints import DECORATORS, LTL_USAGE
 from quorate.language.source.locations import assigned_expressions, node_span
 
 BOOLEAN_OPERATORS: dict[type[ast.AST], tuple[str, str]] = {
-    ast.And: ("and_", "`and` between conditions gives the last one, and drops the others"),
-    ast.Or: ("or_", "`or` between conditions gives the first one, and drops the others"),
-    ast.Not: ("not_", "`not` before a condition gives False"),
+    ast.And: ("and_", "`and` in a temporal formula keeps only its last operand"),
+    ast.Or: ("or_", "`or` in a temporal formula keeps only its first operand"),
+    ast.Not: ("not_", "`not` in a temporal formula always evaluates to False"),
 }
 """The replacement function and the error message for each of Python's boolean operators."""
 

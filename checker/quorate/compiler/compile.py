@@ -60,7 +60,7 @@ class ModelCompiler:
             errors |= dict.fromkeys(missing_init_warnings(model))
             ordered = sorted(errors, key=source_order)
             raise LoadError(
-                f"{type(model).__name__} has {count} mistake{'s' if count > 1 else ''}", diagnostics=tuple(ordered)
+                f"{type(model).__name__} has {count} error{'s' if count > 1 else ''}", diagnostics=tuple(ordered)
             )
         pairs = list(zip(selected, properties, strict=True))
         return ir.System(
@@ -109,7 +109,7 @@ def compile_conditions(model: Model, properties: Sequence[Property]) -> ir.Syste
     shared = SharedScope(model, SourceCache())
     compiled = tuple(_lower_condition(shared, declared, declared.predicate) for declared in properties)
     if shared.diagnostics:
-        raise LoadError(f"{type(model).__name__} has mistakes", diagnostics=tuple(shared.diagnostics))
+        raise LoadError(f"{type(model).__name__} has errors", diagnostics=tuple(shared.diagnostics))
     return ir.System(type(model).__name__, packed_variables(model), (), compiled, (), tuple(shared.sites))
 
 

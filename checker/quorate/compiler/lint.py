@@ -119,12 +119,12 @@ def _lint_variables(model: Model, system: ir.System) -> Iterator[Diagnostic]:
         if model._declared[name].hidden or is_inherited:
             continue
         if index not in writes and not set_by_init:
-            detail = "nothing is ever sent through it" if isinstance(kind, NetworkType) else "no action writes it"
+            detail = "no action sends on it" if isinstance(kind, NetworkType) else "it keeps its initial value"
             message = f"{name} is never written: {detail}"
-            yield _warning("Q901", message, declaration_span(model, name), "make a constant a Param; or write it")
+            yield _warning("Q901", message, declaration_span(model, name), "update it in an action, or make it a Param")
         if index not in reads and name not in query_names:
-            message = f"{name} is never read: no action and no property asks for it"
-            yield _warning("Q902", message, declaration_span(model, name), "take it out, or state a property of it")
+            message = f"{name} is never read by an action or a property"
+            yield _warning("Q902", message, declaration_span(model, name), "remove it, or use it in a property")
 
 
 def _lint_decorators(model: Model) -> Iterator[Diagnostic]:
@@ -132,11 +132,11 @@ def _lint_decorators(model: Model) -> Iterator[Diagnostic]:
     for method in _uncalled_methods(model):
         name = method.__name__
         if _is_action_like(method.__code__):
-            message = f"{name} changes the state or asks for something, and nothing calls it"
-            yield _warning("Q906", message, declaration_span(model, name), "write @action() above it; or take it out")
+            message = f"{name} looks like an action, but has no decorator and is never called"
+            yield _warning("Q906", message, declaration_span(model, name), "add @action(), or remove it")
         elif _is_invariant_like(model, method.__code__):
-            message = f"{name} looks at the state, and nothing calls it"
-            yield _warning("Q907", message, declaration_span(model, name), "write @invariant above it; or take it out")
+            message = f"{name} looks like an invariant, but has no decorator and is never called"
+            yield _warning("Q907", message, declaration_span(model, name), "add @invariant, or remove it")
 
 
 def undecorated_invariants(model: Model) -> list[str]:
@@ -190,8 +190,8 @@ def _lint_dead_guards(model: Model, system: ir.System) -> Iterator[Diagnostic]:
     """Warn about actions with a guard that the types alone make false."""
     for action in system.actions:
         for guard in unsatisfiable_guards(model, action):
-            message = f"{action.name} can never happen: this is false for every value that the types allow"
-            yield _warning("Q903", message, system.sites[guard.site].span, "compare with a value that it can have")
+            message = f"{action.name} is never enabled: this guard is false for every value that the types allow"
+            yield _warning("Q903", message, system.sites[guard.site].span, "compare with a value in the declared range")
 
 
 def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
@@ -203,8 +203,8 @@ def no_op_warnings(model: Model, system: ir.System) -> dict[str, Diagnostic]:
             and not has_assert(action.body)
             and action.name not in loss_actions(model.variables)
         ):
-            message = f"{action.name} changes nothing: it only says when it is possible"
-            hint = "write what the step changes; or take it out"
+            message = f"{action.name} changes nothing: it writes no state variable"
+            hint = "add the action's effect, or remove the action"
             warnings[action.name] = _warning("Q908", message, declaration_span(model, action.name), hint)
     return warnings
 
@@ -217,9 +217,11 @@ def _lint_late_guards(model: Model, system: ir.System) -> Iterator[Diagnostic]:
         for statement in _flatten_blocks(action.body):
             if isinstance(statement, ir.Guard) and statement.kind == "require":
                 for index in sorted(read_set(statement.condition) & changed):
-                    text = f"this asks for {names[index]} as {action.name} has written it above, not as it was before"
+                    text = (
+                        f"this guard reads {names[index]} after {action.name} has written it, so it sees the new value"
+                    )
                     span = system.sites[statement.site].span
-                    yield _warning("Q904", text, span, "move it above the write, if the value before the step is meant")
+                    yield _warning("Q904", text, span, "to test the old value, move the guard above the write")
             changed |= write_set(statement)
 
 

@@ -2,8 +2,8 @@
 
 `python` is the reference semantics. `llvm` emits code for operands in register form (i1 for bool, otherwise i64), given
 a `quorate.codegen.llvm.builder.Builder`. `z3` builds a term from operands of one sort, given the helper for that sort:
-`quorate.smt.terms.BitVectors` (wide enough for the result) or `IntegerOps`. The LLVM and z3 definitions share no code, so
-each can validate the other. `bitwise` operators are undefined on unbounded integers. For a partial operator,
+`quorate.smt.terms.BitVectors` (wide enough for the result) or `IntegerOps`. The LLVM and z3 definitions share no code,
+so each can validate the other. `bitwise` operators are undefined on unbounded integers. For a partial operator,
 `fault_kind` names the runtime error and `precondition` emits the test that it is defined. `interval` bounds an integer
 result.
 """

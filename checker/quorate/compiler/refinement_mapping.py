@@ -62,14 +62,14 @@ def compile_mapping(
     """
     sources = SourceCache()
     if any(map(version_types, abstract.values())):
-        message = "a model with versions cannot be refined"
+        message = "the abstract model of a refinement cannot use Version"
         hint = "declare an Int instead of the Version, in both models"
         raise LoadError(message, diagnostics=(Diagnostic("Q617", message, span, hint),))
     if mapping is None:
         unmatched = [name for name, kind in abstract.items() if model.variables.get(name) != kind]
         if unmatched:
-            message = f"{type(model).__name__} has no variable like {', '.join(unmatched)} of the other model"
-            hint = "write a function that returns a dict with its variables, and name it: refines(Voting, as_voting)"
+            message = f"{type(model).__name__} has no variable matching {', '.join(unmatched)} of the abstract model"
+            hint = "pass a refinement mapping that returns a dict of the abstract variables: refines(Voting, as_voting)"
             raise LoadError(message, diagnostics=(Diagnostic("Q617", message, span, hint),))
         values, copied = dict[str, ast.expr](), {name: name for name in abstract}
         tree = ast.parse("def as_it_is(self): pass").body[0]
@@ -104,7 +104,7 @@ def compile_mapping(
     lowered = lowerer.lower_to_fixpoint(step, partial(lowerer.lower_action, Action("action", step), None, None))
     if shared.diagnostics:
         count = len(shared.diagnostics)
-        message = f"{template.__name__} has {count} mistake{'s' * (count > 1)}"
+        message = f"{template.__name__} has {count} error{'s' * (count > 1)}"
         raise LoadError(message, diagnostics=tuple(shared.diagnostics))
     system = ir.System(type(model).__name__, packed_variables(extended), (lowered,), (), (), tuple(shared.sites))
     return CompiledMapping(system, copied)
@@ -126,9 +126,9 @@ def _check_mapping_keys(
         return
     missing = ", ".join(name for name in abstract if name not in values)
     unknown = ", ".join(name for name in values if name not in abstract)
-    mismatch = f"{tree.name} leaves out {missing}" if missing else f"the other model has no {unknown}"
-    message = mismatch if values else f"{tree.name} does not end by returning the variables of the other model"
-    hint = f"write return {{...}}, once and at the end, with {', '.join(abstract)}"
+    mismatch = f"{tree.name} omits {missing}" if missing else f"the abstract model has no variable {unknown}"
+    message = mismatch if values else f"{tree.name} does not end by returning a dict of the abstract variables"
+    hint = f"end it with a single return {{...}} that has the keys {', '.join(abstract)}"
     raise LoadError(message, diagnostics=(Diagnostic("Q617", message, node_span(tree.body[-1], path), hint),))
 
 

@@ -140,7 +140,7 @@ class SourceCache:
         if tree is None:
             raise LoadError(
                 f"the source of {code.__name__} cannot be found in {path}",
-                hint="a model is compiled from its text: write it in a .py file or a notebook",
+                hint="define the model in a .py file or a notebook: Quorate compiles it from source",
             )
         if _is_unrewritten(code) and not _is_same_code(code.__code__, source.code_objects[line, code.__name__]):
             self._check_mismatch(code, source, line)
@@ -153,13 +153,13 @@ class SourceCache:
         name, optimize = function.__name__, sys.flags.optimize
         if not _is_same_code(function.__code__, source.compile_code_objects(optimize)[line, name]):
             raise LoadError(
-                f"{source.path} was edited after Python read it: {name} is another one there",
-                hint="import it again, with importlib.reload(), or run the cell again",
+                f"{source.path} was edited after it was imported: {name} has changed",
+                hint="reload it with importlib.reload(), or rerun the cell",
             )
         if any(isinstance(node, ast.Assert) for node in ast.walk(source.functions[line, name])):
             raise LoadError(
-                f"Python has left out the asserts of {name}, which are a part of the model",
-                hint="run it without PYTHONOPTIMIZE, and without -O",
+                f"Python stripped the asserts of {name}, which are part of the model",
+                hint="run Python without -O or PYTHONOPTIMIZE",
             )
 
     @staticmethod
@@ -169,9 +169,9 @@ class SourceCache:
         span = node_span(lambdas[0], path) if lambdas else None
         message, hint = (
             "a property cannot be a lambda, which has no name",
-            "write a method with def, and name that here",
+            "define a method with def and pass it here",
         )
-        return LoadError(f"{path} has 1 mistake", diagnostics=(Diagnostic("Q104", message, span, hint),))
+        return LoadError(f"{path} has 1 error", diagnostics=(Diagnostic("Q104", message, span, hint),))
 
     def _parse_file(self, path: str) -> ParsedSource:
         """Return the parsed source of a file. Raise LoadError with the location of a syntax error."""
@@ -183,7 +183,7 @@ class SourceCache:
                 self._files[path] = parse_file(path)
             except SyntaxError as error:
                 span = Span(path, error.lineno or 1, (error.offset or 1) - 1, error.lineno or 1, error.offset or 1)
-                diagnostic = Diagnostic("Q001", f"Python cannot read this: {error.msg}", span)
+                diagnostic = Diagnostic("Q001", f"syntax error: {error.msg}", span)
                 raise LoadError(f"{path} does not parse", diagnostics=(diagnostic,)) from None
         return self._files[path]
 

@@ -16,18 +16,11 @@ class Shop(Model):
 """
 
 
-def _shop_example(method: str) -> str:
-    """Return the source of `SHOP_MODEL` with `method` added to the class."""
-    lines = (f"    {line}" if line else "" for line in method.splitlines())
-    return SHOP_MODEL + "\n" + "\n".join(lines) + "\n"
-
-
 DATABASE_ERRORS = (
     Entry(
         "Q701",
-        "an isolation level that there is not",
-        "The database has others.",
-        "Write one that it has.",
+        "unknown isolation level",
+        "Use a level that the database supports.",
         """\
 from quorate import Postgres
 
@@ -39,9 +32,8 @@ class Shop(Model):
     ),
     Entry(
         "Q702",
-        "a table without its row, or without a number of rows",
-        "Every row of a table has the same columns, and there is room for a number of them.",
-        "Write `table(Item, count=2)`, with a Record.",
+        "table without a row type or count",
+        "Write `table(Item, count=2)`, where `Item` is a Record.",
         """\
 from quorate import table
 
@@ -54,9 +46,8 @@ class Shop(Model):
     ),
     Entry(
         "Q703",
-        "a transaction that nobody takes",
-        "A transaction has a client, who waits, sees and commits.",
-        "Name its type in the decorator.",
+        "transaction without a client",
+        "Declare the client's type: `@transaction(c=Customer)`.",
         """\
 from quorate import table, transaction
 
@@ -69,39 +60,38 @@ class Shop(Model):
     #^^^^^^^^^^^^^
     def buy(self):
         self.items.update(stock=0)
-""".replace("    #^", "    #^"),
+""",
     ),
     Entry(
         "Q704",
-        "a statement that there is not",
-        "A table has the words of Django, as far as the language lists them.",
-        "Write it with one that it has.",
-        _shop_example("""\
+        "unsupported query",
+        "Tables support a [subset](language.md) of Django's QuerySet methods.",
+        """\
 @transaction(c=Customer)
 def buy(self, c):
     item = self.items.order_by("stock").first()
     #      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
     item.delete()
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q705",
-        "a column or a value that a table does not have",
-        "Every row has the fields of the Record, with values of their types.",
-        "Correct the name; or add the column to the Record.",
-        _shop_example("""\
+        "unknown column or invalid value",
+        "Use the fields and types of the table's Record.",
+        """\
 @transaction(c=Customer)
 def buy(self, c):
     self.items.filter(stok=1).update(stock=0)
 #   ^^^^^^^^^^^^^^^^^^^^^^^^^
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q706",
-        "a method that cannot be cut into steps",
-        "Others take steps between two statements, and an error leads elsewhere.",
-        "Say the same with if, while, try and except.",
-        _shop_example("""\
+        "method cannot be split into steps",
+        "Limit its control flow to `if`, `while` and `try`/`except`.",
+        """\
 @transaction(c=Customer)
 def buy(self, c):
     try:
@@ -109,29 +99,28 @@ def buy(self, c):
         self.items.update(stock=0)
     finally:
         self.items.delete()
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q707",
-        "a statement inside of an expression",
-        "How often a comprehension asks the database, and whether an `or` does, nobody sees at a glance.",
-        "Give the statement a line of its own, and its answer a name.",
-        _shop_example("""\
+        "query inside an expression",
+        "A comprehension or `or` hides how often the query runs. Assign its result to a local first.",
+        """\
 @transaction(c=Customer)
 def buy(self, c):
     if any(self.items.filter(stock=n).exists() for n in range(2)):
     #      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
         self.items.update(stock=0)
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q708",
-        "an error that has broken the transaction",
-        "After an error PostgreSQL refuses every statement until the transaction, or a savepoint, is rolled back. In "
-        "MySQL a deadlock ends the whole transaction.",
-        "Put the statement into `with self.db.atomic():`, which is a savepoint there; with MySQL, put the `try` around "
-        "the transaction.",
-        _shop_example("""\
+        "query in an aborted transaction",
+        "An error aborts a PostgreSQL transaction: add a savepoint, `with self.db.atomic():`. A MySQL deadlock rolls "
+        "back the whole transaction: put the `try` around it.",
+        """\
 @transaction(c=Customer)
 def buy(self, c):
     try:
@@ -139,14 +128,14 @@ def buy(self, c):
     #   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
     except Exception:
         self.items.delete()
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q709",
-        "a row that is used after its transaction",
-        "What was read in a transaction may have changed once that is over.",
-        "Take out what you need before it ends, or read the row again.",
-        _shop_example("""\
+        "row used after its transaction",
+        "The row may be stale. Copy its fields inside the transaction, or read it again.",
+        """\
 @autocommit(c=Customer)
 def buy(self, c):
     with self.db.atomic():
@@ -154,19 +143,20 @@ def buy(self, c):
     if item.stock > 0:
     #  ^^^^^^^^^^
         self.items.update(stock=0)
-"""),
+""",
+        SHOP_MODEL,
     ),
     Entry(
         "Q710",
-        "a statement outside of a transaction",
-        "A plain action has no client who waits for a lock, and would change a row under the hands of those who do.",
-        "Make the method a transaction, or `@autocommit`. A plain action can read what is committed: "
-        "`self.items[i].stock`.",
-        _shop_example("""\
+        "query outside a transaction",
+        "Use `@transaction` or `@autocommit`. A plain action cannot wait for locks, and can only read committed rows:"
+        " `self.items[i].stock`.",
+        """\
 @action
 def refill(self):
     self.items.update(stock=2)
 #   ^^^^^^^^^^^^^^^^^^^^^^^^^^
-"""),
+""",
+        SHOP_MODEL,
     ),
 )

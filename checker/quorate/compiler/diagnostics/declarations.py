@@ -7,9 +7,8 @@ from quorate.compiler.diagnostics.entry import Entry
 DECLARATION_ERRORS = (
     Entry(
         "Q001",
-        "the file is not Python",
-        "Python cannot read the file.",
-        "Put the marked place right.",
+        "syntax error",
+        "Python cannot parse the file.",
         """\
 class Counter(Model)
 #                   ^
@@ -18,9 +17,8 @@ class Counter(Model)
     ),
     Entry(
         "Q002",
-        "the file fails while Python runs it",
-        "An exception ended the file before the model was complete.",
-        "Put the marked line right; the message is Python's.",
+        "exception during import",
+        "The message is Python's. Fix the marked line.",
         """\
 class Counter(Model):
     n = Int(0, 4 // 0, init=0)
@@ -29,8 +27,7 @@ class Counter(Model):
     ),
     Entry(
         "Q003",
-        "not a type of state",
-        "What is in a variable, field or collection is declared with a type that says all its values.",
+        "unsupported state type",
         "Use Bool, Int, Node, an Enum class, Option, Record, Map, Set, Seq or Bag.",
         """\
 class Lock(Model):
@@ -41,9 +38,8 @@ class Lock(Model):
     ),
     Entry(
         "Q004",
-        "an integer without bounds",
-        "All states are explored, so an integer needs a least and a greatest value. Only a proof can do without.",
-        "Write Int(lo, hi). A value that leaves the range is found and shown with a trace.",
+        "unbounded integer",
+        "Only proofs allow unbounded integers. Write `Int(lo, hi)`; a value out of range is reported with a trace.",
         """\
 class Counter(Model):
     n = Var(int, init=0)
@@ -52,9 +48,8 @@ class Counter(Model):
     ),
     Entry(
         "Q005",
-        "a string or fraction in the state",
-        "State is made of booleans, bounded integers, Enum members and nodes.",
-        "Make strings the members of an Enum; scale fractions to integers.",
+        "string or float type",
+        "Replace strings with Enum members, and scale fractions to integers.",
         """\
 class Door(Model):
     Name = Record(text=str)
@@ -64,9 +59,8 @@ class Door(Model):
     ),
     Entry(
         "Q006",
-        "init= does not fit the type",
-        "The initial value is not one of the values of the type.",
-        "Change the initial value or the type.",
+        "initial value outside its type",
+        "Change `init=` or the type.",
         """\
 class Counter(Model):
     n = Int(1, 3, init=0)
@@ -80,9 +74,8 @@ class Counter(Model):
     ),
     Entry(
         "Q007",
-        "a reserved name",
-        "Every model has an attribute of this name already.",
-        "Choose another name.",
+        "reserved name",
+        "`Model` already has this attribute. Rename the declaration.",
         """\
 class Counter(Model):
     types = Int(0, 2, init=0)
@@ -92,9 +85,8 @@ class Counter(Model):
     ),
     Entry(
         "Q008",
-        "properties lists what is no property",
-        "The list holds functions under @invariant, @eventually and the like.",
-        "Decorate the function, or take it out of the list.",
+        "non-property in `properties`",
+        "Add a decorator such as `@invariant`, or remove the entry.",
         """\
 def small(m):
     return m.n < 2
@@ -108,9 +100,8 @@ class Counter(Model):
     ),
     Entry(
         "Q009",
-        "a network that cannot be",
-        "A network names its messages; a bag and a queue have a capacity.",
-        "Write Network(Vote); with capacity=4 also Network(Vote, duplicates=False) or Network(Vote, order='fifo').",
+        "invalid network",
+        'A network must list its messages. `duplicates=False` and `order="fifo"` also need `capacity=`.',
         """\
 class Election(Model):
     Server = Node(3)
@@ -121,9 +112,8 @@ class Election(Model):
     ),
     Entry(
         "Q010",
-        "@receive without a message",
-        "A @receive says which message it is about.",
-        "Write @receive(Vote).",
+        "`@receive` without a message type",
+        "Write `@receive(Vote)`.",
         """\
 class Election(Model):
     Server = Node(3)
@@ -138,9 +128,8 @@ class Election(Model):
     ),
     Entry(
         "Q011",
-        "a decorator with the wrong arguments",
-        "@action and @init take the types of the arguments, by name; a property takes none, and no brackets.",
-        "Write @action(i=Server), or @action alone; and @invariant.",
+        "invalid decorator arguments",
+        "`@action` and `@init` take types by keyword: `@action(i=Server)`. `@invariant` takes no parentheses.",
         """\
 class Counter(Model):
     Server = Node(2)
@@ -154,9 +143,8 @@ class Counter(Model):
     ),
     Entry(
         "Q012",
-        "a parameter that is no constant",
-        "A parameter is an int, a bool or a member of an Enum.",
-        "Give it such a default, and whole numbers as its minimum and maximum.",
+        "invalid parameter",
+        "The default must be an int, a bool or an Enum member; minimum and maximum must be integers.",
         """\
 class Counter(Model):
     mode = Param("fast")
@@ -166,9 +154,8 @@ class Counter(Model):
     ),
     Entry(
         "Q013",
-        "a model without state",
-        "A model has at least one state variable.",
-        "Give a declaration init=: that makes it a variable. Without it names a type.",
+        "no state variables",
+        "Add `init=`: without it, a declaration only names a type.",
         """\
 class Counter(Model):
     # ^^^^^^^
@@ -177,9 +164,8 @@ class Counter(Model):
     ),
     Entry(
         "Q014",
-        "a parameter without a name",
-        "A parameter is set by its name, so it has one.",
-        "Assign it to a name in the class body, and use that.",
+        "unnamed parameter",
+        "Assign the `Param` to a name in the class body.",
         """\
 class Counter(Model):
     n = Int(0, Param(2), init=0)
@@ -188,9 +174,8 @@ class Counter(Model):
     ),
     Entry(
         "Q015",
-        "a declaration with the wrong arguments",
-        "The declaration lacks something, or takes no such argument.",
-        "Write it as `quorate help language` does.",
+        "invalid declaration arguments",
+        "See `quorate help language` for the signatures.",
         """\
 class Stack(Model):
     items = Seq(Bool(), init=())
@@ -199,9 +184,8 @@ class Stack(Model):
     ),
     Entry(
         "Q016",
-        "a type that is impossible",
-        "The type is empty, or larger than a state can hold.",
-        "Change its bounds: the lower one comes first, and a map or set has at most 4096 keys.",
+        "empty or oversized type",
+        "Put the lower bound first. A map or set has at most 4096 keys.",
         """\
 class Counter(Model):
     n = Int(5, 2, init=2)
@@ -214,9 +198,9 @@ class Counter(Model):
     ),
     Entry(
         "Q017",
-        "a chance that is none",
-        "The chances of an argument are numbers from 0 on and sum to 1, and the rate of an action is above 0.",
-        "Leave one value out: it has the rest. A third is Fraction(1, 3); a decimal is taken as it is written.",
+        "invalid probability or rate",
+        "Rates must be positive, and probabilities nonnegative with sum 1; an omitted value gets the remainder. "
+        "Decimals are exact, so write `Fraction(1, 3)` for a third.",
         """\
 class Coin(Model):
     heads = Bool(init=False)
@@ -229,9 +213,8 @@ class Coin(Model):
     ),
     Entry(
         "Q018",
-        "a question of chance that cannot be meant",
-        "@chance and @expected stand above a condition. They count all steps, or those of an action.",
-        "Write @chance, @chance(within=9), @expected, or @expected(reward=toss).",
+        "invalid probabilistic property",
+        "Decorate a predicate with `@chance`, `@chance(within=9)`, `@expected` or `@expected(reward=toss)`.",
         """\
 class Coin(Model):
     heads = Bool(init=False)
@@ -248,9 +231,8 @@ class Coin(Model):
     ),
     Entry(
         "Q019",
-        "a timer that would stand still",
-        "Time passes for timers that are variables of their own, or values of a Map.",
-        "Declare it so: Map(Server, Timer(10), init=None).",
+        "misplaced timer",
+        "A timer advances only as a variable or a Map value: `Map(Server, Timer(10), init=None)`.",
         """\
 class Alarms(Model):
     set_for = Set(Timer(3), init=set())
@@ -259,9 +241,8 @@ class Alarms(Model):
     ),
     Entry(
         "Q020",
-        "a promise about a variable that does not fit",
-        "Each promise says of which variables it can speak: mutual_exclusion of a Set, or of a Map to Bool.",
-        "Give it such a variable, or a method that returns such a value.",
+        "wrong type for a property template",
+        "Pass a variable or method of a supported type. `mutual_exclusion` takes a Set or a Map to Bool.",
         """\
 from quorate_invariants import mutual_exclusion
 
@@ -274,9 +255,8 @@ class Lock(Model):
     ),
     Entry(
         "Q021",
-        "a formula with something that is no condition",
-        "A formula about runs is made of functions that look at the state, and of other formulas.",
-        "Write a function that returns the condition, and name it.",
+        "invalid operand in a temporal formula",
+        "Pass a state predicate (a function) or another formula.",
         """\
 class Counter(Model):
     n = Int(0, 2, init=0)
@@ -286,9 +266,8 @@ class Counter(Model):
     ),
     Entry(
         "Q022",
-        "refines without a model",
-        "A model refines another one. A function tells which state of the other one its own state stands for.",
-        "Give it the class of the other model, and the function.",
+        "`refines` without a model",
+        "Pass the abstract model's class and a refinement mapping.",
         """\
 class Counter(Model):
     n = Int(0, 2, init=0)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from dataclasses import dataclass
 
 EXAMPLE_IMPORTS = "import random\nfrom enum import Enum\nfrom quorate import *\n\n\n"
@@ -27,22 +28,21 @@ class Election(Model):
     def quorum(self, nodes):
         return 2 * len(nodes) > self.servers
 """
-"""The model that encloses the examples that consist only of methods."""
 
 
 @dataclass(frozen=True)
 class Entry:
-    """The documentation of one diagnostic code: a title, the reason, a hint and an example.
+    """The documentation of one diagnostic code: a title, an explanation and an example.
 
-    The example is a whole file, or methods of `EXAMPLE_MODEL`. A `# ^^^` line marks the reported span in the line above
+    The example is a whole file, or members to add to `model`. A `# ^^^` line marks the reported span in the line above
     it. If `free_parameter` is set, the example fails only in a proof for every value of that parameter.
     """
 
     code: str
     title: str
-    reason: str
-    hint: str
+    explanation: str
     example: str
+    model: str = EXAMPLE_MODEL
     free_parameter: str | None = None
 
     @property
@@ -50,15 +50,8 @@ class Entry:
         """The severity: "warning" for Q9xx codes, which do not block a check, and "error" for all others."""
         return "warning" if self.code.startswith("Q9") else "error"
 
-    @property
-    def is_method_example(self) -> bool:
-        """True if the example consists of methods of `EXAMPLE_MODEL` instead of a whole file."""
-        return "\nclass " not in f"\n{self.example}"
-
     def source(self) -> str:
         """Return the example as a complete source file."""
-        if not self.is_method_example:
+        if "\nclass " in f"\n{self.example}":
             return EXAMPLE_IMPORTS + self.example
-        indented = "".join(f"    {line}\n" if line else "\n" for line in self.example.splitlines())
-        # Marker lines are indented with the code, so their carets stay aligned.
-        return f"{EXAMPLE_IMPORTS}{EXAMPLE_MODEL}\n{indented}"
+        return f"{EXAMPLE_IMPORTS}{self.model}\n{textwrap.indent(self.example, '    ')}"

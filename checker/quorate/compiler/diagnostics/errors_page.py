@@ -6,45 +6,46 @@ import sys
 
 from quorate.compiler.builtin_hints import FUNCTION_HINTS, MODULE_HINTS
 from quorate.compiler.diagnostics import ENTRIES, Entry
+from quorate.compiler.diagnostics.database import SHOP_MODEL
 from quorate.compiler.diagnostics.entry import EXAMPLE_MODEL
+from quorate.compiler.diagnostics.processes import QUEUE_MODEL
+from quorate.compiler.diagnostics.warnings import COUNTER_MODEL
 
 INTRODUCTION = """\
-# Mistakes in a model
+# Compile errors and warnings
 
-`quorate check` finds these before anything runs, all of a model's at once, and ends with exit code 150. With
-`--only-read` it explores nothing. Codes keep their meaning; one that is no longer used is not given to another mistake.
+`quorate check` reports all of a model's compile errors before exploring any state, and exits with code 150.
+`--only-read` stops after compiling. Diagnostic codes are never reused.
 
-In the examples, a line `# ^^^` marks what is reported in the line above it. Examples begin with
+In the examples, `# ^^^` marks the reported location. They assume these imports:
 
     import random
     from enum import Enum
     from quorate import *
 
-and those that are only a method belong to this model:
+Unless noted, examples without a class belong to this model:
 
 """
 SECTION_TITLES = {
     "Q0": "Files and declarations",
-    "Q1": "Constructs",
+    "Q1": "Unsupported constructs",
     "Q2": "Names and calls",
     "Q3": "Types",
     "Q4": "Loops",
     "Q5": "Writes",
     "Q6": "Actions, processes and properties",
     "Q7": "Databases",
-    "Q8": "Proofs for every value of a bound",
+    "Q8": "Parameterized proofs",
     "Q9": "Warnings",
 }
 SECTION_NOTES = {
-    "Q8": "These are mistakes for `quorate prove -p NAME=any` alone.\n\n",
-    "Q9": "These stop nothing: a check shows them at its end.\n\n",
+    "Q6": f"The process examples, Q610 to Q615, belong to this model:\n\n```python\n{QUEUE_MODEL}```\n\n",
+    "Q7": f"Examples without a class belong to this model:\n\n```python\n{SHOP_MODEL}```\n\n",
+    "Q8": "Only `quorate prove -p NAME=any` reports these errors.\n\n",
+    "Q9": f"Warnings do not stop a check. The examples belong to this model:\n\n```python\n{COUNTER_MODEL}```\n\n",
 }
-
-
 REPLACEMENTS_HEADER = """
-## In place of Python's own functions
-
-A model says all that can happen, and Quorate tries it. So what Python asks the world for has another form in a model:
+## Replacements for Python functions
 
 | Python | in a model |
 |---|---|
@@ -66,7 +67,7 @@ def render_errors_page() -> str:
 
 
 def _format_entry(entry: Entry) -> str:
-    return f"### {entry.code}: {entry.title}\n\n{entry.reason} {entry.hint}\n\n{_python_code_block(entry.example)}"
+    return f"### {entry.code}: {entry.title}\n\n{entry.explanation}\n\n{_python_code_block(entry.example)}"
 
 
 def _python_code_block(source: str) -> str:

@@ -7,9 +7,8 @@ from quorate.compiler.diagnostics.entry import Entry
 METHOD_ERRORS = (
     Entry(
         "Q601",
-        "an action argument without a type",
-        "An action is tried with every value of its arguments, so each has a type.",
-        "Name its type in the decorator.",
+        "action argument without a type",
+        "Declare its type in the decorator.",
         """\
 @action(i=Server)
 def vote(self, i, j):
@@ -19,9 +18,8 @@ def vote(self, i, j):
     ),
     Entry(
         "Q602",
-        "a type without an argument",
-        "The decorator declares an argument that the method does not take.",
-        "Add the argument to the method, or take it out of the decorator.",
+        "declared argument missing from the method",
+        "Add the parameter, or remove it from the decorator.",
         """\
 @action(i=Server, j=Server)
 #                 ^^^^^^^^
@@ -31,9 +29,8 @@ def lead(self, i):
     ),
     Entry(
         "Q603",
-        "a message that no network carries",
-        "The message can be received from no network.",
-        "List it among the messages of a Network.",
+        "message without a network",
+        "List the message type in a `Network`.",
         """\
 class Election(Model):
     Server = Node(3)
@@ -49,9 +46,8 @@ class Election(Model):
     ),
     Entry(
         "Q604",
-        "a property with other parameters",
-        "A property takes the model in a state; a step invariant in the old and the new state.",
-        "Write def p(m), and for a step invariant def p(old, new).",
+        "wrong property signature",
+        "Write `def p(self)`, or `def p(old, new)` for a step invariant.",
         """\
 @step_invariant
 def never_back(self):
@@ -61,9 +57,8 @@ def never_back(self):
     ),
     Entry(
         "Q605",
-        "a property that is no condition",
-        "A property returns whether it is true.",
-        "Return the condition that must hold.",
+        "non-boolean property",
+        "Return a boolean on every path.",
         """\
 @invariant
 def how_many(self):
@@ -74,9 +69,8 @@ def how_many(self):
     ),
     Entry(
         "Q606",
-        "@init leaves a variable out",
-        "A variable with init=... gets its value from every @init method.",
-        "Assign it there, or give it an initial value in its declaration.",
+        "uninitialized variable",
+        "Every `@init` method must assign each variable declared with `init=...`.",
         """\
 class Place(Model):
     x = Int(0, 2, init=...)
@@ -89,14 +83,14 @@ class Place(Model):
 
     @action()
     def step(self):
-        self.x, y = self.y, 0
-""".replace("self.x, y = self.y, 0", "self.x = self.y\n        self.y = 0"),
+        self.x = self.y
+        self.y = 0
+""",
     ),
     Entry(
         "Q607",
-        "two properties of one name",
-        "A property is chosen, reported and saved by its name.",
-        "Rename one of them.",
+        "duplicate property name",
+        "Rename one of the properties.",
         """\
 @invariant
 def bounded(m):
@@ -119,9 +113,8 @@ class Counter(Model):
     ),
     Entry(
         "Q608",
-        "a method that another one replaces",
-        "Python keeps the last method of a name in a class. A property before it would never be checked.",
-        "Rename one of the two.",
+        "duplicate method",
+        "Python keeps only the last definition. Rename one.",
         """\
 class Counter(Model):
     n = Int(0, 2, init=0)
@@ -142,9 +135,8 @@ class Counter(Model):
     ),
     Entry(
         "Q609",
-        "a model that another one replaces",
-        "Python keeps the last class of a name in a file. The one before it would never be checked.",
-        "Rename one of the two.",
+        "duplicate model class",
+        "Python keeps only the last definition. Rename one.",
         """\
 class Counter(Model):
     # ^^^^^^^
@@ -165,9 +157,8 @@ class Counter(Model):
     ),
     Entry(
         "Q616",
-        "self.enabled for a step that changes something first",
-        "`self.enabled` evaluates the conditions of a step, up to its first change.",
-        "Put each `require` before what the step changes.",
+        "`enabled` on an action with a late guard",
+        "Move every `require` above the action's first write.",
         """\
 @action(i=Server)
 def vote(self, i):
@@ -182,9 +173,8 @@ def somebody_votes(self):
     ),
     Entry(
         "Q617",
-        "a mapping that does not return the right variables",
-        "A function for `refines` ends by returning a dict with the value of each variable of the other model.",
-        "Return all of them, and no others.",
+        "invalid refinement mapping",
+        "The mapping must end by returning a dict of exactly the abstract model's variables.",
         """\
 class Clock(Model):
     hour = Int(0, 2, init=0)

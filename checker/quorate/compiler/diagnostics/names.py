@@ -7,9 +7,8 @@ from quorate.compiler.diagnostics.entry import Entry
 CONSTRUCT_ERRORS = (
     Entry(
         "Q101",
-        "outside the modelling language",
-        "A body is an atomic step of plain Python: assignments, if, for, calls of helpers.",
-        "Write it with what `quorate help language` shows.",
+        "unsupported construct",
+        "`quorate help language` lists the supported Python subset.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -20,9 +19,8 @@ def lead(self, i):
     ),
     Entry(
         "Q102",
-        "while",
-        "A loop has an end that can be seen beforehand.",
-        "Use `for` over a type, a range or a collection.",
+        "`while` in an action",
+        "Loops must be bounded. Use `for`.",
         """\
 @action()
 def fill(self):
@@ -33,9 +31,8 @@ def fill(self):
     ),
     Entry(
         "Q103",
-        "try or raise",
-        "What fails in a step is a mistake in the model, and is shown with a trace.",
-        "Test the condition beforehand, with `if` or `require`; use `assert` for what must hold.",
+        "`try` or `raise`",
+        "Test the condition with `if` or `require`, or use `assert`.",
         """\
 @action()
 def pop(self):
@@ -47,22 +44,20 @@ def pop(self):
     ),
     Entry(
         "Q104",
-        "a lambda, or a function inside a method",
-        "A lambda or inner function would carry variables of its own from step to step.",
-        "Make it a method of the model, or a comprehension.",
+        "lambda or nested function",
+        "Use a method or a comprehension.",
         """\
 @action(i=Server)
 def lead(self, i):
     higher = lambda j: self.term[j] > self.term[i]
 #            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-    require(not any(higher(j) for j in self.Server))
-""".replace("    require(not any(higher(j) for j in self.Server))\n", "    self.role[i] = Role.LEADER\n"),
+    self.role[i] = Role.LEADER
+""",
     ),
     Entry(
         "Q105",
-        "a fraction",
-        "Numbers are integers: fractions are rounded differently on different machines.",
-        "Use //, or scale the numbers.",
+        "non-integer arithmetic",
+        "Use `//`, or scale to integers.",
         """\
 @invariant
 def quorum_votes(m):
@@ -72,9 +67,8 @@ def quorum_votes(m):
     ),
     Entry(
         "Q106",
-        "a string in the state",
-        "State is made of booleans, bounded integers, Enum members and nodes.",
-        "Make it a member of an Enum.",
+        "string value",
+        "Use an Enum member.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -84,9 +78,8 @@ def lead(self, i):
     ),
     Entry(
         "Q107",
-        "a value taken apart",
-        "Write `a, b = pair` for a sequence of two; there is no `*` in it.",
-        "Write an assignment for each part.",
+        "unsupported unpacking",
+        "Write `a, b = pair` without `*`, or separate assignments.",
         """\
 @action(i=Server)
 def note(self, i):
@@ -97,8 +90,7 @@ def note(self, i):
     ),
     Entry(
         "Q108",
-        "an expression without effect",
-        "The statement computes a value and drops it.",
+        "expression without effect",
         "Assign the value, or use `require`.",
         """\
 @action(i=Server)
@@ -110,8 +102,7 @@ def lead(self, i):
     Entry(
         "Q109",
         "`is` between values",
-        "Values of state are compared, not objects in memory.",
-        "Write == or !=.",
+        "Write `==` or `!=`.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -123,8 +114,7 @@ def lead(self, i):
     Entry(
         "Q110",
         "recursion",
-        "Helpers are inlined where they are called, so they cannot call themselves.",
-        "Use a loop over something finite.",
+        "Helpers are inlined, so they cannot recurse. Use `for`.",
         """\
 @invariant
 def total(m):
@@ -134,9 +124,8 @@ def total(m):
     ),
     Entry(
         "Q111",
-        "the order of a set",
-        "Python leaves the order of a set open, and so does the model.",
-        "Go through a type or a set of the state, with an `if`.",
+        "iteration over a Python set",
+        "The order is unspecified. Iterate over a type or a Set variable, and filter with `if`.",
         """\
 @action(i=Server, j=Server)
 def note(self, i, j):
@@ -148,7 +137,6 @@ def note(self, i, j):
     Entry(
         "Q112",
         "import inside a method",
-        "A body is a step of the protocol.",
         "Import at the top of the file.",
         """\
 @action(i=Server)
@@ -163,9 +151,8 @@ def lead(self, i):
 NAME_ERRORS = (
     Entry(
         "Q201",
-        "a name that is not defined",
-        "Neither the body nor the file defines the name.",
-        "Correct the name; those of the model are read through self.",
+        "undefined name",
+        "Correct the spelling, or define the name.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -175,9 +162,8 @@ def lead(self, i):
     ),
     Entry(
         "Q202",
-        "a name without a value on every path",
-        "On some way to this place nothing has been assigned to the name.",
-        "Assign to it on every path.",
+        "possibly unassigned local",
+        "Assign it on every path.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -189,9 +175,8 @@ def advance(self, i):
     ),
     Entry(
         "Q203",
-        "the model has no such thing",
-        "No variable, type, parameter or method of the model has this name.",
-        "Correct the name, or declare it.",
+        "unknown model attribute",
+        "Correct the spelling, or declare the attribute.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -201,9 +186,8 @@ def advance(self, i):
     ),
     Entry(
         "Q204",
-        "no such field",
-        "The record or message has no field of this name.",
-        "Correct the name.",
+        "unknown field",
+        "Use a field that the record or message declares.",
         """\
 @receive(Vote)
 def on_vote(self, m):
@@ -213,9 +197,8 @@ def on_vote(self, m):
     ),
     Entry(
         "Q205",
-        "made with a field that it does not have",
-        "The record or message has no field of this name.",
-        "Correct the name.",
+        "unknown field in a constructor",
+        "Pass only the declared fields.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
@@ -225,9 +208,8 @@ def vote(self, i, j):
     ),
     Entry(
         "Q206",
-        "made without a field",
-        "A record or message is made with all its fields.",
-        "Give the missing fields.",
+        "missing field in a constructor",
+        "Pass every field.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
@@ -237,9 +219,8 @@ def vote(self, i, j):
     ),
     Entry(
         "Q207",
-        "made without names of the fields",
-        "The fields of a record or message are given by name.",
-        "Write Vote(src=..., dst=..., term=...).",
+        "positional field in a constructor",
+        "Pass fields by keyword.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
@@ -249,9 +230,8 @@ def vote(self, i, j):
     ),
     Entry(
         "Q208",
-        "self is missing",
-        "The name belongs to the model, and is read through it.",
-        "Write self.name.",
+        "missing `self`",
+        "Access model attributes as `self.name`.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -262,9 +242,8 @@ def advance(self, i):
     ),
     Entry(
         "Q209",
-        "no such member",
-        "The Enum class has no member of this name.",
-        "Correct the name.",
+        "unknown Enum member",
+        "Correct the spelling.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -274,9 +253,8 @@ def lead(self, i):
     ),
     Entry(
         "Q210",
-        "called with the wrong arguments",
-        "The helper or built-in function takes other arguments.",
-        "Give those that it takes.",
+        "wrong arguments in a call",
+        "Match the function's signature.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -287,9 +265,9 @@ def lead(self, i):
     ),
     Entry(
         "Q211",
-        "a function outside the language",
-        "Only helpers of the model and a few built-in functions can be called: a check tries all that can happen.",
-        "Take a choice as an argument of the action, let time pass in an action, and write the rest as a helper.",
+        "unsupported function",
+        "A model can call only its helpers and a few built-ins. See the "
+        "[replacements](#replacements-for-python-functions).",
         """\
 @action(i=Server)
 def wait(self, i):
@@ -299,9 +277,8 @@ def wait(self, i):
     ),
     Entry(
         "Q212",
-        "no such method",
-        "The collection has no method of this name in the language.",
-        "Use one that `quorate help language` shows.",
+        "unsupported collection method",
+        "`quorate help language` lists the supported methods.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):

@@ -10,50 +10,40 @@ class Queue(Model):
     Job = Node(2)
     holder = Map(Job, Worker | None, init=None)
     job = Map(Worker, Job | None, init=None)
-
 """
-
-
-def _queue_example(method: str) -> str:
-    """Return the source of `QUEUE_MODEL` with `method` added to the class."""
-    return QUEUE_MODEL + "".join(f"    {line}\n" if line else "\n" for line in method.splitlines())
 
 
 PROCESS_ERRORS = (
     Entry(
         "Q610",
-        "a process with other arguments",
-        "A process has one argument, the node that it belongs to; or none, if there is only one such process.",
-        "Name the type in the decorator, and the argument in the method.",
-        _queue_example("""\
+        "wrong process signature",
+        "A process takes at most one argument, its node. Declare it in both the decorator and the method.",
+        """\
 @process(i=Worker)
 def work(self):
 #   ^^^^
     yield "take"
-"""),
+""",
+        QUEUE_MODEL,
     ),
     Entry(
         "Q611",
-        "a yield without a usable name",
-        "A yield names the place where a process waits, and so the step that goes on there. Each place needs a name "
-        "that nothing else in the model has.",
-        'Write yield "take", or j = yield "take", self.Job to choose a job.',
-        _queue_example("""\
+        "`yield` without a unique label",
+        'The label names the next step. Write `yield "take"`, or `j = yield "take", self.Job` to choose a job.',
+        """\
 @process(i=Worker)
 def work(self, i):
     while True:
         yield
       # ^^^^^
-"""),
+""",
+        QUEUE_MODEL,
     ),
     Entry(
         "Q612",
-        "a loop without a yield at its beginning",
-        "A step ends at the next yield. If a loop does not begin with one, the end of one round and the beginning of "
-        "the next are a single step, and nobody can come between them. A process begins with a yield for the same "
-        "reason.",
-        "Begin the loop, or the process, with a yield.",
-        _queue_example("""\
+        "loop or process without a leading `yield`",
+        "Begin it with a `yield`. Otherwise the end of one iteration and the start of the next form one atomic step.",
+        """\
 @process(i=Worker)
 def work(self, i):
     yield "begin"
@@ -63,14 +53,14 @@ def work(self, i):
             if self.holder[j] is None:
                 self.job[i] = j
         yield "look"
-"""),
+""",
+        QUEUE_MODEL,
     ),
     Entry(
         "Q613",
-        "a yield where a process cannot wait",
-        "A yield may stand in the method itself, in an `if` or in a `while`, and nowhere else.",
-        "Instead of a `for`, write a `while`, and keep what is left to do in a variable of the model.",
-        _queue_example("""\
+        "misplaced `yield`",
+        "A `yield` can be nested only in `if` and `while`. Replace `for` with `while` and a state variable.",
+        """\
 @process(i=Worker)
 def work(self, i):
     yield "begin"
@@ -78,14 +68,14 @@ def work(self, i):
         yield "look"
       # ^^^^^^^^^^^^
         self.holder[j] = i
-"""),
+""",
+        QUEUE_MODEL,
     ),
     Entry(
         "Q614",
-        "a local variable that is lost at a yield",
-        "While a process waits, only the variables of the model keep their values.",
-        "Make it a variable of the model.",
-        _queue_example("""\
+        "local used across a `yield`",
+        "Only state variables survive a `yield`. Declare one.",
+        """\
 @process(i=Worker)
 def work(self, i):
     while True:
@@ -94,15 +84,15 @@ def work(self, i):
         yield "give_back"
         self.holder[j] = None
         #           ^
-"""),
+""",
+        QUEUE_MODEL,
     ),
     Entry(
         "Q615",
-        "a process that another step moves",
-        "Only the process itself goes from place to place. Other steps can only send it back to its beginning, as a "
-        "crash does.",
-        "Write its first place, or write the whole process anew in a subclass.",
-        _queue_example("""\
+        "process advanced by another action",
+        "Other actions can only reset a process to its first label. To change its control flow, override it in a "
+        "subclass.",
+        """\
 @process(i=Worker)
 def work(self, i):
     yield "take"
@@ -113,6 +103,7 @@ def work(self, i):
 def skip(self, i):
     self.work[i] = "rest"
     #              ^^^^^^
-"""),
+""",
+        QUEUE_MODEL,
     ),
 )

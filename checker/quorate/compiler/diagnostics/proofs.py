@@ -7,12 +7,9 @@ from quorate.compiler.diagnostics.entry import Entry
 PROOF_ERRORS = (
     Entry(
         "Q801",
-        "no formula",
-        "A proof for any number of nodes needs formulas that are true whatever the number is. There are none for loops "
-        "in which one turn builds on another, nor for those that end early, nor for a type that some numbers leave "
-        "without an end, as a division by zero does.",
-        "Give each parameter a value, and prove the invariants for it; or say how small it may be: "
-        "Param(3, minimum=1).",
+        "cannot be encoded for every parameter value",
+        "Loops with dependent iterations or early exits are unsupported, as are type bounds that may be undefined. "
+        "Fix the parameter's value, or restrict it: `Param(3, minimum=1)`.",
         """\
 class Cake(Model):
     people = Param(3, minimum=0)

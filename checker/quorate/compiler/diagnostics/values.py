@@ -7,9 +7,8 @@ from quorate.compiler.diagnostics.entry import Entry
 TYPE_ERRORS = (
     Entry(
         "Q301",
-        "a value of another type",
-        "The value is not of the type that is wanted here.",
-        "Use a value of that type, or declare the variable with another.",
+        "type mismatch",
+        "Change the value or the declared type.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -19,9 +18,8 @@ def lead(self, i):
     ),
     Entry(
         "Q302",
-        "None without Option",
-        "Only an Option holds None.",
-        "Declare the type as Option(...).",
+        "None in a non-optional type",
+        "Declare the type as `Option(...)`.",
         """\
 @action(i=Server)
 def forget(self, i):
@@ -31,9 +29,8 @@ def forget(self, i):
     ),
     Entry(
         "Q303",
-        "a key of another type",
-        "The map has another type of keys.",
-        "Use a key of that type.",
+        "wrong key type",
+        "Use a value of the map's key type.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -44,9 +41,8 @@ def advance(self, i):
     ),
     Entry(
         "Q304",
-        "values that do not compare",
-        "Values of these types are never equal, or only by accident of Python's (True == 1).",
-        "Compare with a value of the same type.",
+        "incomparable types",
+        "Compare values of the same type. Even `True == 1` is rejected.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -57,9 +53,8 @@ def advance(self, i):
     ),
     Entry(
         "Q305",
-        "arithmetic with what is no number",
-        "The operator works on integers.",
-        "Compute with integers; int(...) counts a boolean as 0 or 1.",
+        "non-integer operand",
+        "Use integers; `int(...)` converts a boolean.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -70,9 +65,8 @@ def advance(self, i):
     ),
     Entry(
         "Q306",
-        "a condition that is no boolean",
-        "A condition is true or false.",
-        "Write the comparison out, for example with `is not None`.",
+        "non-boolean condition",
+        "Write an explicit comparison, such as `is not None`.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -83,9 +77,8 @@ def advance(self, i):
     ),
     Entry(
         "Q307",
-        "nodes in order",
-        "The nodes of a type are interchangeable, so none is before another.",
-        "Declare the type with symmetric=False, or do without the order.",
+        "order on symmetric nodes",
+        "Declare the nodes with `symmetric=False`, or avoid ordering them.",
         """\
 @action(i=Server, j=Server)
 def bully(self, i, j):
@@ -96,9 +89,8 @@ def bully(self, i, j):
     ),
     Entry(
         "Q308",
-        "brackets on what has no elements",
-        "Only maps and sequences have elements by key or position.",
-        "Index the map or sequence that is meant.",
+        "value cannot be indexed",
+        "Only maps and sequences support indexing.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -109,9 +101,8 @@ def advance(self, i):
     ),
     Entry(
         "Q309",
-        "values of different types together",
-        "One name, display or conditional expression holds values of one type.",
-        "Give the other value a place of its own.",
+        "mixed types",
+        "A local, collection literal or conditional expression must have a single type.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -122,8 +113,7 @@ def advance(self, i):
     Entry(
         "Q310",
         "not a value",
-        "A type, function, network or the model itself is no value of the state.",
-        "Call the function, or use a value of the type.",
+        "Types, functions, networks and the model itself are not values.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -133,9 +123,8 @@ def lead(self, i):
     ),
     Entry(
         "Q311",
-        "a helper without a value",
-        "The helper returns nothing.",
-        "Return the value, or call it as a statement.",
+        "helper returns nothing",
+        "Return a value, or call the helper as a statement.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -148,9 +137,8 @@ def nothing(self):
     ),
     Entry(
         "Q312",
-        "a value without bounds",
-        "The value can become larger than a state can hold.",
-        "Build it with a comprehension, or cut it with a slice.",
+        "unbounded value",
+        "Build it with a comprehension, or bound it with a slice.",
         """\
 @action(i=Server)
 def note(self, i):
@@ -163,10 +151,9 @@ def note(self, i):
     ),
     Entry(
         "Q313",
-        "a list beside a tuple",
-        "In Python a list never equals a tuple, whatever is in them, and the two cannot be added. "
-        "A sequence of the state goes with either.",
-        "Write both in the same brackets, or put tuple(...) around the list.",
+        "list mixed with tuple",
+        "Python never equates or concatenates the two. Wrap the list in `tuple(...)`. A Seq variable works with "
+        "either.",
         """\
 @action(i=Server)
 def lead(self, i):
@@ -177,9 +164,8 @@ def lead(self, i):
     ),
     Entry(
         "Q314",
-        "a list in a set",
-        "Python puts neither a list nor a set into a set that a body makes, and takes neither as the key of a dict.",
-        "Write a tuple, or frozenset(...).",
+        "unhashable element or key",
+        "Use a tuple or `frozenset(...)`.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -190,9 +176,8 @@ def advance(self, i):
     ),
     Entry(
         "Q315",
-        "a field that differs between the types of a record",
-        "The record may be of several types, and they have different kinds of values in this field.",
-        "Give the record a name, and ask for its type with isinstance or match.",
+        "field type differs across a union",
+        "Assign the record to a local and narrow it with `isinstance` or `match`.",
         """\
 Ask = Record(key=Int(0, 3))
 Tell = Record(key=Server)
@@ -210,8 +195,7 @@ LOOP_ERRORS = (
     Entry(
         "Q401",
         "not a collection",
-        "A number, node or record cannot be iterated over, and has no length.",
-        "Write range(...), or name a collection.",
+        "Numbers, nodes and records have no elements. Use `range(...)` or a collection.",
         """\
 @action(i=Server)
 def count(self, i):
@@ -222,9 +206,8 @@ def count(self, i):
     ),
     Entry(
         "Q402",
-        "a loop without end",
-        "What a loop goes over is finite.",
-        "Use range(...), a type or a collection.",
+        "infinite iteration",
+        "Iterate over a range, a finite type or a collection.",
         """\
 @action()
 def guess(self):
@@ -235,9 +218,8 @@ def guess(self):
     ),
     Entry(
         "Q403",
-        "a bare generator",
-        "A generator is no value of the state.",
-        "Put it into any, all, sum, min, max, set or list.",
+        "bare generator",
+        "Pass it to `any`, `all`, `sum`, `min`, `max`, `set` or `list`.",
         """\
 @action(i=Server)
 def elect(self, i):
@@ -248,9 +230,8 @@ def elect(self, i):
     ),
     Entry(
         "Q404",
-        "a map that leaves keys out",
-        "A map has a value for every key.",
-        "Write {k: ... for k in self.Server}, with a conditional value.",
+        "map with missing keys",
+        "Cover every key, and move the condition into the value.",
         """\
 @action(i=Server)
 def reset(self, i):
@@ -260,9 +241,8 @@ def reset(self, i):
     ),
     Entry(
         "Q405",
-        "a view outside a loop",
-        ".of(), .keys(), .values() and .items() are only for iterating over, and `in` looks into .values().",
-        "Use them in a `for` or a comprehension.",
+        "view outside a loop",
+        "`.of()`, `.keys()`, `.values()` and `.items()` can only be iterated over; `.values()` also supports `in`.",
         """\
 @action()
 def elect(self):
@@ -276,9 +256,8 @@ def elect(self):
 WRITE_ERRORS = (
     Entry(
         "Q501",
-        "a write to a parameter",
-        "A parameter is a constant of the model.",
-        "Declare a state variable for a value that changes.",
+        "assignment to a parameter",
+        "Parameters are constants. Declare a state variable.",
         """\
 @action()
 def join(self):
@@ -288,9 +267,8 @@ def join(self):
     ),
     Entry(
         "Q502",
-        "a write to what is not state",
-        "Only declarations with init= are state variables; others name types and constants.",
-        "Give it init=..., or write to a state variable.",
+        "assignment to a type or constant",
+        "Only declarations with `init=` are state variables.",
         """\
 @action()
 def shrink(self):
@@ -301,9 +279,8 @@ def shrink(self):
     ),
     Entry(
         "Q503",
-        "a change of a local value",
-        "Values are snapshots: changing one would change nothing in the state.",
-        "Write to self.variable[...], or make a new value.",
+        "in-place change of a local",
+        "Locals are copies. Modify the state variable, or build a new value.",
         """\
 @action(i=Server, j=Server)
 def vote(self, i, j):
@@ -314,9 +291,8 @@ def vote(self, i, j):
     ),
     Entry(
         "Q504",
-        "a property that writes",
-        "Properties, and helpers called for a value, only read.",
-        "Compute the value without writing, or write in the action.",
+        "write in read-only code",
+        "Properties, and helpers called inside an expression, cannot change the state.",
         """\
 @invariant
 def reset(m):
@@ -328,9 +304,8 @@ def reset(m):
     ),
     Entry(
         "Q505",
-        "a statement used as a value",
-        "require, within, and methods that change the state are statements of their own.",
-        "Put it on a line by itself; for an element that is taken out: x = self.log.pop().",
+        "statement used as a value",
+        "Put `require`, `within` and mutating calls on their own line. `x = self.log.pop()` is allowed.",
         """\
 @action(i=Server)
 def take(self, i):
@@ -340,8 +315,7 @@ def take(self, i):
     ),
     Entry(
         "Q506",
-        "a name that stands for the model",
-        "self names the model throughout the body.",
+        "assignment to `self`",
         "Use another name.",
         """\
 @action(i=Server)

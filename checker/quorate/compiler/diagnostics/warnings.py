@@ -4,153 +4,114 @@ from __future__ import annotations
 
 from quorate.compiler.diagnostics.entry import Entry
 
+COUNTER_MODEL = """\
+class Counter(Model):
+    n = Int(0, 2, init=0)
+
+    @action()
+    def step(self):
+        require(self.n < 2)
+        self.n += 1
+"""
+
 WARNINGS = (
     Entry(
         "Q901",
-        "a variable that is never written",
-        "No action changes the variable: it keeps its initial value.",
-        "If it is a constant, make it a Param or Enum; otherwise an action is missing.",
+        "variable never written",
+        "Add the missing action, or use a `Param`.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-    top = Int(0, 2, init=2)
-    #     ^^^^^^^^^^^^^^^^^
+top = Int(0, 2, init=2)
+#     ^^^^^^^^^^^^^^^^^
 
-    @action()
-    def step(self):
-        require(self.n < self.top)
-        self.n += 1
+@invariant
+def bounded(self):
+    return self.n <= self.top
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q902",
-        "a variable that is never read",
-        "No action and no property asks for the value: it only makes more states.",
-        "Take the variable out, or state a property of it.",
+        "variable never read",
+        "It only enlarges the state space. Remove it, or use it in a property.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-    last = Int(0, 2, init=0)
-    #      ^^^^^^^^^^^^^^^^^
+last = Int(0, 2, init=0)
+#      ^^^^^^^^^^^^^^^^^
 
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.last = self.n
-        self.n += 1
+@action()
+def save(self):
+    self.last = self.n
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q903",
-        "an action that can never happen",
-        "The condition is false for every value that the types allow.",
-        "Compare with a value within the declared range.",
+        "action never enabled",
+        "The guard is false for every value that the types allow.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.n += 1
-
-    @action()
-    def reset(self):
-        require(self.n == 3)
-        #       ^^^^^^^^^^^
-        self.n = 0
+@action()
+def reset(self):
+    require(self.n == 3)
+    #       ^^^^^^^^^^^
+    self.n = 0
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q904",
-        "require after a write it reads",
-        "Writes are seen by later reads of the same step, so this asks about the new value.",
-        "If the value before the step is meant, move the require above the write.",
+        "guard after a write",
+        "The guard sees the new value. To test the old one, move it above the write.",
         """\
-class Counter(Model):
-    n = Int(0, 3, init=0)
-
-    @action()
-    def step(self):
-        self.n += 1
-        require(self.n < 3)
-        #       ^^^^^^^^^^
+@action()
+def back(self):
+    self.n -= 1
+    require(self.n > 0)
+    #       ^^^^^^^^^^
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q905",
-        "a type that looks like a variable",
-        "A declaration without init= names a type. No other declaration uses this one.",
-        "Give it init= if it is a state variable; otherwise take it out.",
+        "unused type",
+        "Add `init=` to make it a state variable, or remove it.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-    seen = Set(Bool())
-    #      ^^^^^^^^^^^
-
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.n += 1
+seen = Set(Bool())
+#      ^^^^^^^^^^^
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q906",
-        "a step that nothing takes",
-        "The method changes the state or has a require, but it is no action, and no action calls it.",
-        "Write @action() above it, with the types of its arguments.",
+        "undecorated action",
+        "The method has a guard or a write but is never called. Add `@action`.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.n += 1
-
-    def reset(self):
-    #   ^^^^^
-        require(self.n == 2)
-        self.n = 0
+def reset(self):
+#   ^^^^^
+    require(self.n == 2)
+    self.n = 0
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q907",
-        "a condition that nothing checks",
-        "The method says something of a state, but it is no property, and nothing calls it.",
-        "Write @invariant above it, or @reachable if it is to become true at some time.",
+        "undecorated property",
+        "The method reads the state but is never called. Add `@invariant` or `@reachable`.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.n += 1
-
-    def small(self):
-    #   ^^^^^
-        return self.n < 2
+def small(self):
+#   ^^^^^
+    return self.n < 2
 """,
+        COUNTER_MODEL,
     ),
     Entry(
         "Q908",
-        "an action that changes nothing",
-        "The step can be taken, and the state is the same after it: nothing is assigned, sent or asserted.",
-        "Write what the step changes, or take the action out.",
+        "action without effect",
+        "Add an assignment, a send or an assertion, or remove the action.",
         """\
-class Counter(Model):
-    n = Int(0, 2, init=0)
-
-    @action()
-    def step(self):
-        require(self.n < 2)
-        self.n += 1
-
-    @action()
-    def reset(self):
-    #   ^^^^^
-        require(self.n == 2)
+@action()
+def reset(self):
+#   ^^^^^
+    require(self.n == 2)
 """,
+        COUNTER_MODEL,
     ),
 )

@@ -14,14 +14,14 @@ from quorate.compiler.lowering.scope import Static
 from quorate.language.types import BoolType, IntType, MapType, NodeType, Type, VersionType
 
 AstNode = TypeVar("AstNode", bound=ast.AST)
-CANDIDATES_NAME, BEST_KEY_NAME = "what is chosen from", "the best key"
+CANDIDATES_NAME, BEST_KEY_NAME = "the candidates", "the best key"
 """Names for temporaries. They are not identifiers, so they cannot clash with user names."""
 
 
 class AggregateLowerer(ComprehensionLowerer):
     def sole_argument(self, node: ast.Call) -> ast.expr:
         if len(node.args) != 1 or node.keywords:
-            raise self.error("Q210", "this takes one argument", node)
+            raise self.error("Q210", f"{ast.unparse(node.func)} takes one argument", node)
         return node.args[0]
 
     def lower_fold(self, kind: str, node: ast.Call, default: ast.expr | None = None) -> ir.Expr:
@@ -44,8 +44,8 @@ class AggregateLowerer(ComprehensionLowerer):
             element = self.apply_op("int", (element,), node)
         element = self.unwrap_if(element, IntType, node)
         if isinstance(element.type, VersionType) and kind == "sum":
-            message = f"only the order of a {element.type.describe()} matters: a sum has no meaning"
-            raise self.error("Q305", message, node, "a number to compute with is an Int(lo, hi)")
+            message = f"{element.type.describe()} is an order-only Version, so it does not support sum"
+            raise self.error("Q305", message, node, "declare an Int(lo, hi) for arithmetic")
         if kind != "sum" and _is_ordered(element.type):
             if isinstance(source, ast.SetComp):
                 # Iteration order is irrelevant, because distinct elements have distinct keys.
@@ -55,8 +55,8 @@ class AggregateLowerer(ComprehensionLowerer):
             location = source.elt if isinstance(source, ast.GeneratorExp | ast.ListComp | ast.SetComp) else source
             hint = type_error_hints.for_arithmetic(element.type)
             if self.is_state_map(source):
-                hint = "a map is gone through by its keys; write .values() for what it holds"
-            raise self.error("Q305", f"{kind} needs integers, and this is {self.describe(element)}", location, hint)
+                hint = "iterating over a map yields its keys: write .values()"
+            raise self.error("Q305", f"{kind} needs integers, got {self.describe(element)}", location, hint)
         fallback = None if default is None else self.lower_value(default)
         is_boolean &= kind != "sum" and (fallback is None or fallback.type == BOOL)
         if is_boolean and fallback is not None:
@@ -78,9 +78,9 @@ class AggregateLowerer(ComprehensionLowerer):
         """Lower `min` or `max` of several arguments, or of one iterable with an optional default."""
         keywords = {keyword.arg: keyword.value for keyword in node.keywords}
         if keywords.keys() - {"default", "key"}:
-            raise self.error("Q210", f"{kind} takes no keyword but default and key", node)
+            raise self.error("Q210", f"{kind} takes only the keywords default and key", node)
         if not node.args or (len(node.args) > 1 and "default" in keywords):
-            raise self.error("Q210", f"{kind} takes values, or something to iterate over and a default", node)
+            raise self.error("Q210", f"{kind} takes several values, or one iterable and an optional default", node)
         if "key" in keywords:
             source = node.args[0] if len(node.args) == 1 else _locate(node, ast.Tuple(node.args, ast.Load()))
             return self.min_max_by_key(kind, source, keywords["key"], keywords.get("default"), node)

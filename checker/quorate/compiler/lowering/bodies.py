@@ -69,9 +69,9 @@ class BodyLowerer(StatementLowerer):
                 raise self.unsupported(argument, construct, "remove the * before it, or give it a default")
 
     def nesting_error(self) -> CompileError:
-        construct = f"an `elif` chain, or an expression, with more than about {MAX_NESTING} parts inside one another"
-        hint = "end each branch with `return` and write `if` for `elif`; give the parts of a long expression names"
-        return self.error("Q101", f"{construct} is outside the modelling language", None, hint)
+        construct = f"an `elif` chain or expression nested more than about {MAX_NESTING} levels deep"
+        hint = "replace `elif` with `if` and early returns, or split the expression into local variables"
+        return self.error("Q101", f"{construct} is not supported in a model", None, hint)
 
     def local_types(self) -> tuple[Type, ...]:
         return tuple(NOTHING if kind is None else kind for kind in self.slot_types)
@@ -162,13 +162,13 @@ class BodyLowerer(StatementLowerer):
             expected = "two parameters, the old and the new state" if arity == 2 else "one parameter, the model"
             hint = f"write def {name}(old, new)"
             if arity == 1:
-                hint = f"write def {name}(self); to say it of each worker, write all(... for w in self.Worker)"
+                hint = f"write def {name}(self); to quantify over workers, write all(... for w in self.Worker)"
                 if kind in TEMPORAL_KINDS:
                     binder = f"{parameters[-1]}=T"
                     formulas = {"leads_to": f"leads_to(p, q, {binder})", "temporal": f"always(..., {binder})"}
                     example = formulas.get(kind, f"@{kind}({binder})")
-                    hint = f"name the type of the argument, with T a type of the model: {example}"
-            raise self.error("Q604", f"{name} takes {expected}", None, hint)
+                    hint = f"declare the argument's type, where T is a type of the model: {example}"
+            raise self.error("Q604", f"{name} must take {expected}", None, hint)
         for position, parameter in enumerate(parameters):
             scope.names[parameter] = Self(arity - 1 - position)
         for parameter, value in zip(function.parameters[len(parameters) :], defaults, strict=True):
@@ -180,15 +180,15 @@ class BodyLowerer(StatementLowerer):
             if isinstance(body[-1], ast.Expr | ast.Assert) and not any(
                 isinstance(n, ast.Return) for n in function.nodes
             ):
-                hint = "return the condition that must hold: write return in front of it"
+                hint = "write return before the condition that must hold"
                 raise self.error("Q605", f"{name} returns nothing", body[-1], hint)
             block = self.lower_function_body(function)
             if scope.result is None:
                 raise self.error("Q605", f"{name} returns nothing", None, "return the condition that must hold")
             if self.diagnostics or (returned := self.slot_types[scope.result]) is None:
-                raise CascadingError("Q605", f"what {name} returns is not known", scope.function.name_span())
+                raise CascadingError("Q605", f"the return type of {name} is unknown", scope.function.name_span())
             if returned == OptionType(BOOL):
-                message = f"{name} returns nothing at its end, or somewhere else"
+                message = f"{name} returns None on some path"
                 raise self.error("Q605", message, None, "return True or False on every path")
             if returned.describe() != "Bool":
                 raise self.error("Q605", f"{name} returns {returned.describe()}, not a boolean", None)

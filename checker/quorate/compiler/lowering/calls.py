@@ -77,7 +77,7 @@ class CallLowerer(AggregateLowerer):
                 return self.construct_record(record, node)
             case Static(value) if value in (require, within):
                 raise self.error(
-                    "Q505", f"{value.__name__} is a statement of its own", node, "put it on a line by itself"
+                    "Q505", f"{value.__name__} cannot be used in an expression", node, "put it on its own line"
                 )
             case Static(types.FunctionType() as helper) if not builtin_hints.is_stdlib_function(helper):
                 return self.call_helper(Method(helper, None), node)
@@ -85,17 +85,17 @@ class CallLowerer(AggregateLowerer):
                 return self.call_helper(Method(prop.predicate, None), node)
             case Static(value):
                 return self.lower_builtin(value, node, expected)
-        raise self.error("Q211", "this cannot be called", node.func)
+        raise self.error("Q211", "this value is not callable", node.func)
 
     def lower_enabled(self, node: ast.Call, owner: Self) -> ir.Expr:
         """Lower `self.enabled(step, ...)` to a call of the guard function derived from the step's method."""
-        hint = "name a step of the model, and its arguments: self.enabled(self.enter, i)"
+        hint = "pass an action and its arguments: self.enabled(self.enter, i)"
         if not node.args:
-            raise self.error("Q616", "enabled needs a step", node, hint)
+            raise self.error("Q616", "enabled needs an action", node, hint)
         step_call = ast.copy_location(ast.Call(node.args[0], node.args[1:], node.keywords), node)
         step = self.resolve_callee(step_call) if isinstance(node.args[0], ast.Attribute) else None
         if not isinstance(step, Method) or step.owner is None:
-            raise self.error("Q616", f"{ast.unparse(node.args[0])} is no step", node.args[0], hint)
+            raise self.error("Q616", f"{ast.unparse(node.args[0])} is not an action", node.args[0], hint)
         action = {id(action.body): action for action in self.model.actions}.get(id(step.function))
         kinds = {} if action is None else action.arg_types
         positional = dict(zip(action.arg_names if action else (), step_call.args, strict=False))
@@ -133,10 +133,10 @@ class CallLowerer(AggregateLowerer):
         owner = self.scope.names.get(function.parameters[0]) if function.parameters else None
         arguments = isinstance(node, ast.Call) and node.args
         if cls is None or arguments or not isinstance(owner, Self) or function.in_comprehension(node):
-            message = "super() has no arguments, and stands in a method, outside of comprehensions"
-            raise self.error("Q210", message, node, "call it in a statement of its own, and use the value")
+            message = "super() is supported only without arguments, in a method, and outside comprehensions"
+            raise self.error("Q210", message, node, "assign the result of super().method(...) to a local first")
         if cls not in model_class.__mro__:
-            message = f"super() works in {cls.__name__} and its subclasses, and {model_class.__name__} is none of them"
+            message = f"super() is used in {cls.__name__}, which is not a base class of {model_class.__name__}"
             raise self.error("Q203", message, node, f"derive {model_class.__name__} from {cls.__name__}")
         mro = model_class.__mro__
         return mro[mro.index(cls) + 1 :], owner
@@ -167,11 +167,11 @@ class CallLowerer(AggregateLowerer):
             return self.compare_sets(owner, op, self.lower_value(arguments[0], kind), node)
         if function.attr in ("of", *VIEW_METHODS):
             raise self.error(
-                "Q405", f".{function.attr}() is only for iterating over", node, "use it in a `for` or comprehension"
+                "Q405", f".{function.attr}() can only be iterated over", node, "use it in a `for` or comprehension"
             )
         if function.attr in ("add", "append", "discard", "send", "clear", "extend", "pop", "remove", "update"):
-            hint = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on a line by itself"
-            message = f".{function.attr}() changes the state and is a statement of its own"
+            hint = f"write x = {ast.unparse(node)} first" if function.attr == "pop" else "put it on its own line"
+            message = f".{function.attr}() changes the state, so it cannot be used in an expression"
             raise self.error("Q505", message, node, hint)
         raise self.unknown_method_error(function, kind, node)
 
@@ -182,7 +182,7 @@ class CallLowerer(AggregateLowerer):
         hint = (
             fix
             or did_you_mean(function.attr, names)
-            or (f"it has {', '.join(names)}" if names else "assign it a value")
+            or (f"its methods are {', '.join(names)}" if names else "assign it a value")
         )
         return self.error("Q212", f"{describe_type(kind)} has no method {function.attr}", node, hint)
 
@@ -193,7 +193,7 @@ class CallLowerer(AggregateLowerer):
             else None
         )
         if common is None:
-            raise self.error("Q301", f"this is {self.describe(right)}, not a set of such elements", node)
+            raise self.error("Q301", f"expected a set with the same element type, got {self.describe(right)}", node)
         pair = (self.convert(left, common, node), self.convert(right, common, node))
         overlap = ir.Operate(common, "intersection", pair, self.new_site("capacity", node))
         return ir.Operate(BOOL, "eq", (self.length_of(overlap), ZERO))
@@ -211,14 +211,16 @@ class CallLowerer(AggregateLowerer):
 
     def positional_args(self, node: ast.Call) -> list[ast.expr]:
         if node.keywords:
-            raise self.error("Q210", "this is called without keywords", node)
+            raise self.error("Q210", "this call takes no keyword arguments", node)
         return node.args
 
     # -- records
 
     def construct_record(self, record: RecordType, node: ast.Call) -> ir.Expr:
         if node.args:
-            raise self.error("Q207", f"{record.name} is made with its fields by name", node.args[0], _call_hint(record))
+            raise self.error(
+                "Q207", f"{record.name} takes its fields as keyword arguments", node.args[0], _call_hint(record)
+            )
         values = {keyword.arg: keyword.value for keyword in node.keywords}
         for keyword in node.keywords:
             if keyword.arg not in record.fields:
@@ -226,7 +228,7 @@ class CallLowerer(AggregateLowerer):
                 raise self.error("Q205", f"{record.name} has no field {keyword.arg}", keyword, hint)
         missing = [name for name in record.fields if name not in values]
         if missing:
-            raise self.error("Q206", f"{record.name} is made without {_list_fields(missing)}", node, _call_hint(record))
+            raise self.error("Q206", f"{record.name} is missing {_list_fields(missing)}", node, _call_hint(record))
         return ir.Make(record, tuple(self.lower_as(values[name], kind) for name, kind in record.fields.items()))
 
     # -- built-in functions
@@ -264,7 +266,7 @@ class CallLowerer(AggregateLowerer):
                 return self.apply_op("int", (value,), node)
             value = self.unwrap_if(value, IntType, node)
             if not isinstance(value.type, IntType):
-                raise self.error("Q305", f"{self.describe(value)} is no number", arguments[0])
+                raise self.error("Q305", f"int needs an integer or a boolean, got {self.describe(value)}", arguments[0])
             return value
         raise self.error("Q210", f"{function.__name__} takes one argument here", node)
 
@@ -275,13 +277,11 @@ class CallLowerer(AggregateLowerer):
             keywords = ", ".join(f"{field}=..." for field in fields)
             hint = f"declare {name} = Record({keywords}) in the class body, and write self.{name}({keywords})"
         elif isinstance(function, type) and issubclass(function, Declaration):
-            hint = "types are declared in the class body; a value of a Record E is self.E(...)"
+            hint = "declare types in the class body; to construct a Record E, write self.E(...)"
         elif isinstance(function, enum.EnumMeta):
             hint = f"write a member, such as {name}.{next(iter(function.__members__), 'WAITING')}"
         else:
-            hint = (
-                builtin_hints.for_function(function) or "write it as a method of the model, with what the language has"
-            )
+            hint = builtin_hints.for_function(function) or "reimplement it as a method of the model"
         return self.error("Q211", f"{name} cannot be called in a model", node, hint)
 
     def lower_len(self, node: ast.expr) -> ir.Expr:
@@ -345,8 +345,8 @@ class CallLowerer(AggregateLowerer):
         with self.nested_scope():
             loop, element = self.loop_over(source)
             if element.type != BOOL:
-                hint = "write .values() for what the map holds" if self.is_state_map(source) else None
-                raise self.error("Q306", f"{kind} ranges over booleans", source, hint)
+                hint = "iterating over a map yields its keys: write .values()" if self.is_state_map(source) else None
+                raise self.error("Q306", f"{kind} needs booleans", source, hint)
             return ir.Fold(BOOL, kind, (loop,), element, None, self.new_site("range", node))
 
     def call_helper(self, method: Method, node: ast.Call) -> ir.Expr:
@@ -364,7 +364,7 @@ class CallLowerer(AggregateLowerer):
 
 
 def _list_fields(names: list[str]) -> str:
-    return f"its field{'s' if len(names) > 1 else ''} {', '.join(names)}"
+    return f"the field{'s' if len(names) > 1 else ''} {', '.join(names)}"
 
 
 def _call_hint(record: RecordType) -> str:

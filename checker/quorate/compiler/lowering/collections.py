@@ -104,7 +104,10 @@ class CollectionLowerer(ExpressionLowerer):
         if isinstance(first.type, NodeType) and first.type == second.type:
             if first.type.symmetric:
                 raise self.error(
-                    "Q307", f"the nodes of {first.type.describe()} have no order", node, "declare symmetric=False"
+                    "Q307",
+                    f"the nodes of {first.type.describe()} are symmetric, so they have no order",
+                    node,
+                    "declare symmetric=False",
                 )
             ranks = IntType(0, first.type.cardinality - 1)
             first, second = ir.Operate(ranks, "rank", (first,)), ir.Operate(ranks, "rank", (second,))
@@ -138,8 +141,8 @@ class CollectionLowerer(ExpressionLowerer):
         if common is None:
             raise self.incomparable_error(left, right, node)
         if has_list_tuple_mismatch(left.type, right.type):
-            message = f"{self.describe(left)} never equals {self.describe(right)} in Python, whatever is in them"
-            raise self.error("Q313", message, node, "write both in the same brackets, or tuple(...) around the list")
+            message = f"{self.describe(left)} never equals {self.describe(right)} in Python"
+            raise self.error("Q313", message, node, "use two lists or two tuples, or wrap the list in tuple(...)")
         pair = (self.convert(left, common, node), self.convert(right, common, node))
         return ir.Operate(BOOL, "eq", pair)
 
@@ -164,7 +167,7 @@ class CollectionLowerer(ExpressionLowerer):
             kind = self.domain_type(domain, container)
             value = self.lower_value(item, kind)
             if isinstance(domain.value, enum.EnumMeta) and isinstance(value.type, OptionType):
-                raise self.error("Q304", "None is not looked for in an Enum class", item, "compare with None")
+                raise self.error("Q304", "`in` on an Enum class does not accept None", item, "compare with None")
             is_number = is_int_enum(value.type) or not isinstance(value.type, EnumType)
             if isinstance(domain.value, enum.EnumMeta) and value.type != kind and is_number:
                 message = f"whether {self.describe(value)} is in an Enum class depends on the version of Python"
@@ -174,7 +177,7 @@ class CollectionLowerer(ExpressionLowerer):
         if isinstance(collection.type, MapType) and not self.is_fifo_network(collection):
             cell = f"{ast.unparse(container)}[{ast.unparse(item)}]"
             example = f"{cell} is not None" if isinstance(collection.type.value_type, OptionType) else f"{cell} == ..."
-            raise self.error("Q304", "every key is always in a map", node, f"ask for its value: {example}")
+            raise self.error("Q304", "`in` is always true for a Map", node, f"test the value instead: {example}")
         return self.contains(collection, self.lower_value(item, self.element_type(collection.type, container)), node)
 
     def in_display(self, item: ast.expr, display: ast.Tuple | ast.List | ast.Set, node: ast.AST) -> ir.Expr:
@@ -257,7 +260,7 @@ class CollectionLowerer(ExpressionLowerer):
             return self.is_instance(value, record_names(kind), node)
         if self.is_subtype(actual, kind) and not actual.is_parametric and not kind.is_parametric:
             return ir.Const(BOOL, True)
-        raise self.error("Q304", f"whether {actual.describe()} is one of {kind.describe()} is not known", node)
+        raise self.error("Q304", f"cannot test whether a value of {actual.describe()} is in {kind.describe()}", node)
 
     def contains(self, container: ir.Expr, item: ir.Expr, node: ast.AST) -> ir.Expr:
         """Build `item in container`. None or an out-of-range number yields False instead of a runtime error."""
@@ -311,15 +314,13 @@ class CollectionLowerer(ExpressionLowerer):
         if isinstance(domain.value, Type) and not isinstance(domain.value, NothingType):
             if version_types(domain.value):
                 message = f"{domain.value.describe()} has infinitely many values"
-                raise self.error("Q402", message, node, "go through a variable that holds some")
+                raise self.error("Q402", message, node, "iterate over a variable that holds versions")
             return domain.value
         if isinstance(domain.value, enum.EnumMeta):
             return EnumType(domain.value)  # type: ignore[arg-type]
         if domain.value in (int, float, str, object):
-            raise self.error(
-                "Q402", f"{self.format_object(domain.value)} has infinitely many values", node,
-                "range(...) has a beginning and an end",
-            )  # fmt: skip
+            message = f"{self.format_object(domain.value)} has infinitely many values"
+            raise self.error("Q402", message, node, "iterate over range(...) instead")
         raise self.error("Q401", f"{self.format_object(domain.value)} cannot be iterated over", node)
 
     # -- set, list and tuple displays
@@ -352,7 +353,7 @@ class CollectionLowerer(ExpressionLowerer):
         """Return the type of the set of all `element` values, rejecting one that is too large for a bitset."""
         if element.cardinality > MAX_BITSET_SIZE and not element.is_parametric:
             raise self.error(
-                "Q312", f"a set of {element.describe()} needs too many bits", node, "count or compare without a set"
+                "Q312", f"a set of {element.describe()} is too large", node, "count or compare without a set"
             )
         return SetType(element)
 
@@ -363,10 +364,8 @@ class CollectionLowerer(ExpressionLowerer):
             and isinstance(domain.container.type, SetType)
             and domain.container.type.made_as
         ):
-            raise self.unsupported(
-                node, "the order of a set made here", "go through a type, a tuple or a set of the state, with an `if`",
-                "Q111",
-            )  # fmt: skip
+            hint = "iterate over a type, a tuple or a Set variable, and filter with `if`"
+            raise self.unsupported(node, "depending on the iteration order of a Python set", hint, "Q111")
 
 
 def _tuple_rows(elements: Sequence[ast.expr], width: int) -> list[list[ast.expr]]:

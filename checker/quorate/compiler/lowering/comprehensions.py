@@ -37,7 +37,9 @@ class ComprehensionLowerer(LookupLowerer):
 
     def lower_comprehension(self, node: AnyComprehension, expected: Type | None) -> ir.Expr:
         if isinstance(node, ast.GeneratorExp):
-            raise self.error("Q403", "a bare generator is no value", node, "use any, all, sum, min, max, set or list")
+            raise self.error(
+                "Q403", "a generator is not a value", node, "pass it to any, all, sum, min, max, set or list"
+            )
         if isinstance(node, ast.DictComp):
             return self.lower_dict_comprehension(node, expected)
         return self.collect_into(set if isinstance(node, ast.SetComp) else list, node, expected)
@@ -83,7 +85,10 @@ class ComprehensionLowerer(LookupLowerer):
             covers_type = len(loops) == 1 and not loops[0].conditions and isinstance(loops[0].domain, ir.AllOf)
             if not covers_type or key != ir.Local(key.type, loops[0].slot):
                 raise self.error(
-                    "Q404", "a map has a value for every key", node, "write {k: ... for k in self.Keys} over all keys"
+                    "Q404",
+                    "a dict comprehension must cover every key of the map",
+                    node,
+                    "write {k: ... for k in self.Keys} over all keys",
                 )
             value_type = expected.value_type if isinstance(expected, MapType) else None
             value = self.lower_value(node.value, value_type)
@@ -103,7 +108,7 @@ class ComprehensionLowerer(LookupLowerer):
         has_key_type = isinstance(kind, BoolType | EnumType) or (target is not None and kind.is_scalar)
         if not has_key_type or len(constant_keys) < len(node.keys) or len(constant_keys) < kind.cardinality:
             hint = "write self.m[key] = value for one key, and {k: ... for k in self.Worker} for all"
-            raise self.error("Q404", "a map has a value for every key, written as a constant", node, hint)
+            raise self.error("Q404", "a dict literal must list every key of the map as a constant", node, hint)
         prelude: list[ir.Assign] = []
         values = [self.hoist(self.lower_value(value, target and target.value_type), prelude) for value in node.values]
         value_type = values[0].type
@@ -214,7 +219,7 @@ class ComprehensionLowerer(LookupLowerer):
     ) -> tuple[int, ir.Domain, tuple[ir.Assign, ...]]:
         targets = target.elts if isinstance(target, ast.Tuple) else [target]
         if len(targets) != len(values) or not all(isinstance(name, ast.Name) for name in targets):
-            raise self.unsupported(target, "this loop variable", "use one name; two only over map.items()", "Q107")
+            raise self.unsupported(target, "this loop target", "use one name, or two with map.items()", "Q107")
         lets = []
         for name, value in zip(targets, values, strict=True):
             assert isinstance(name, ast.Name)
@@ -239,8 +244,8 @@ class ComprehensionLowerer(LookupLowerer):
             if isinstance(source.func, ast.Attribute) and source.func.attr in ("of", *VIEW_METHODS):
                 return self.view_domain(source, source.func)
             if (endless := self._infinite_iterator_name(source.func)) is not None:
-                hint = "range(...) has a beginning and an end"
-                raise self.error("Q402", f"{endless} may go on for ever", source, hint)
+                hint = "iterate over range(...) instead"
+                raise self.error("Q402", f"{endless} may be infinite", source, hint)
         if isinstance(source, ast.Tuple | ast.List) and source.elts:
             value: ir.Expr = self.lower_display(source, source.elts, None)
             return ir.Elements(self.element_type(value.type, source), value), "keys"
@@ -282,8 +287,8 @@ class ComprehensionLowerer(LookupLowerer):
     def _range_bound(self, node: ast.expr) -> ir.Expr:
         value = self.unwrap_if(self.lower_value(node), IntType, node)
         if not isinstance(value.type, IntType) or isinstance(value.type, VersionType):
-            hint = "go through a variable that holds some" if isinstance(value.type, VersionType) else None
-            raise self.error("Q305", f"a range goes over integers, not {self.describe(value)}", node, hint)
+            hint = "iterate over a variable that holds versions" if isinstance(value.type, VersionType) else None
+            raise self.error("Q305", f"range needs integers, got {self.describe(value)}", node, hint)
         return value
 
     def view_domain(self, source: ast.Call, function: ast.Attribute) -> tuple[ir.Domain, Any]:
@@ -298,7 +303,7 @@ class ComprehensionLowerer(LookupLowerer):
             option = kind.messages.index(message.value)
             return ir.Elements(kind.messages[option], owner, option), "keys"
         if not isinstance(owner.type, MapType) or self.is_fifo_network(owner) or source.args:
-            raise self.error("Q212", f"{self.describe(owner)} has no {function.attr}()", source)
+            raise self.error("Q212", f"{self.describe(owner)} has no method {function.attr}", source)
         keys = ir.AllOf(owner.type.key_type)
         return keys, {"keys": "keys", "values": owner, "items": [owner]}[function.attr]
 

@@ -62,17 +62,17 @@ class LookupLowerer(CollectionLowerer):
         A missing key selects the index after the last value, which holds `default` or is out of range.
         """
         if any(map(is_dict_table, table.values())):
-            fix = "make pairs its keys: TABLE[one, other]"
-            raise self.error("Q310", "a dict in a dict is no value of the state", node, fix)
+            fix = "use tuples as keys: TABLE[a, b]"
+            raise self.error("Q310", "nested dicts are not supported in a model", node, fix)
         if all(isinstance(k, str) for k in table) and isinstance(
             kind := self.lower_value(key).type, NodeType | EnumType
         ):
-            fix = f"make the members of {kind.describe()} its keys"
+            fix = f"use the members of {kind.describe()} as keys"
             if isinstance(kind, NodeType):
-                fix = "make numbers from 0 its keys, write [x.index], and declare the nodes with symmetric=False"
+                fix = "use 0, 1, ... as keys, look up [x.index], and declare the nodes with symmetric=False"
             raise self.error(
                 "Q303",
-                f"the keys of this table are texts, and {self.describe(self.lower_value(key))} is none",
+                f"this dict has string keys, but the key is {self.describe(self.lower_value(key))}",
                 node,
                 fix,
             )
@@ -109,8 +109,8 @@ class LookupLowerer(CollectionLowerer):
         if function.attr == "get" and len(node.args) in (1, 2) and not node.keywords:
             missing = ast.copy_location(ast.Constant(None), node)
             return self.lower_lookup(table, node.args[0], node, node.args[1] if len(node.args) == 2 else missing)
-        hint = "go through its keys, and look into it: for key in TABLE: ... TABLE[key]"
-        raise self.error("Q212", f"a table of the module has no {function.attr}() here", node, hint)
+        hint = "iterate over its keys: for key in TABLE: ... TABLE[key]"
+        raise self.error("Q212", f"a module-level dict does not support {function.attr}() here", node, hint)
 
 
 def _are_rows(elements: list[ast.expr], width: int) -> bool:

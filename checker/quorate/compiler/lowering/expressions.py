@@ -69,16 +69,16 @@ INFIX_OPERATORS = {type(node): row.name for row in OPERATORS.values() if (node :
 
 UNSUPPORTED_EXPRESSIONS = {
     ast.Dict: (
-        "a dict display without constants as its keys",
+        "a dict literal without constant keys",
         "write self.m[key] = value for one key, and {k: ... for k in self.Worker} for all",
     ),
     ast.Lambda: ("lambda", "write a method or a comprehension"),
-    ast.JoinedStr: ("an f-string", "a state holds no text: keep the values that it is made of"),
-    ast.Await: ("await", "a step happens at once: write another action for what comes after it"),
-    ast.Yield: ("yield", "a step happens at once: under @process a method is several steps"),
-    ast.YieldFrom: ("yield", "a step happens at once: write another action for what comes after it"),
-    ast.NamedExpr: ("':='", "assign in a statement of its own"),
-    ast.Starred: ("'*' here", "it may stand in a list, tuple or set that is written out"),
+    ast.JoinedStr: ("an f-string", "store the values themselves: the state cannot hold strings"),
+    ast.Await: ("await", "actions are atomic: move the rest into another action"),
+    ast.Yield: ("yield", "actions are atomic: use @process for a method with several steps"),
+    ast.YieldFrom: ("yield", "actions are atomic: move the rest into another action"),
+    ast.NamedExpr: ("':='", "use a separate assignment statement"),
+    ast.Starred: ("'*' here", "use * only in a list, tuple or set literal"),
 }
 VIEW_METHODS = ("values", "keys", "items")
 
@@ -116,7 +116,7 @@ class ExpressionLowerer(NameLowerer):
 
     def reject_network(self, value: ir.Expr, node: ast.expr) -> ir.Expr:
         if self.network_type(value) is not None:
-            raise self.error("Q310", "a network is no value", node, "ask it with `in`, len(...), .of(...), .count(...)")
+            raise self.error("Q310", "a network is not a value", node, "query it with `in`, len(), .of() or .count()")
         return value
 
     def as_value(self, lowered: Lowered, node: ast.AST | None, expected: Type | None = None) -> ir.Expr:
@@ -129,8 +129,8 @@ class ExpressionLowerer(NameLowerer):
                     if isinstance(value, str):
                         message = f"{self.format_object(value)} cannot be part of the state"
                         raise self.error("Q106", message, node, builtin_hints.for_string(value, expected))
-                    hint = "of a module's names, integers, booleans, enum members and tables of them can be read"
-                    raise self.error("Q310", f"{self.format_object(value)} is not a value of the state", node, hint)
+                    hint = "use an integer, a boolean, an Enum member, or a constant collection of these"
+                    raise self.error("Q310", f"{self.format_object(value)} cannot be used as a value", node, hint)
                 return constant
             case Self():
                 raise self.error("Q310", "the model itself is not a value", node)
@@ -147,8 +147,8 @@ class ExpressionLowerer(NameLowerer):
         member = kind.member_for_string(text)
         if member is None:
             names = [str(option) for option in kind.members]
-            hint = did_you_mean(text, names) or f"there are {join_names(names)}"
-            raise self.error("Q304", f"{kind.describe()} has no {text!r}", node, hint)
+            hint = did_you_mean(text, names) or f"its values are {join_names(names)}"
+            raise self.error("Q304", f"{kind.describe()} has no value {text!r}", node, hint)
         return self.to_constant(member)
 
     def lower_as(self, node: ast.expr, target: Type) -> ir.Expr:
@@ -162,19 +162,19 @@ class ExpressionLowerer(NameLowerer):
         is_bad_none = value.type == OptionType(NOTHING) and not isinstance(target, OptionType | NothingType)
         if is_bad_none or not is_assignable(value.type, target):
             if is_bad_none:
-                hint = f"only an Option holds None; declare it as Option({target.describe()})"
-                raise self.error("Q302", f"this is None, but {describe_type(target)} is wanted here", node, hint)
+                hint = "to allow None, wrap the declared type in Option(...)"
+                raise self.error("Q302", f"expected {describe_type(target)}, got None", node, hint)
             actual, wanted = self.describe(value), describe_type(target)
             if kind == "key":
                 int_as_node = isinstance(target, NodeType) and isinstance(value.type, IntType)
-                fix = "nodes have no numbers here: take one as an argument, or go through all" if int_as_node else None
+                fix = "nodes are not integers: take one as an argument, or iterate over all" if int_as_node else None
                 if isinstance(value.type, SeqType):
-                    fix = "declare a map in a map, Map(K, Map(K, V)), and write m[p][q]"
-                raise self.error("Q303", f"this is {actual}, but a key of the map is {wanted}", node, fix)
+                    fix = "declare a nested map, Map(K, Map(K, V)), and write m[p][q]"
+                raise self.error("Q303", f"expected {wanted} as the map key, got {actual}", node, fix)
             is_element = isinstance(target, MapType) and is_assignable(value.type, target.value_type)
             element_hint = "to write one element of the map, write ...[key] = ..."
             fix = element_hint if is_element else type_error_hints.for_conversion(value.type, target)
-            raise self.error("Q301", f"this is {actual}, but {wanted} is wanted here", node, fix)
+            raise self.error("Q301", f"expected {wanted}, got {actual}", node, fix)
         return build_conversion(value, inherit_tags(target, value.type), self.new_site(kind, node), self.new_slot)
 
     def lower_condition(self, node: ast.expr) -> ir.Expr:
@@ -195,7 +195,7 @@ class ExpressionLowerer(NameLowerer):
                 return ir.Operate(BOOL, "gt", (self.length_of(value), ZERO))
         raise self.error(
             "Q306",
-            f"a condition is a boolean, and this is {self.describe(value)}",
+            f"expected a boolean condition, got {self.describe(value)}",
             node,
             type_error_hints.for_condition(value.type),
         )
@@ -219,7 +219,7 @@ class ExpressionLowerer(NameLowerer):
         value = self.lower_value(node)
         if not isinstance(value.type, BoolType):
             hint = "write a if ... else b to choose between values"
-            raise self.error("Q306", f"this must be a boolean, and it is {self.describe(value)}", node, hint)
+            raise self.error("Q306", f"expected a boolean, got {self.describe(value)}", node, hint)
         return value
 
     # -- expressions
@@ -254,7 +254,7 @@ class ExpressionLowerer(NameLowerer):
                 return self.lower_comprehension(node, expected)
             case ast.Dict() if node.keys and None not in node.keys:
                 return self.lower_dict_display(node, expected)
-        unknown = (f"this expression ({type(node).__name__})", "`quorate help language` shows what there is")
+        unknown = (f"this expression ({type(node).__name__})", "see `quorate help language` for the supported syntax")
         construct, hint = UNSUPPORTED_EXPRESSIONS.get(type(node), unknown)
         raise self.unsupported(node, construct, hint, "Q104" if isinstance(node, ast.Lambda) else "Q101")
 
@@ -278,7 +278,7 @@ class ExpressionLowerer(NameLowerer):
         hint = "take one as an argument of the action"
         if isinstance(kind, enum.EnumMeta):
             hint = f"write a member, such as {self.format_object(kind)}.{next(iter(kind.__members__))}"
-        return self.error("Q308", f"{self.format_object(kind)} is a type, and has no elements in brackets", node, hint)
+        return self.error("Q308", f"{self.format_object(kind)} is a type and cannot be indexed", node, hint)
 
     def lower_indexing(self, owner: ir.Expr, index: ast.expr, node: ast.AST) -> ir.Expr:
         match owner.type:
@@ -290,11 +290,11 @@ class ExpressionLowerer(NameLowerer):
             case SeqType():
                 position = self.convert(self.lower_value(index), WIDE_INT, index, "none")
                 return ir.Index(owner.type.element, owner, position, self.new_site("index", node))
-        raise self.error("Q308", f"{self.describe(owner)} has no elements in brackets", node)
+        raise self.error("Q308", f"{self.describe(owner)} cannot be indexed", node)
 
     def lower_slice(self, sequence: ir.Expr, bounds: ast.Slice, node: ast.AST) -> ir.Expr:
         if not isinstance(sequence.type, SeqType):
-            raise self.error("Q308", f"{self.describe(sequence)} has no slices", node)
+            raise self.error("Q308", f"{self.describe(sequence)} cannot be sliced", node)
         if bounds.step is not None:
             raise self.unsupported(bounds.step, "a step in a slice", "build the sequence with a comprehension")
         start, stop = self.slice_bound(bounds.lower, 0), self.slice_bound(bounds.upper, sequence.type.max_len)
@@ -315,16 +315,20 @@ class ExpressionLowerer(NameLowerer):
     def lower_binary(self, node: ast.BinOp, expected: Type | None) -> ir.Expr:
         if type(node.op) not in INFIX_OPERATORS:
             if isinstance(node.op, ast.Div):
-                raise self.unsupported(node, "/ makes a fraction, which", "use // for whole numbers", "Q105")
+                raise self.unsupported(node, "the operator /", "use // for integer division", "Q105")
             is_power = isinstance(node.op, ast.Pow)
-            hint = "multiply, or shift a 1 to the left" if is_power else "`quorate help language` shows what there is"
+            hint = (
+                "multiply, or write 1 << n for a power of two"
+                if is_power
+                else "see `quorate help language` for the supported syntax"
+            )
             raise self.unsupported(node, "the operator **" if is_power else "this operator", hint)
         left, right = self.lower_operands(node.left, node.right, expected)
         left, right = self.unwrap(left, node.left), self.unwrap(right, node.right)
         if isinstance(left.type, SetType) and isinstance(right.type, SetType) and type(node.op) in SET_OPERATORS:
             common = set_op_type(left.type, right.type, is_union=isinstance(node.op, ast.BitOr))
             if common is None:
-                raise self.error("Q309", "these sets have different elements", node)
+                raise self.error("Q309", "these sets have different element types", node)
             pair = (self.convert(left, common, node.left), self.convert(right, common, node.right))
             return ir.Operate(common, SET_OPERATORS[type(node.op)], pair, self.new_site("capacity", node))
         if isinstance(left.type, SeqType) and isinstance(right.type, SeqType) and isinstance(node.op, ast.Add):
@@ -337,13 +341,13 @@ class ExpressionLowerer(NameLowerer):
         assert isinstance(right_type, SeqType)
         element = join(left_type.element, right_type.element)
         if element is None:
-            raise self.error("Q309", "these sequences have different elements", node)
+            raise self.error("Q309", "these sequences have different element types", node)
         if mixes_list_and_tuple(left_type, right_type):
-            hint = "write both in the same brackets, or tuple(...) around the list"
-            raise self.error("Q313", "Python does not add a list and a tuple", node, hint)
+            hint = "use two lists or two tuples, or wrap the list in tuple(...)"
+            raise self.error("Q313", "Python cannot concatenate a list and a tuple", node, hint)
         m, n = left_type.max_len, right_type.max_len
         if m + n > MAX_SEQ_LENGTH:
-            raise self.error("Q312", "this sequence has no bound that fits", node, "cut the parts with a slice")
+            raise self.error("Q312", f"the result may exceed {MAX_SEQ_LENGTH} elements", node, "slice the operands")
         pair = (self.convert(left, SeqType(element, m), node), self.convert(right, SeqType(element, n), node))
         return ir.Operate(tag_result(SeqType(element, m + n), left_type, right_type), "concat", pair)
 
@@ -380,7 +384,7 @@ class ExpressionLowerer(NameLowerer):
                 argument = self.unwrap_if(argument, IntType, node)
             if not isinstance(argument.type, IntType if kind == "int" else BoolType):
                 needed = "integers" if kind == "int" else "booleans"
-                message = f"{row.symbol} needs {needed}, and this is {self.describe(argument)}"
+                message = f"{row.symbol} needs {needed}, got {self.describe(argument)}"
                 raise self.error("Q305", message, node, type_error_hints.for_arithmetic(argument.type))
             parts.append(argument)
         if any(isinstance(part.type, VersionType) for part in parts):
@@ -416,7 +420,7 @@ class ExpressionLowerer(NameLowerer):
             return ir.Operate(common, row.name, tuple(parts))
         if row.result == "bool":
             raise self.incomparable_error(parts[0], parts[1], node)
-        hint = f"write self.{name}.new() for one that is greater than all before"
+        hint = f"write self.{name}.new() for a version greater than all earlier ones"
         match row.name, others:
             case "add", [IntType(lo=addend, hi=hi)] if 0 <= addend == hi and parts[0].type == kind:
                 if addend <= kind.headroom:
@@ -425,13 +429,13 @@ class ExpressionLowerer(NameLowerer):
                 message = f"{addend} cannot be added to {kind.noun_phrase()}"
                 raise self.error("Q305", message, node, f"{hint}; or declare {name} = Version(..., plus={addend})")
         if row.name != "add":
-            hint = "a number to compute with is an Int(lo, hi)"
-        raise self.error("Q305", f"only the order of a {name} matters: {row.symbol} has no meaning", node, hint)
+            hint = "declare an Int(lo, hi) for arithmetic"
+        raise self.error("Q305", f"{name} is an order-only Version, so it does not support {row.symbol}", node, hint)
 
     def incomparable_error(self, left: ir.Expr, right: ir.Expr, node: ast.AST) -> CompileError:
         return self.error(
             "Q304",
-            f"{self.describe(left)} and {self.describe(right)} do not compare",
+            f"cannot compare {self.describe(left)} with {self.describe(right)}",
             node,
             type_error_hints.for_comparison(left.type, right.type),
         )
@@ -466,7 +470,7 @@ class ExpressionLowerer(NameLowerer):
     def common_type(self, left: ir.Expr, right: ir.Expr, node: ast.AST) -> Type:
         common = storage_join(left.type, right.type)
         if common is None:
-            raise self.error("Q309", f"{self.describe(left)} and {self.describe(right)} do not fit together", node)
+            raise self.error("Q309", f"{self.describe(left)} and {self.describe(right)} have no common type", node)
         return common
 
     # -- helpers shared with subclasses
@@ -512,7 +516,7 @@ class ExpressionLowerer(NameLowerer):
             case NodeType():
                 return self.as_value(self.lower_parameter(kind.size), node)
         if kind.is_parametric:
-            raise self.error("Q312", f"how many values {kind.describe()} has is not known", node)
+            raise self.error("Q312", f"the number of values of {kind.describe()} is unknown", node)
         return ir.Const(int_range(kind.cardinality, kind.cardinality), kind.cardinality)
 
     def length_of(self, value: ir.Expr) -> ir.Expr:

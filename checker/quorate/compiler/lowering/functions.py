@@ -61,19 +61,19 @@ class FunctionLowerer(CallLowerer):
     def inline_call(self, method: Method, node: ast.Call) -> tuple[Body, ir.Expr | None]:
         name = getattr(method.function, "__name__", "")
         if vars(Model).get(name) is method.function:
-            raise self.error("Q211", f"{name} cannot be called in a model: every model has it", node, "take it out")
+            raise self.error("Q211", f"{name} is a method of Model and cannot be called here", node, "remove the call")
         if not isinstance(method.function, FunctionType):
-            hint = "write it as a plain method, without such a decorator"
-            raise self.error("Q211", f"{name or 'this'} is no plain function", node, hint)
+            hint = "write it as a plain method, without the decorator"
+            raise self.error("Q211", f"{name or 'this'} is not a plain function", node, hint)
         if inspect.iscoroutinefunction(method.function) or inspect.isgeneratorfunction(method.function):
-            message = f"{name} does not return at once"
-            raise self.error("Q211", message, node, "write def, and return; what happens later is an action")
+            message = f"{name} is a generator or coroutine and cannot be called"
+            raise self.error("Q211", message, node, "use a plain def with return, and move later steps into actions")
         if (process := self._owning_process(method.function)) is not None and not is_super_method(node.func):
             hint = f"to share code, write a helper method, and call it in {process} and here"
             raise self.error("Q615", f"{name} is a step of {process}, and cannot be called", node, hint)
         function = self.shared.sources.function(method.function)
         if any(method.function is outer for outer in self.call_stack):
-            raise self.error("Q110", f"{function.name} calls itself", node, "use a loop over something finite")
+            raise self.error("Q110", f"{function.name} calls itself", node, "replace the recursion with a `for` loop")
         parameters = list(function.parameters)
         scope = Scope(function)
         if method.owner is not None:
@@ -96,7 +96,7 @@ class FunctionLowerer(CallLowerer):
         if scope.result is not None:
             kind = self.slot_types[scope.result]
             if kind is None or scope.is_result_poisoned:
-                message = f"{function.name} has no value because of a mistake in it"
+                message = f"{function.name} has no value because of an error in its body"
                 raise CascadingError("Q202", message, self.span(node))
             result = ir.Local(kind, scope.result)
         return (*prelude, statements), result

@@ -59,12 +59,12 @@ class NameLowerer(UnionLowerer):
 
     def lower_literal(self, node: ast.Constant) -> Lowered:
         if isinstance(node.value, float | complex):
-            raise self.unsupported(node, "a fractional number", "use integers; scale them if need be", "Q105")
+            raise self.unsupported(node, "a fractional number", "use integers; scale them if necessary", "Q105")
         if isinstance(node.value, str | dict | type | types.BuiltinFunctionType):
             return Static(node.value)
         constant = self.to_constant(node.value)
         if constant is None:
-            raise self.unsupported(node, "this literal", "state is made of booleans, integers, enum members and nodes")
+            raise self.unsupported(node, "this literal", "use a boolean, an integer, an Enum member or a node")
         return constant
 
     def to_constant(self, value: Any) -> ir.Expr | None:
@@ -107,7 +107,7 @@ class NameLowerer(UnionLowerer):
     def lower_name(self, node: ast.Name) -> Lowered:
         scope = self.scope
         if node.id in scope.poisoned:
-            raise CascadingError("Q202", f"{node.id} has no value because of the mistake above", self.span(node))
+            raise CascadingError("Q202", f"{node.id} has no value because of an earlier error", self.span(node))
         if node.id in scope.names:
             binding = scope.names[node.id]
             if isinstance(binding, ir.Local):
@@ -115,13 +115,17 @@ class NameLowerer(UnionLowerer):
             if not isinstance(binding, int):
                 return binding
             if node.id not in scope.assigned:
-                raise self.error("Q202", f"{node.id} may have no value here", node, "assign to it on every path")
+                raise self.error("Q202", f"{node.id} may be unassigned here", node, "assign to it on every path")
             return self.apply_narrowing(self.read_slot(binding, node), node)
         if node.id in scope.function.local_names:
             # Python treats the name as local throughout the function, even if a global has the same name.
             is_global = node.id in scope.function.code.__globals__
-            fix = "a value that changes is a variable of the model" if is_global else "assign to it on every path"
-            raise self.error("Q202", f"{node.id} may have no value here", node, fix)
+            fix = (
+                "declare a state variable instead of assigning to a global"
+                if is_global
+                else "assign to it on every path"
+            )
+            raise self.error("Q202", f"{node.id} may be unassigned here", node, fix)
         if node.id in scope.function.variadic:
             raise self.unsupported(node, f"the variadic parameter {node.id}", "name each parameter, or pass a tuple")
         enclosing = (self.closure_variables(scope), scope.function.code.__globals__, vars(builtins))
@@ -129,11 +133,11 @@ class NameLowerer(UnionLowerer):
             if node.id in namespace:
                 return Static(namespace[node.id])
         if node.id in scope.function.bound_names:
-            raise self.error("Q202", f"{node.id} may have no value here", node, "assign to it on every path")
+            raise self.error("Q202", f"{node.id} may be unassigned here", node, "assign to it on every path")
         if type(self.model).lookup(node.id) is not None:
             model = next((name for name, binding in scope.names.items() if isinstance(binding, Self)), "self")
             fix = f"did you mean {model}.{node.id}?"
-            raise self.error("Q208", f"{node.id} belongs to the model, and is read through it", node, fix)
+            raise self.error("Q208", f"{node.id} is an attribute of the model, not a local or global name", node, fix)
         hint = LOGIC_HINTS.get(node.id.lower()) or did_you_mean(
             node.id, [*scope.names, *scope.function.code.__globals__, *vars(builtins)]
         )
@@ -154,17 +158,20 @@ class NameLowerer(UnionLowerer):
                 return self.lower_model_attribute(owner, state, node)
             case Static(value):
                 if isinstance(value, VersionType) and node.attr == "new":
-                    reason = f"a new {value.describe()} is made without arguments, and whenever its statement runs"
+                    reason = f"{value.describe()}.new() must be called unconditionally and without arguments"
                     raise self.error("Q505", reason, node, f"write v = {ast.unparse(node)}() in a statement of its own")
                 if isinstance(value, Type | RecordType):
-                    hint = "values have fields; a type is iterated over"
+                    hint = "read the field from a value of this type"
                     raise self.error("Q204", f"a type has no attribute {node.attr}", node, hint)
                 try:
                     return Static(getattr(value, node.attr))
                 except AttributeError:
                     names = list(value.__members__) if isinstance(value, enum.EnumMeta) else dir(value)
                     raise self.error(
-                        "Q209", f"{self.format_object(value)} has no {node.attr}", node, did_you_mean(node.attr, names)
+                        "Q209",
+                        f"{self.format_object(value)} has no attribute {node.attr}",
+                        node,
+                        did_you_mean(node.attr, names),
                     ) from None
             case Method():
                 raise self.error("Q209", f"a function has no attribute {node.attr}", node)
@@ -186,12 +193,12 @@ class NameLowerer(UnionLowerer):
             return ir.Field(owner.type.fields[node.attr], owner, node.attr)
         if isinstance(owner.type, NodeType) and node.attr == "index" and not owner.type.symmetric:
             return ir.Operate(IntType(0, owner.type.cardinality - 1), "rank", (owner,))
-        hint = f"`quorate help language` shows what {describe_type(owner.type)} has"
+        hint = f"see `quorate help language` for the operations on {describe_type(owner.type)}"
         if isinstance(owner.type, NodeType) and node.attr == "index":
-            hint = f"nodes have numbers if {owner.type.describe()} is declared with symmetric=False"
+            hint = f"declare {owner.type.describe()} with symmetric=False to use .index"
         if isinstance(owner.type, EnumType):
             hint = f"compare it with a member, such as {owner.type.describe()}.{owner.type.members[0].name}"
-        raise self.error("Q204", f"{owner.type.describe()} has no {node.attr} in a model", node, hint)
+        raise self.error("Q204", f"{owner.type.describe()} has no attribute {node.attr} in a model", node, hint)
 
     def lower_model_attribute(self, owner: Self, state: int, node: ast.Attribute) -> Lowered:
         name, model = node.attr, self.model
@@ -211,10 +218,10 @@ class NameLowerer(UnionLowerer):
             names = model.variables if is_store else [*model.types, *model.parameters_in_use, *vars(type(model))]
             hint = did_you_mean(name, names) or f"declare it in the class body, as in {name} = Int(0, 3, init=0)"
             if name.startswith("__"):
-                hint = "a name with two underscores is private to its class body: write one"
-            raise self.error("Q203", f"{type(model).__name__} has no {name}", node, hint)
+                hint = "use one leading underscore: Python mangles names that start with two"
+            raise self.error("Q203", f"{type(model).__name__} has no attribute {name}", node, hint)
         if isinstance(declared, functools.cached_property):
-            raise self.error("Q310", f"{name} would keep the value of one state", node, "write @property")
+            raise self.error("Q310", f"{name} would cache its value across states", node, "write @property")
         if isinstance(declared, property) and declared.fget is not None:
             return self.call_helper(Method(declared.fget, owner), ast.copy_location(ast.Call(node, [], []), node))
         return self.bind_class_attribute(declared, owner)

@@ -142,9 +142,9 @@ class Lowerer:
         if joined is None:
             raise self.error(
                 "Q309",
-                f"this is {describe_type(new)}, but the same name holds {describe_type(old) if old else '?'} elsewhere",
+                f"this is {describe_type(new)}, but the variable holds {describe_type(old) if old else '?'} elsewhere",
                 node,
-                "give the other value a name of its own",
+                "use a separate variable for each type",
             )
         if old is None or joined != old or native_tags(joined) != native_tags(old):
             if old is not None and joined != old and self.passes > PASSES_BEFORE_WIDENING:
@@ -152,16 +152,14 @@ class Lowerer:
             self.types_changed = True
             self.slot_types[slot] = self.inferred_types[self.named_slots[slot]] = joined
             if self.passes >= MAX_PASSES:
-                raise self.error(
-                    "Q312", f"this grows with every turn of a loop: {joined.describe()}", node,
-                    "build it with a comprehension, or cut it with a slice",
-                )  # fmt: skip
+                message = f"this value grows with every loop iteration: {joined.describe()}"
+                raise self.error("Q312", message, node, "build it with a comprehension, or bound it with a slice")
         return joined
 
     def read_slot(self, slot: int, node: ast.AST) -> ir.Local:
         kind = self.slot_types[slot]
         if kind is None:
-            raise self.error("Q202", "this is read before anything is assigned to it", node)
+            raise self.error("Q202", "this variable is read before it is assigned", node)
         return ir.Local(kind, slot)
 
     def span(self, node: ast.AST | None) -> Span:
@@ -173,7 +171,7 @@ class Lowerer:
 
     def unsupported(self, node: ast.AST, construct: str, hint: str, code: str = "Q101") -> CompileError:
         """Return the compile error for a construct that the modeling language does not support."""
-        return self.error(code, f"{construct} is outside the modelling language", node, hint)
+        return self.error(code, f"{construct} is not supported in a model", node, hint)
 
 
 def widen_type(kind: Type) -> Type:

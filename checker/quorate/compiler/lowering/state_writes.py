@@ -30,14 +30,14 @@ from quorate.language.types import (
     UnionType,
 )
 
-DECLARE_VARIABLE_HINT = "a value that changes is a variable of the model: declare it in the class body"
+DECLARE_VARIABLE_HINT = "declare a state variable in the class body instead"
 
 
 class WriteLowerer(VersionLowerer):
     def lower_target(self, node: ast.expr) -> ir.Target:
         """Lower an assignment target to a state variable and a path of fields, keys and indices into it."""
         if self.pure:
-            advice = "properties only read, and so does a helper within an expression: write x = ... of its call alone"
+            advice = "properties and helpers inside expressions are read-only; in an action, write x = self.helper()"
             raise self.error("Q504", "the state cannot be changed here", node, advice)
         match node:
             case ast.Attribute(ast.Name() as name, attribute) if isinstance(self.scope.names.get(name.id), Self):
@@ -68,23 +68,23 @@ class WriteLowerer(VersionLowerer):
                             self.new_site("index", node),
                         )
                     case _:
-                        raise self.error("Q308", f"{describe_type(parent.type)} has no elements in brackets", node)
+                        raise self.error("Q308", f"{describe_type(parent.type)} cannot be indexed", node)
                 return ir.Target(kind, parent.variable, (*parent.path, step))
         root = next((part.id for part in ast.walk(node) if isinstance(part, ast.Name)), "")
         if root in self.scope.poisoned:
-            raise CascadingError("Q503", f"{root} has no value because of the mistake above", self.span(node))
+            raise CascadingError("Q503", f"{root} has no value because of an earlier error", self.span(node))
         if root and root not in self.scope.names and root not in self.scope.function.local_names:
-            raise self.error("Q503", f"{root} of the module never changes", node, DECLARE_VARIABLE_HINT)
-        hint = "values are snapshots; write to self.variable[...]"
-        raise self.error("Q503", "only places in the state can be changed", node, hint)
+            raise self.error("Q503", f"the module-level {root} is read-only", node, DECLARE_VARIABLE_HINT)
+        hint = "locals are copies: write to self.variable[...]"
+        raise self.error("Q503", "only state variables can be modified in place", node, hint)
 
     def not_a_variable_error(self, name: str, node: ast.AST) -> CompileError:
         """Return the compile error for writing to a model attribute that is not a state variable."""
         if name in self.model.parameters():
-            hint = "a value that changes is a state variable: declare it as Int(lo, hi, init=...)"
-            return self.error("Q501", f"{name} is a parameter, which never changes", node, hint)
+            hint = "make it a state variable: declare it as Int(lo, hi, init=...)"
+            return self.error("Q501", f"{name} is a parameter and cannot be assigned", node, hint)
         if name in self.model.types:
-            message = f"{name} names a type, and has no value that could change"
+            message = f"{name} is a type, not a state variable"
             return self.error("Q502", message, node, f"give it init=... to make {name} a state variable")
         declared = type(self.model).lookup(name)
         is_method = isinstance(declared, ActionDeclaration | Property | FunctionType)
@@ -152,7 +152,7 @@ class WriteLowerer(VersionLowerer):
         if name == "extend":
             suffix = self.lower_value(arguments[0], kind)
             if not isinstance(suffix.type, SeqType):
-                raise self.error("Q301", f"this is {self.describe(suffix)}, not a sequence", arguments[0])
+                raise self.error("Q301", f"expected a sequence, got {self.describe(suffix)}", arguments[0])
             return [ir.Store(lvalue, self.convert(self.concatenate(owner, suffix, node), kind, node))]
         if name == "pop":
             position = self.lower_value(arguments[0]) if arguments else ir.Const(WIDE_INT, -1)
@@ -165,14 +165,16 @@ class WriteLowerer(VersionLowerer):
     def local_mutation_error(self, local: ast.Name, method: str, node: ast.Call, kind: Type) -> CompileError:
         """Return the compile error for mutating a local in place, with a hint to reassign it instead."""
         if local.id not in self.scope.names:
-            return self.error("Q503", f"{local.id} of the module never changes", local, DECLARE_VARIABLE_HINT)
+            return self.error("Q503", f"the module-level {local.id} is read-only", local, DECLARE_VARIABLE_HINT)
         operands = {
             "append": f"[{ast.unparse(node.args[0])}]" if node.args else "[x]",
             "add": f"{{{ast.unparse(node.args[0])}}}" if node.args else "{x}",
         }
         operator = "|" if isinstance(kind, SetType) else "+"
-        hint = f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}; or self... to change the state"
-        return self.error("Q503", f"{local.id} is a value, and is not changed", local, hint)
+        hint = (
+            f"write {local.id} = {local.id} {operator} {operands.get(method, '...')}, or modify the state through self"
+        )
+        return self.error("Q503", f"{local.id} is a local and cannot be modified in place", local, hint)
 
     def lower_discard(self, lvalue: ir.Target, container: ir.Expr, item: ir.Expr, node: ast.Call) -> list[ir.Statement]:
         """Lower `discard(item)`. An item outside the element type is ignored instead of causing a runtime error."""
@@ -187,7 +189,7 @@ class WriteLowerer(VersionLowerer):
 
     def lower_network_call(self, name: str, kind: NetworkType, node: ast.Call, network: ast.expr) -> list[ir.Statement]:
         if name not in ("send", "discard"):
-            raise self.error("Q212", f"a network has no method {name}", node, "it has send and discard")
+            raise self.error("Q212", f"a network has no method {name}", node, "use send or discard")
         lvalue = self.lower_target(network)
         if len(node.args) != 1 or node.keywords:
             raise self.error("Q210", f"{name} takes one message", node)
@@ -201,7 +203,7 @@ class WriteLowerer(VersionLowerer):
 
     def lower_fifo_send(self, name: str, lvalue: ir.Target, kind: Any, node: ast.Call) -> list[ir.Statement]:
         if name != "send":
-            raise self.error("Q212", "a message is taken out of a queue only by receiving it", node)
+            raise self.error("Q212", "a message leaves a FIFO network only by being received", node)
         value = self.lower_value(node.args[0])
         slot = self.new_slot(value.type)
         message = ir.Local(value.type, slot)
@@ -218,7 +220,7 @@ class WriteLowerer(VersionLowerer):
                 sent = ir.Branch(has_type(message, option), (enqueue,), (sent,))
             return [ir.Assign(slot, value), sent]
         if not isinstance(value.type, RecordType):
-            raise self.error("Q301", "a message made here is wanted", node.args[0])
+            raise self.error("Q301", f"expected a message, got {self.describe(value)}", node.args[0])
         return [ir.Assign(slot, value), self.enqueue(message, lvalue, kind, node)]
 
     def enqueue(self, message: ir.Expr, lvalue: ir.Target, kind: NetworkType, node: ast.Call) -> ir.Statement:

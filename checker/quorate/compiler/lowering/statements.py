@@ -26,25 +26,25 @@ from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import BagType, OptionType, SeqType, SetType
 
 UNSUPPORTED_STATEMENTS = {
-    ast.While: ("while", "use `for` over something finite; to wait for something is a `require`", "Q102"),
+    ast.While: ("while", "use a `for` loop, or `require` to wait for a condition", "Q102"),
     ast.Try: ("try", "test the condition beforehand, with `if` or `require`", "Q103"),
     ast.TryStar: ("try", "test the condition beforehand, with `if` or `require`", "Q103"),
-    ast.With: ("with", "take it away: a step happens at once, and nothing comes between", "Q101"),
-    ast.AsyncWith: ("async with", "take it away: a step happens at once, and nothing comes between", "Q101"),
-    ast.AsyncFor: ("async for", "write an action for each step: Quorate tries them in every order", "Q101"),
+    ast.With: ("with", "remove it: an action is already atomic", "Q101"),
+    ast.AsyncWith: ("async with", "remove it: an action is already atomic", "Q101"),
+    ast.AsyncFor: ("async for", "write an action for each step: Quorate explores every interleaving", "Q101"),
     ast.Import: ("import", "import at the top of the file", "Q112"),
     ast.ImportFrom: ("import", "import at the top of the file", "Q112"),
     ast.Raise: ("raise", "use `require` to disable the step, `assert` to state what must hold", "Q103"),
-    ast.Global: ("global", "all state is in the variables of the model", "Q101"),
-    ast.Nonlocal: ("nonlocal", "all state is in the variables of the model", "Q101"),
+    ast.Global: ("global", "declare a state variable instead", "Q101"),
+    ast.Nonlocal: ("nonlocal", "declare a state variable instead", "Q101"),
     ast.FunctionDef: ("a function inside a method", "make it a method of the model", "Q104"),
     ast.AsyncFunctionDef: ("a function inside a method", "make it a method of the model", "Q104"),
     ast.ClassDef: ("a class inside a method", "make it an Enum or Record of the model", "Q101"),
-    ast.Match: ("a pattern that takes a value apart", "write cases such as Job.WAITING, or if / elif", "Q101"),
+    ast.Match: ("this destructuring pattern", "write cases such as Job.WAITING, or if / elif", "Q101"),
 }
 JUMP_STATEMENTS = (ast.Return, ast.Break, ast.Continue)
 SUSPENDING_CODE_FLAGS = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
-RESULT_NAME = "what a helper returns"
+RESULT_NAME = "the helper result"
 """The name of the temporary for a helper's result. It is not an identifier, so it cannot clash with user names."""
 
 
@@ -111,17 +111,21 @@ class StatementLowerer(WriteLowerer):
                 self.lower(value)
             case ast.Expr():
                 raise self.unsupported(node, "an expression without effect", "assign it, or remove it", "Q108")
-        unknown = (f"this statement ({type(node).__name__})", "`quorate help language` shows what there is", "Q101")
+        unknown = (
+            f"this statement ({type(node).__name__})",
+            "see `quorate help language` for the supported syntax",
+            "Q101",
+        )
         construct, hint, code = UNSUPPORTED_STATEMENTS.get(type(node), unknown)
         positional = (isinstance(part, ast.MatchClass) and part.patterns for part in ast.walk(node))
         if isinstance(node, ast.Match) and any(positional):
-            construct, hint = "a field without its name in a pattern", "write case self.Ask(key=k)"
+            construct, hint = "a positional field in a pattern", "write case self.Ask(key=k)"
         raise self.unsupported(node, construct, hint, code)
 
     def hint_for_del(self, target: ast.expr) -> str:
         text = ast.unparse(target)
         if isinstance(target, ast.Name):
-            return "take it away: names end with the step"
+            return "remove it: locals are discarded after each step"
         kind = self.lower_value(target).type
         owner = self.lower_value(target.value).type if isinstance(target, ast.Subscript) else None
         if isinstance(target, ast.Subscript) and isinstance(owner, SeqType) and not isinstance(target.slice, ast.Slice):
@@ -164,8 +168,8 @@ class StatementLowerer(WriteLowerer):
 
     def lower_assign(self, target: ast.expr, value: ast.expr) -> list[ir.Statement]:
         if isinstance(target, ast.Tuple | ast.List | ast.Starred):
-            hint = "assign its parts one by one; a sequence can be taken apart, as in a, b = pair"
-            raise self.unsupported(target, "to take a value apart like this", hint, "Q107")
+            hint = "assign each part separately, or unpack a sequence: a, b = pair"
+            raise self.unsupported(target, "this form of unpacking", hint, "Q107")
         helper = None if self.pure else self.mutating_helper(value)
         if helper is not None and isinstance(value, ast.Call):
             # The helper writes to the state first, and then its result is assigned.
@@ -189,8 +193,8 @@ class StatementLowerer(WriteLowerer):
         if isinstance(declared, Process) and not is_generated(target):
             initial = self.to_constant(declared.init)
             if stored != initial:
-                hint = f'send it back to its beginning: {ast.unparse(target)} = "{declared.init}"'
-                raise self.error("Q615", f"only {name} itself can go on to another place", node, hint)
+                hint = f'other actions can only restart it: {ast.unparse(target)} = "{declared.init}"'
+                raise self.error("Q615", f"only the process {name} can advance its own program counter", node, hint)
 
     def mutating_helper(self, node: ast.expr) -> Method | None:
         """Return the model method that `node` calls if that method may write to the state, or else None."""
@@ -225,10 +229,8 @@ class StatementLowerer(WriteLowerer):
         if isinstance(node.target, ast.Name):
             kind = self.lower_value(reading).type
             if isinstance(non_optional(kind), SetType | SeqType | BagType):
-                raise self.unsupported(
-                    node, "changing a local collection in place", f"write {node.target.id} = {node.target.id} op ...",
-                    "Q503",
-                )  # fmt: skip
+                hint = f"write {node.target.id} = {ast.unparse(combined)}"
+                raise self.unsupported(node, "changing a local collection in place", hint, "Q503")
         return self.lower_assign(node.target, combined)
 
     # -- call statements
@@ -267,7 +269,7 @@ class StatementLowerer(WriteLowerer):
         if len(node.args) != 1 or node.keywords:
             raise self.error("Q210", f"{kind} takes one condition", node, "write the reason as a comment")
         if self.pure:
-            raise self.error("Q504", f"{kind} belongs into an action", node)
+            raise self.error("Q504", f"{kind} is allowed only in an action", node)
         condition = self.lower_condition(node.args[0])
         guard = ir.Guard(kind, condition, self.new_site(kind, node.args[0], is_written=not is_generated(node)))
         self.narrow_types(node.args[0], True)
@@ -276,7 +278,9 @@ class StatementLowerer(WriteLowerer):
     def lower_title(self, node: ast.Call) -> list[ir.Statement]:
         """Lower `title(...)`. Only Python formats titles, but the arguments are evaluated so that errors match."""
         if not node.args or not isinstance(self.lower(node.args[0]), Self):
-            raise self.error("Q210", "title is given the model first", node, 'write title(self, "reads", self.job)')
+            raise self.error(
+                "Q210", "title takes the model as its first argument", node, 'write title(self, "reads", self.job)'
+            )
         if is_generated(node):
             return []
         args = [self.lower(part) for part in (*node.args[1:], *(keyword.value for keyword in node.keywords))]
@@ -327,8 +331,8 @@ class StatementLowerer(WriteLowerer):
         if node.orelse:
             raise self.unsupported(node.orelse[0], "else after for", "set a local inside the loop")
         if isinstance(node.iter, ast.Set | ast.SetComp):
-            hint = "Python leaves its order open; use a tuple"
-            raise self.unsupported(node.iter, "a loop over a set display", hint, "Q111")
+            hint = "use a tuple: the order of a Python set is unspecified"
+            raise self.unsupported(node.iter, "a loop over a set literal", hint, "Q111")
         assigned, names = set(self.scope.assigned), dict(self.scope.names)
         prelude: list[ir.Assign] = []
         slot, domain, lets = self.bind_loop_target(node.target, node.iter, prelude)

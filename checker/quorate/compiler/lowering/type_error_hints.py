@@ -23,11 +23,11 @@ def for_conversion(source: Type, target: Type) -> str | None:
     target = target.of if isinstance(target, OptionType) else target
     match source, target:
         case LaterType(), VersionType():
-            return f"declare what holds it as {source.describe()}"
+            return f"declare the target as {source.describe()}"
         case _, VersionType():
-            return f"write self.{target.describe()}.new() for a new one, or take one that was given before"
+            return f"write self.{target.describe()}.new() for a new version, or use an existing one"
         case VersionType(), _:
-            return "only its order matters; a number to compute with is an Int(lo, hi)"
+            return "a Version is order-only: declare an Int(lo, hi) for arithmetic"
         case BoolType(), IntType():
             return "write int(...) to count a boolean as 0 or 1"
         case IntType(), BoolType():
@@ -35,7 +35,7 @@ def for_conversion(source: Type, target: Type) -> str | None:
         case _, EnumType():
             return f"write a member, such as {target.describe()}.{target.members[0].name}"
         case IntType(), NodeType():
-            return "nodes have no numbers: take one as an argument of the action"
+            return "nodes are not integers: take one as an action argument"
     return None
 
 
@@ -49,14 +49,14 @@ def for_condition(kind: Type) -> str | None:
 def for_comparison(left: Type, right: Type) -> str | None:
     """Return a hint for a comparison between incompatible types, or None."""
     if {type(left), type(right)} == {BoolType, IntType}:
-        return "a boolean is a condition by itself: write it alone, or with `not`"
+        return "use the boolean directly, or with `not`"
     version = next((kind for kind in (left, right) if isinstance(kind, VersionType)), None)
     if version is not None:
         name = version.describe()
-        return f"compare with another {name}; where there may be none yet, declare {name} | None"
+        return f"compare with another {name}; if it may be absent, declare {name} | None"
     node = next((kind for kind in (left, right) if isinstance(kind, NodeType)), None)
     if node is not None and isinstance(left if node is right else right, IntType):
-        hint = "nodes have no numbers: compare with a node"
+        hint = "nodes are not integers: compare with a node"
         return hint if node.symmetric else "write .index for the number of a node"
     record = next((kind for kind in (left, right) if isinstance(kind, RecordType | UnionType)), None)
     if record is not None and record.fields:
@@ -75,7 +75,7 @@ def for_arithmetic(kind: Type) -> str | None:
         case EnumType():
             return "only the members of an IntEnum are ordered: derive the class from that, or use `match`"
         case NodeType(symmetric=True):
-            return "nodes have no numbers; with symmetric=False they have an order and .index"
+            return "declare the nodes with symmetric=False to give them an order and .index"
         case NodeType():
             return "write .index for the number of a node"
         case SeqType():

@@ -40,9 +40,8 @@ class UnionLowerer(Lowerer):
         for option in options[1:]:
             common = join(kind, option.fields[name])
             if common is None:
-                message = (
-                    f"{name} is {kind.noun_phrase()}, or {option.fields[name].noun_phrase()} in {option.noun_phrase()}"
-                )
+                other = option.fields[name].noun_phrase()
+                message = f"{name} is {kind.noun_phrase()} in {options[0].name}, but {other} in {option.name}"
                 raise self.error("Q315", message, node, isinstance_hint(node, option))
             kind = common
         site = self.new_site("range", node)
@@ -101,8 +100,8 @@ class UnionLowerer(Lowerer):
                 return tests[0] if len(tests) == 1 else ir.Lazy(BOOL, "or", tuple(tests))
             case RecordType(name=name):
                 return ir.Const(BOOL, name in names)
-        message = f"this is always {value.type.noun_phrase()}"
-        raise self.error("Q304", message, node, "isinstance tells records apart, of a type such as Ask | Vote")
+        message = f"isinstance needs a record, got {value.type.noun_phrase()}"
+        raise self.error("Q304", message, node, "use it on a union of records, such as Ask | Vote")
 
     # -- type narrowing
 
@@ -143,4 +142,4 @@ def isinstance_hint(node: ast.AST, kind: Type) -> str:
     """Return the hint to test a record's type with `isinstance` before reading its field."""
     record = ast.unparse(node.value) if isinstance(node, ast.Attribute) else "..."
     prefix = "" if record.isidentifier() else f"write m = {record}, and "
-    return f"{prefix}ask first: if isinstance({record if record.isidentifier() else 'm'}, self.{kind.name})"
+    return f"{prefix}test the type first: if isinstance({record if record.isidentifier() else 'm'}, self.{kind.name})"

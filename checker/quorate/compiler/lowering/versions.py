@@ -56,7 +56,7 @@ class VersionLowerer(FunctionLowerer):
     def allocate_version(self, name: str, kind: VersionType, node: ast.AST) -> list[ir.Statement]:
         """Bind `name` to the counter's value and increment the counter. Prune the step if no version is left."""
         if self.pure:
-            raise self.error("Q504", f"a new {kind.describe()} changes the state", node, "make it in an action")
+            raise self.error("Q504", f"{kind.describe()}.new() changes the state", node, "call it in an action")
         counter = self.version_counter(kind)
         slot = self.new_slot(kind)
         self.scope.names[name] = ir.Local(kind, slot)
@@ -103,5 +103,5 @@ class VersionLowerer(FunctionLowerer):
                 loop = ir.Loop(slot, ir.Elements(kind.element, value), (), ())
                 condition = self.is_in_use(ir.Local(kind.element, slot), root)
                 return ir.Fold(BOOL, "all", (loop,), condition, None, self.new_site("range", None))
-        message = f"an argument cannot be {kind.noun_phrase()}, with a {root.describe()} in it"
+        message = f"an argument cannot be {kind.noun_phrase()} that contains a {root.describe()}"
         raise self.error("Q601", message, None, f"take the {root.describe()} alone as an argument")

@@ -56,7 +56,7 @@ class Type:
     has_bits = False
     """True for sets stored as one bit per possible element. Other sets and bags are stored in slots."""
     made_as: frozenset[type] = frozenset()
-    """The Python collection types that a local value may have; empty for state values. See `compiler.natives`."""
+    """The Python collection types that a local value may have; empty for state values. See `python_containers`."""
 
     def with_name(self, name: str | None) -> Self:
         clone = copy.copy(self)
