@@ -1,68 +1,68 @@
-// The page: it sends the model to a worker, and shows what comes back as text and as images, never as a script.
+// Sends the model to a web worker, and displays the response as text and images only, never as a script.
 const at = (id) => document.getElementById(id);
 const model = at("model");
 const frame = document.querySelector("iframe");
-let worker, ready, answered;
+let worker, ready, pending;
 
 // -- Python
 
 function start() {
-  // from a blob, so that it is held to the policy of this page
+  // A worker created from a blob inherits this page's Content Security Policy.
   const address = JSON.stringify(new URL("worker.js", import.meta.url).href);
-  const code = `import { begin } from ${address}; begin().catch((error) => postMessage({ broken: String(error) }));`;
+  const code = `import { begin } from ${address}; begin().catch((error) => postMessage({ error: String(error) }));`;
   worker = new Worker(URL.createObjectURL(new Blob([code], { type: "text/javascript" })), { type: "module" });
   ready = new Promise((resolve, reject) => {
-    answered = { resolve, reject };
+    pending = { resolve, reject };
     worker.onmessage = ({ data }) => {
-      if (data.ready) answered.resolve();
-      else if (data.told) say(data.told);
-      else if (data.broken) answered.reject(new Error(data.broken));
-      else answered.resolve(data.answer);
+      if (data.ready) pending.resolve();
+      else if (data.progress) setStatus(data.progress);
+      else if (data.error) pending.reject(new Error(data.error));
+      else pending.resolve(data.answer);
     };
     worker.onerror = (event) => reject(new Error(event.message || "it cannot be loaded"));
   });
-  ready.catch((error) => say(`This browser does not run it: ${error.message}`));
+  ready.catch((error) => setStatus(`This browser does not run it: ${error.message}`));
 }
 
-// Ask Python something of the model. The answer is shown, and returned; nothing if it was stopped.
-async function ask(what, ...values) {
+// Run a command on the model, then display and return its answer. Returns undefined if the command was stopped.
+async function run(command, ...values) {
   const width = columns();
   busy(true);
   try {
-    say("loading Python, once …");
+    setStatus("loading Python, once …");
     await ready;
-    say("…");
+    setStatus("…");
     const answer = await new Promise((resolve, reject) => {
-      answered = { resolve, reject };
-      worker.postMessage({ ask: what, values: [model.value, width, ...values] });
+      pending = { resolve, reject };
+      worker.postMessage({ command, values: [model.value, width, ...values] });
     });
     show(answer);
     return answer;
   } catch (error) {
-    // stopped, or out of memory: the next question begins anew
+    // Stopped or out of memory: the next command needs a new worker.
     worker.terminate();
     start();
-    say(error.message);
+    setStatus(error.message);
   } finally {
     busy(false);
   }
 }
 
-function busy(is) {
-  document.body.classList.toggle("busy", is);
-  at("stop").hidden = !is;
-  for (const id of ["check", "walk", "prove"]) at(id).disabled = is;
+function busy(isBusy) {
+  document.body.classList.toggle("busy", isBusy);
+  at("stop").hidden = !isBusy;
+  for (const id of ["check", "walk", "prove"]) at(id).disabled = isBusy;
 }
 
 // -- the answer
 
-function say(text) {
+function setStatus(text) {
   at("status").textContent = text;
 }
 
 function show({ lines, drawing, wrong, done, explorer }) {
-  say(done);
-  number(wrong);
+  setStatus(done);
+  drawLineNumbers(wrong);
   if (explorer) return;
   at("lines").hidden = false;
   at("lines").replaceChildren(...lines.flatMap((pieces) => [...pieces.map(piece), "\n"]));
@@ -72,7 +72,7 @@ function show({ lines, drawing, wrong, done, explorer }) {
   image.src = drawing ? URL.createObjectURL(new Blob([drawing], { type: "image/svg+xml" })) : "";
 }
 
-// A drawing shrinks to the width of a phone as long as it can be read.
+// On a narrow screen, shrink the diagram only as far as it stays legible.
 at("drawing").firstElementChild.addEventListener("load", ({ target }) => {
   target.style.minWidth = `${0.62 * target.naturalWidth}px`;
 });
@@ -84,7 +84,7 @@ function piece([text, style]) {
   return shown;
 }
 
-// How many characters fit into a line of the answer.
+// Return the width of the output in characters.
 function columns() {
   const probe = piece(["0".repeat(100), ""]);
   const { hidden } = at("lines");
@@ -98,10 +98,10 @@ function columns() {
   return Math.min(100, Math.floor(room / character));
 }
 
-// -- a walk: the pages of the explorer, whose links lead to Python
+// -- the explorer, whose links and forms are routed to the worker
 
-async function walk(asked) {
-  const answer = await ask("walked", asked);
+async function walk(query) {
+  const answer = await run("explore", query);
   if (!answer?.explorer) return;
   for (const part of document.querySelectorAll("main, body > header, footer")) part.hidden = true;
   at("explorer").hidden = false;
@@ -133,9 +133,9 @@ function back() {
   for (const part of document.querySelectorAll("main, body > header, footer")) part.hidden = false;
 }
 
-// -- the model: its editor, and its address
+// -- the editor and the page's URL
 
-function number(wrong = []) {
+function drawLineNumbers(wrong = []) {
   const lines = model.value.split("\n");
   const shown = lines.map((_, index) => piece([`${index + 1}\n`, wrong.includes(index + 1) ? "bad" : ""]));
   at("numbers").replaceChildren(...shown);
@@ -153,41 +153,41 @@ async function share() {
   history.replaceState(null, "", `#model=${text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`);
   try {
     await navigator.clipboard.writeText(location.href);
-    say("The address of this page has the model now. It is copied.");
+    setStatus("The address of this page has the model now. It is copied.");
   } catch {
-    say("The address of this page has the model now.");
+    setStatus("The address of this page has the model now.");
   }
 }
 
-// The model that the address has or names; without one, the job queue.
+// Load the model that the URL fragment contains or names; the default is the job queue.
 async function open() {
   const [, shared, name = "queue"] = /^#(?:model=([\w-]*)|([a-z]+))?$/.exec(location.hash || "#") ?? [];
   const before = model.value;
   let text;
   try {
     if (shared) {
-      const bytes = Uint8Array.from(atob(shared.replaceAll("-", "+").replaceAll("_", "/")), (one) => one.charCodeAt(0));
+      const bytes = Uint8Array.from(atob(shared.replaceAll("-", "+").replaceAll("_", "/")), (char) => char.charCodeAt(0));
       const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
       text = await new Response(stream).text();
     } else {
-      const found = await fetch(new URL(`models/${name}.py`, import.meta.url));
-      if (!found.ok) throw new Error();
-      text = await found.text();
+      const response = await fetch(new URL(`models/${name}.py`, import.meta.url));
+      if (!response.ok) throw new Error();
+      text = await response.text();
     }
   } catch {
-    say("The address of this page has no model that can be read.");
+    setStatus("The address of this page has no model that can be read.");
     return;
   }
-  // what was typed meanwhile stays
+  // Keep anything that the user typed during the download.
   if (model.value !== before) return;
   model.value = text;
   if (shared || name !== "queue") at("title").textContent = "Can this go wrong?";
-  number();
+  drawLineNumbers();
 }
 
-model.addEventListener("input", () => number());
+model.addEventListener("input", () => drawLineNumbers());
 model.addEventListener("scroll", () => { at("numbers").scrollTop = model.scrollTop; });
-// Tab indents, and a new line begins below the last one. Escape, then Tab, leaves the editor.
+// Tab indents, and Enter keeps the indentation. Escape, then Tab, leaves the editor.
 let leaves = false;
 model.addEventListener("keydown", (event) => {
   const indents = event.key === "Tab" && !event.shiftKey && !leaves;
@@ -202,11 +202,11 @@ model.addEventListener("keydown", (event) => {
 document.addEventListener("keydown", (event) => {
   if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) at("check").click();
 });
-at("check").addEventListener("click", () => ask("checked"));
-at("prove").addEventListener("click", () => ask("proved"));
+at("check").addEventListener("click", () => run("check"));
+at("prove").addEventListener("click", () => run("prove"));
 at("walk").addEventListener("click", () => walk(""));
 at("share").addEventListener("click", share);
-at("stop").addEventListener("click", () => answered.reject(new Error("Stopped.")));
+at("stop").addEventListener("click", () => pending.reject(new Error("Stopped.")));
 at("back").addEventListener("click", back);
 addEventListener("hashchange", open);
 start();

@@ -1,37 +1,37 @@
-// Python, apart from the page so that it stays alive. A question in, an answer out; on the way, how it goes on.
+// Runs Python in a web worker, so that the page stays responsive. Each command posts progress messages, then its answer.
 const here = (name) => new URL(name, import.meta.url);
 
 export async function begin() {
   const { loadPyodide } = await import(here("pyodide/pyodide.js"));
-  const own = download("quorate.zip");
+  const archive = download("quorate.zip");
   const python = await loadPyodide({ indexURL: here("pyodide/").href });
-  const unpack = (archive) => python.unpackArchive(archive, "zip", { extractDir: "/lib/quorate" });
-  unpack(await own);
+  const unpack = (zip) => python.unpackArchive(zip, "zip", { extractDir: "/lib/quorate" });
+  unpack(await archive);
   python.runPython("import sys; sys.path.insert(0, '/lib/quorate')");
   const playground = python.pyimport("quorate_reports.playground").Playground();
-  // the first check loads most of the engine: that can happen while the reader still reads
+  // Warm up while the user reads the page: the first check imports most of the engine.
   const example = new TextDecoder().decode(await download("models/queue.py"));
-  playground.checked(example, 80, () => {}).destroy();
-  const told = (text) => postMessage({ told: text });
+  playground.check(example, 80, () => {}).destroy();
+  const onProgress = (text) => postMessage({ progress: text });
   let z3;
-  onmessage = async ({ data: { ask, values } }) => {
+  onmessage = async ({ data: { command, values } }) => {
     try {
-      if (ask === "proved") {
-        if (!z3) told("loading z3, once …");
+      if (command === "prove") {
+        if (!z3) onProgress("loading z3, once …");
         await (z3 ??= download("z3.zip").then(unpack));
       }
-      const found = playground[ask](...values, told);
-      postMessage({ answer: found.toJs({ dict_converter: Object.fromEntries }) });
-      found.destroy();
+      const answer = playground[command](...values, onProgress);
+      postMessage({ answer: answer.toJs({ dict_converter: Object.fromEntries }) });
+      answer.destroy();
     } catch (error) {
-      postMessage({ broken: String(error.message ?? error) });
+      postMessage({ error: String(error.message ?? error) });
     }
   };
   postMessage({ ready: true });
 }
 
 async function download(name) {
-  const found = await fetch(here(name));
-  if (!found.ok) throw new Error(`${name} is not there (${found.status})`);
-  return found.arrayBuffer();
+  const response = await fetch(here(name));
+  if (!response.ok) throw new Error(`cannot download ${name} (HTTP ${response.status})`);
+  return response.arrayBuffer();
 }

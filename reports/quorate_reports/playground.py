@@ -22,14 +22,14 @@ from quorate.language.loading.finder import find_models
 from quorate.language.model import Model
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.parameter_sweeps import parse_parameters
-from quorate_reports.commands.check.notes import missed_bug_note, uncalled_note, untaken_note
+from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 from quorate_reports.text.console import BAD, BOLD, TextPage
-from quorate_reports.text.result import counterexamples, format_headline, write_check_report
+from quorate_reports.text.result import counterexamples, write_check_report
 from quorate_reports.text.styled import StyledText
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import CSS_CLASSES, format_duration, pluralize, verdict_style
+from quorate_reports.text.wording import CSS_CLASSES, format_duration, pluralize
 
 if TYPE_CHECKING:
     from quorate_reports.html.interactive_walk import ModelExplorer
@@ -37,9 +37,9 @@ if TYPE_CHECKING:
 FILE = Path("model.py")
 EXPLORE_SECONDS = 5.0
 """Time limit for checking whether a counterexample to induction is reachable."""
-CLASSES = {**CSS_CLASSES, BOLD: "new"}
+STYLE_CLASSES = {**CSS_CLASSES, BOLD: "new"}
 """The CSS class of each text style."""
-Told: TypeAlias = Callable[[str], None]
+OnProgress: TypeAlias = Callable[[str], None]
 
 
 class PlaygroundAnswer(TypedDict):
@@ -53,7 +53,7 @@ class PlaygroundAnswer(TypedDict):
     explorer: str
 
 
-class Pieces(TextPage):
+class RecordingPage(TextPage):
     """A `TextPage` that records each line as (text, CSS class) pieces."""
 
     def __init__(self, width: int) -> None:
@@ -62,21 +62,19 @@ class Pieces(TextPage):
 
     def _write_line(self, indent: int, text: StyledText) -> None:
         line = StyledText.of(" " * indent).concat(text).rstrip()
-        self.lines.append([(piece, CLASSES.get(style, "")) for piece, style in line.segments()])
+        self.lines.append([(piece, STYLE_CLASSES.get(style, "")) for piece, style in line.segments()])
 
     def verbatim(self, text: str, *, indent: int = 0, style: str = "") -> None:
-        """Append text without wrapping it."""
         for line in text.splitlines():
             self._write_line(indent, StyledText.of((line, style)))
 
     def blank(self) -> None:
-        """Append an empty line."""
         self.lines.append([])
 
 
 class Playground:
     """The commands of the playground. Each method takes the model's source as `text`, the line `width` in characters,
-    and a callback `told` that receives progress messages.
+    and a callback `on_progress` that receives progress messages.
 
     Imports are slow in the browser, so each method imports its own dependencies on first use.
     """
@@ -85,25 +83,25 @@ class Playground:
         self._last_check: tuple[str, CheckResult] | None = None
         self._last_explorer: tuple[str, ModelExplorer] | None = None
 
-    def checked(self, text: str, width: int, told: Told) -> PlaygroundAnswer:
+    def check(self, text: str, width: int, on_progress: OnProgress) -> PlaygroundAnswer:
         """Return the output of `quorate check`, with a diagram of the first counterexample."""
 
-        def check(page: Pieces, model: Model) -> PlaygroundAnswer:
-            result = quorate.check(model, threads=1, on_progress=lambda progress: told(_format_progress(progress)))
-            notes = [
-                note for note in (missed_bug_note(result, model), untaken_note(result), uncalled_note(result)) if note
-            ]
-            write_check_report(page, result, notes=notes)
-            failures = counterexamples(result)
+        def check(page: RecordingPage, model: Model) -> PlaygroundAnswer:
+            result = quorate.check(
+                model, threads=1, on_progress=lambda progress: on_progress(_format_progress(progress))
+            )
+            write_check_report(page, result, notes=verdict_notes(result, model))
             self._last_check = text, result
-            return _build_answer(page, failures, done=f"{pluralize(result.states.distinct, 'state')} in ")
+            return _build_answer(
+                page, counterexamples(result), done=f"{pluralize(result.states.distinct, 'state')} in "
+            )
 
         return _run_on_source(text, width, check)
 
-    def proved(self, text: str, width: int, told: Told) -> PlaygroundAnswer:
-        """Return the output of `quorate prove`, with a diagram of the first step that blocks the proof."""
+    def prove(self, text: str, width: int, on_progress: OnProgress) -> PlaygroundAnswer:
+        """Return the output of `quorate prove`, with a diagram of the first counterexample to induction."""
 
-        def prove(page: Pieces, model: Model) -> PlaygroundAnswer:
+        def prove(page: RecordingPage, model: Model) -> PlaygroundAnswer:
             from quorate_reports.commands.prove.command import LEMMA_SECONDS, counterexample_traces, free_parameters
             from quorate_reports.commands.prove.text import write_proof
 
@@ -111,28 +109,27 @@ class Playground:
             # Lemma inference needs parts of NumPy that the browser lacks.
             seconds = 0.0 if sys.platform == "emscripten" else LEMMA_SECONDS
             result = quorate.prove(
-                model, for_any=numbers, explore_time=EXPLORE_SECONDS, lemma_time=seconds, on_progress=told
+                model, for_any=numbers, explore_time=EXPLORE_SECONDS, lemma_time=seconds, on_progress=on_progress
             )
             write_proof(page, result)
             return _build_answer(page, counterexample_traces(result))
 
         return _run_on_source(text, width, prove)
 
-    def walked(self, text: str, width: int, asked: str, told: Told) -> PlaygroundAnswer:
-        """Return a page of `quorate explore`; `asked` is the query string of its URL."""
+    def explore(self, text: str, width: int, query_string: str, on_progress: OnProgress) -> PlaygroundAnswer:
+        """Return a page of `quorate explore`; `query_string` is the query string of its URL."""
 
-        def walk(page: Pieces, model: Model) -> PlaygroundAnswer:
+        def walk(page: RecordingPage, model: Model) -> PlaygroundAnswer:
             from quorate_reports.commands.explore.page import CheckStatus, PageRequest, handle_request
             from quorate_reports.html.interactive_walk import ModelExplorer
 
             if self._last_explorer is None or self._last_explorer[0] != text:
                 self._last_explorer = text, ModelExplorer(model)
-            query = {name: values[0].strip() for name, values in parse_qs(asked).items()}
+            query = {name: values[0].strip() for name, values in parse_qs(query_string).items()}
             background = None
             if self._last_check is not None and self._last_check[0] == text:
                 result = self._last_check[1]
-                tone = CSS_CLASSES[verdict_style(result.verdict)]
-                background = CheckStatus(False, format_headline(result), tone, counterexamples(result))
+                background = CheckStatus.finished(result, counterexamples(result))
             _, html = handle_request(
                 self._last_explorer[1], PageRequest(True, query.get("path", ""), query.get("eval", ""), background)
             )
@@ -141,9 +138,11 @@ class Playground:
         return _run_on_source(text, width, walk)
 
 
-def _run_on_source(source: str, width: int, command: Callable[[Pieces, Model], PlaygroundAnswer]) -> PlaygroundAnswer:
+def _run_on_source(
+    source: str, width: int, command: Callable[[RecordingPage, Model], PlaygroundAnswer]
+) -> PlaygroundAnswer:
     """Load the model in `source` and run `command` on it; a broken variant gets the parameters that expose its bug."""
-    page, start = Pieces(width), time.perf_counter()
+    page, start = RecordingPage(width), time.perf_counter()
     FILE.write_text(source, encoding="utf-8")
     try:
         model = _load_main_model()
@@ -171,7 +170,9 @@ def _load_main_model() -> type[Model]:
     return candidates[0]
 
 
-def _build_answer(page: Pieces, traces: tuple[Trace, ...] | list[Trace] = (), done: str = "") -> PlaygroundAnswer:
+def _build_answer(
+    page: RecordingPage, traces: tuple[Trace, ...] | list[Trace] = (), done: str = ""
+) -> PlaygroundAnswer:
     drawing = sequence_to_svg(build_diagram(traces[0])) if traces else ""
     return PlaygroundAnswer(lines=page.lines, drawing=drawing, wrong=[], done=done, explorer="")
 

@@ -38,33 +38,33 @@ def ask(what, model, *more):
 @pytest.mark.parametrize("model", [JOBS, REPAIRED, MISTAKEN])
 def test_check_output_matches_cli(model, quorate):
     """The playground omits only the trailing lines about files and other commands."""
-    _, text = ask("checked", model)
+    _, text = ask("check", model)
     cli = quorate("check", "model.py", "--no-z3")
     time = re.compile(r"<?[0-9.]+ m?s$", re.MULTILINE)
     assert time.sub("", cli.out + cli.err).startswith(time.sub("", text))
 
 
 def test_violation_has_diagram_and_compile_error_has_line_number():
-    failing, holding, mistaken = (ask("checked", model)[0] for model in (JOBS, REPAIRED, MISTAKEN))
+    failing, holding, mistaken = (ask("check", model)[0] for model in (JOBS, REPAIRED, MISTAKEN))
     assert [bool(answer["drawing"]) for answer in (failing, holding, mistaken)] == [True, False, False]
     line = MISTAKEN.splitlines().index("        self.charge += 1") + 1
     assert [answer["wrong"] for answer in (failing, holding, mistaken)] == [[], [], [line]]
 
 
 def test_multiple_models_are_reported_as_ambiguous():
-    _, text = ask("checked", JOBS + "\n\nclass Other(JobQueue):\n    pass\n")
+    _, text = ask("check", JOBS + "\n\nclass Other(JobQueue):\n    pass\n")
     assert "JobQueue and Other" in text
 
 
 def test_internal_error_is_shown_without_traceback(monkeypatch):
     monkeypatch.setattr("quorate.check", None)
-    _, text = ask("checked", JOBS)
+    _, text = ask("check", JOBS)
     assert text.startswith("internal error: TypeError")
 
 
 @pytest.mark.slow
 def test_prove_output_matches_cli(quorate):
-    answer, text = ask("proved", REPAIRED)
+    answer, text = ask("prove", REPAIRED)
     cli = quorate("prove", "model.py").out
     # Normalize padding too, because a three-digit time widens its column.
     timing = re.compile(r" +(\d+ ms|[\d.]+ s)?")
@@ -74,10 +74,10 @@ def test_prove_output_matches_cli(quorate):
 
 def test_explorer_links_to_counterexample():
     playground = Playground()
-    playground.checked(JOBS, 80, lambda _: None)
-    start = playground.walked(JOBS, 80, "", lambda _: None)["explorer"]
+    playground.check(JOBS, 80, lambda _: None)
+    start = playground.explore(JOBS, 80, "", lambda _: None)["explorer"]
     [path] = set(re.findall(r'class="chip bad" href="/\?path=([\d.]+)"', start))
-    assert "charged_once fails here" in playground.walked(JOBS, 80, f"path={path}", lambda _: None)["explorer"]
+    assert "charged_once fails here" in playground.explore(JOBS, 80, f"path={path}", lambda _: None)["explorer"]
 
 
 @pytest.mark.slow

@@ -124,13 +124,8 @@ def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
     if model.parameters():
         page.blank()
         rows: list[list[Segment]] = [
-            [
-                name,
-                _default_text(param),
-                param.allowed(),
-                printable(param.doc) + (" (a bound)" if param.is_bound else ""),
-            ]
-            for name, param in model.parameters().items()
+            [name, _default_text(p), p.allowed(), printable(p.doc) + (" (a bound)" if p.is_bound else "")]
+            for name, p in model.parameters().items()
         ]
         page.table(["parameter", "default", "allowed", ""], rows, indent=2)
     if model.model_properties():

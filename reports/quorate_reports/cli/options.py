@@ -62,7 +62,7 @@ def option(
     `rerun=False` omits the option from reproduction commands, which suits options that only affect presentation.
     """
     metadata = {"flags": flags.split(), "help": help, "metavar": metavar, "type": type, "choices": choices}
-    return dataclasses.field(default=default, metadata={**metadata, "group": group, "again": rerun, "add": merge})
+    return dataclasses.field(default=default, metadata={**metadata, "group": group, "rerun": rerun, "merge": merge})
 
 
 def int_range(minimum: int, maximum: int) -> Callable[[str], int]:
@@ -80,24 +80,20 @@ def int_range(minimum: int, maximum: int) -> Callable[[str], int]:
 
 
 def parameters_option(help: str = "Set a parameter; repeatable.") -> Any:
-    """Declare the repeatable `-p NAME=VALUE` option."""
     return option("-p --parameter", help, default=(), metavar="NAME=VALUE")
 
 
 def faults_option() -> Any:
-    """Declare the `--faults` option."""
     help = "What may fail, and how often: crash=1,partition=1,loss=1,duplication=1."
     return option("--faults", help, metavar="FAULTS", type=parse_faults, merge=merge_faults)
 
 
 def along_option() -> Any:
-    """Declare the `--along` option."""
     help = 'Only runs that take these steps: "time_out(s1), ..., vote".'
     return option("--along", help, metavar="STEPS")
 
 
 def max_time_option(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
-    """Declare the `--max-time` option."""
     return option("--max-time", help, metavar="TIME", group=LIMITS)
 
 
@@ -108,7 +104,6 @@ def folder_option() -> Any:
 
 
 def quiet_option() -> Any:
-    """Declare the `-q` flag."""
     return option("-q --quiet", "No progress, and the verdict only.", default=False, rerun=False)
 
 
@@ -142,21 +137,21 @@ def parse_options(options_class: type[Options], command: str, args: Sequence[str
     Unless `strict` is set, missing positional arguments become None.
     """
     fields = {field.name: field for field in dataclasses.fields(options_class)}  # type: ignore[arg-type]
+    see_help = f"quorate {command} --help"
     try:
         namespace, unknown = _build_parser(fields.values()).parse_known_intermixed_args(args)
     except argparse.ArgumentError as error:
-        raise UsageError(f"{error.argument_name}: {error.message}", hint=f"quorate {command} --help") from None
+        raise UsageError(f"{error.argument_name}: {error.message}", hint=see_help) from None
     if unknown:
         flags = [flag for field in fields.values() for flag in field.metadata.get("flags", ())]
         noun = "option" if unknown[0].startswith("-") else "argument"
         hint = _parameter_hint(namespace, unknown) or did_you_mean(unknown[0].partition("=")[0], flags)
-        hint = hint or f"quorate {command} --help"
-        raise UsageError(f"{command} has no {noun} {unknown[0]}", hint=hint)
+        raise UsageError(f"{command} has no {noun} {unknown[0]}", hint=hint or see_help)
     values = {name: tuple(value) if isinstance(value, list) else value for name, value in vars(namespace).items()}
     for name, value in values.items():
         metadata = fields[name].metadata
         if value is None and strict and fields[name].default is dataclasses.MISSING:
-            raise UsageError(f"{metadata['metavar']} is missing", hint=f"quorate {command} --help")
+            raise UsageError(f"{metadata['metavar']} is missing", hint=see_help)
         if metadata["choices"] and value is not None and value not in metadata["choices"]:
             hint = did_you_mean(str(value), metadata["choices"]) or f"there is {', '.join(metadata['choices'])}"
             raise UsageError(f"{metadata.get('flags', [metadata['metavar']])[0]} cannot be {value}", hint=hint)
@@ -196,7 +191,7 @@ def _build_parser(fields: Iterable[dataclasses.Field[Any]]) -> argparse.Argument
         elif default == ():
             parser.add_argument(*flags, dest=field.name, action="append", default=[], **kwargs)
         else:
-            once = {"action": _StoreOnceAction, "add": field.metadata["add"]}
+            once = {"action": _StoreOnceAction, "merge": field.metadata["merge"]}
             parser.add_argument(*flags, dest=field.name, default=default, **once, **kwargs)
     return parser
 
@@ -204,9 +199,9 @@ def _build_parser(fields: Iterable[dataclasses.Field[Any]]) -> argparse.Argument
 class _StoreOnceAction(argparse.Action):
     """An argparse action that stores a value. A repeated option is merged if possible, and otherwise rejected."""
 
-    def __init__(self, *args: Any, add: Callable[[Any, Any], Any] | None, **kwargs: Any) -> None:
+    def __init__(self, *args: Any, merge: Callable[[Any, Any], Any] | None, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self.merge, self.seen = add, False
+        self.merge, self.seen = merge, False
 
     def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, value: Any, *_: Any) -> None:
         if self.seen:
@@ -232,7 +227,7 @@ def shell_command(
 def _options_to_args(options: Any) -> Iterator[str]:
     for field in dataclasses.fields(options):
         value, metadata = getattr(options, field.name), field.metadata
-        if value is None or value == field.default or not metadata.get("again", True):
+        if value is None or value == field.default or not metadata.get("rerun", True):
             continue
         if "flags" not in metadata:
             yield from (portable_path(str(item)) for item in (value if isinstance(value, tuple) else (value,)))

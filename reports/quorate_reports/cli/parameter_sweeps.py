@@ -54,8 +54,7 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
         domains[name] = _parse_values(declared[name], value.strip())
         if ".." in value or "," in value:
             swept.append(name)
-    if math.prod(len(values) for values in domains.values()) > MAX_SWEEP_POINTS:
-        raise UsageError(f"the sweep has more than {MAX_SWEEP_POINTS} points", hint="sweep over fewer values")
+    _check_sweep_size(math.prod(len(values) for values in domains.values()))
     product = itertools.product(*domains.values())
     return ParameterGrid(tuple(swept), tuple(dict(zip(domains, values, strict=True)) for values in product))
 
@@ -77,8 +76,7 @@ def _parse_values(param: Param, text: str) -> list[Constant]:
         # Validate both ends before enumerating a range that may be huge.
         param.check(low)
         param.check(high)
-        if high - low >= MAX_SWEEP_POINTS:
-            raise UsageError(f"the sweep has more than {MAX_SWEEP_POINTS} points", hint="sweep over fewer values")
+        _check_sweep_size(high - low + 1)
         return [param.check(value) for value in range(low, high + 1)]
     parts = [part.strip() for part in text.split(",")]
     if param.choices is None and parse_int(text) is not None and any(part.startswith("0") for part in parts[1:]):
@@ -98,12 +96,12 @@ def _parse_int(param: Param, text: str) -> int:
         raise ParameterError(f"parameter {param.name}={text}: that is not a whole number", hint=hint)
     if value is None or abs(value) > MAX_MODEL_INT:
         side = "small" if text.startswith("-") else "large"
-        raise ParameterError(
-            f"parameter {param.name}={_truncate(text)}: that is too {side}",
-            hint=f"it must be {param.allowed()}; the numbers of the language are -2**61..2**61",
-        )
+        shown = text if len(text) <= 40 else f"{text[:39]}…"
+        hint = f"it must be {param.allowed()}; the numbers of the language are -2**61..2**61"
+        raise ParameterError(f"parameter {param.name}={shown}: that is too {side}", hint=hint)
     return value
 
 
-def _truncate(text: str) -> str:
-    return text if len(text) <= 40 else f"{text[:39]}…"
+def _check_sweep_size(points: int) -> None:
+    if points > MAX_SWEEP_POINTS:
+        raise UsageError(f"the sweep has more than {MAX_SWEEP_POINTS} points", hint="sweep over fewer values")

@@ -64,16 +64,17 @@ class ProgressLine(StatusLine):
 
 
 def format_progress(progress: Progress | Walks) -> str:
+    elapsed = format_duration(progress.seconds)
     if isinstance(progress, Walks):
-        return f"{format_walks(progress)}, {format_rate(progress.steps / progress.seconds)} steps/s, {format_duration(progress.seconds)}"
+        return f"{format_walks(progress)}, {format_rate(progress.steps / progress.seconds)} steps/s, {elapsed}"
+    memory = format_bytes(progress.memory_bytes)
     if progress.choices is not None:
         tried = f"{progress.generated:,} of {progress.choices:,} choices tried"
-        resources = f"{format_bytes(progress.memory_bytes)}, {format_duration(progress.seconds)}"
-        return f"{pluralize(progress.distinct, 'initial state')}, {tried}, {resources}"
+        return f"{pluralize(progress.distinct, 'initial state')}, {tried}, {memory}, {elapsed}"
     disk = ""
     if progress.disk_bytes is not None and progress.disk_free is not None:
         disk = f", {format_bytes(progress.disk_bytes)} on disk ({format_bytes(progress.disk_free)} free)"
     return (
         f"depth {progress.depth:,}: {pluralize(progress.distinct, 'distinct state')}, {format_rate(progress.rate)}/s, "
-        f"{progress.left_on_queue:,} on queue, {format_bytes(progress.memory_bytes)}{disk}, {format_duration(progress.seconds)}"
+        f"{progress.left_on_queue:,} on queue, {memory}{disk}, {elapsed}"
     )

@@ -24,7 +24,11 @@ TIME_UNITS = {
 
 def parse_count(text: str, option: str) -> int:
     """Parse a positive integer such as `1000`, `1_000_000` or `10M`. Raises UsageError."""
-    return _to_int(_parse_scaled(text, option, COUNT_UNITS, "a number such as 1000000, 1_000_000 or 10M"), text, option)
+    value = _parse_scaled(text, option, COUNT_UNITS, "a number such as 1000000, 1_000_000 or 10M")
+    # Scaling is inexact: 1.1k is 1100.0000000000002.
+    if not math.isclose(value, round(value), rel_tol=1e-12):
+        raise UsageError(f"{option} {text}: the value must be an integer")
+    return _to_int(value, text, option)
 
 
 def parse_bytes(text: str, option: str) -> int:

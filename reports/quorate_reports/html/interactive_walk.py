@@ -32,7 +32,7 @@ MAX_BLOCKED_REASONS = 3
 
 @dataclass(frozen=True)
 class StepChoice:
-    """An outgoing step of a state, with the extended `path` and its `diff_states`. `path` is None if a bound prunes the
+    """An outgoing step of a state, with the extended `path` and its `changes`. `path` is None if a bound prunes the
     step (`cut`) or the step fails (`fault`). `is_idle` marks a step that leaves the state unchanged."""
 
     call: str
@@ -49,7 +49,7 @@ class BlockedAction:
 
     action: str
     reasons: tuple[tuple[str, str], ...]
-    more: int = 0
+    omitted: int = 0
 
 
 @dataclass(frozen=True)
@@ -65,9 +65,9 @@ class NextStepMenu:
         return all(choice.path is None for choice in self.choices)
 
     @property
-    def refused(self) -> int:
+    def disabled_count(self) -> int:
         """The total number of disabled argument choices."""
-        return sum(len(action.reasons) + action.more for action in self.blocked)
+        return sum(len(action.reasons) + action.omitted for action in self.blocked)
 
 
 class ModelExplorer:

@@ -20,6 +20,6 @@ def diagram_markup(diagram: SequenceDiagram) -> Markup:
 def walk_markup(trace: Trace, *, is_violation: bool) -> Markup:
     """Render the explorer's walk as inline SVG, highlighting the last row as the current or the violating state."""
     diagram = build_diagram(trace)
-    mood: Highlight = "bad" if is_violation else "here"
-    rows = (*diagram.rows[:-1], replace(diagram.rows[-1], highlight=mood))
+    highlight: Highlight = "bad" if is_violation else "here"
+    rows = (*diagram.rows[:-1], replace(diagram.rows[-1], highlight=highlight))
     return diagram_markup(replace(diagram, rows=rows))

@@ -23,19 +23,19 @@ from quorate_reports.text.wording import WITNESS_KINDS
 
 @dataclass(frozen=True)
 class StepView:
-    """A step's label (`what`), its changes, the resulting state, and the steps possible `next`.
+    """A step's label, its changes, the resulting state, and the steps possible `next`.
 
-    A failing step has no resulting state and so no tables. `mark` is "bad", "good", "loop" or empty. `closes` marks the
-    step that closes a lasso, and `is_told` a step whose title already describes its effect.
+    A failing step has no resulting state and so no tables. `mark` is "bad", "good", "loop" or empty. A step with a
+    title already describes its effect.
     """
 
-    what: str
+    label: str
     changes: tuple[Change, ...]
     tables: tuple[StateTable, ...]
     mark: str = ""
-    closes: bool = False
+    closes_lasso: bool = False
     next: NextStepMenu | None = None
-    is_told: bool = False
+    has_title: bool = False
 
 
 @dataclass(frozen=True)
@@ -75,7 +75,7 @@ def trace_to_html(trace: Trace) -> str:
     """Render a trace as a self-contained HTML page."""
     [view] = build_trace_views([trace])
     return render_page(
-        "alone.html",
+        "single_trace.html",
         script="report.js",
         title=f"{printable(trace.model)}: {view.title}",
         model=printable(trace.model),

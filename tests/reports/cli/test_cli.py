@@ -523,3 +523,7 @@ def test_exit_code_reference_lists_all_codes_in_order(repository):
     page = (repository / "docs/reference/exit-codes.md").read_text()
     assert sorted(map(int, re.findall(r"^\| (\d+) \|", page, re.MULTILINE))) == sorted(Exit)
     assert ", ".join(map(str, map(int, Exit))) in page
+
+
+def test_watch_rejects_contradictory_z3_options(quorate, models):
+    assert quorate("check", f"{models}:Counter", "--watch", "--no-z3", "--z3-time", "1s").code == Exit.USAGE

@@ -125,3 +125,9 @@ def test_nonpositive_limit_error_states_minimum(parse, text):
 def test_invalid_limit_is_usage_error(parse, text):
     with pytest.raises(UsageError):
         parse(text, "--max")
+
+
+def test_count_must_be_an_integer_after_scaling():
+    assert parse_count("1.1k", "--max") == 1100
+    with pytest.raises(UsageError):
+        parse_count("2.5", "--max")

@@ -10,14 +10,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
-from quorate.data.reasons.advice import SuggestedCommand, SuggestInvariant
+from quorate.data.reasons.advice import ExpectedViolationMissed, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
-from quorate.data.verdict import Inconclusive, Verdict, exit_code, worst_verdict
+from quorate.data.verdict import Inconclusive, exit_code, worst_verdict
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.faults import load_with_faults
-from quorate_reports.cli.options import (
-    shell_command,
-)
+from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate_reports.cli.save_trace import require_writable
 from quorate_reports.commands.check.next_commands import suggest_next_steps
@@ -171,7 +169,7 @@ class CheckCommand:
             self.outcomes.append(run)
             rows.append((values, run.result))
             data.append(_check_run_to_data(run))
-            interrupted = _was_interrupted(run.result)
+            interrupted = isinstance(run.result.verdict, Inconclusive) and run.result.verdict.cause == "interrupted"
         code = max(codes) if codes else int(exit_code(worst_verdict(tuple(run.result.verdict for run in runs))))
         reproduce = shell_command("check", self.options)
         if self.options.is_json:
@@ -191,7 +189,8 @@ class CheckCommand:
 
         write_sweep(self.page, grid.swept, rows, verbose=self.options.verbose)
         # Notes on untaken actions differ from point to point, so only those on broken variants are shown.
-        write_notes(self.page, list(dict.fromkeys(run.variant_note for run in runs if run.variant_note)))
+        notes = dict.fromkeys(note for run in runs for note in run.notes if isinstance(note, ExpectedViolationMissed))
+        write_notes(self.page, list(notes))
         failed = next((run for run in runs if run.files), None)
         if failed is not None:
             self.page.blank()
@@ -224,11 +223,6 @@ def _validate_report_path(path: Path, grid: ParameterGrid) -> None:
     if path.is_dir():
         raise UsageError(f"--report {path}: this is a folder", hint=f"name a file, such as {path / 'report.html'}")
     require_writable(path.parent, "--report in")
-
-
-def _was_interrupted(result: CheckResult) -> bool:
-    verdict: Verdict = result.verdict
-    return isinstance(verdict, Inconclusive) and verdict.cause == "interrupted"
 
 
 def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:

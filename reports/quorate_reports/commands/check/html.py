@@ -78,7 +78,7 @@ def check_to_html(
     `reproduce` is the command that repeats the check, and `notes` are caveats shown with the verdict. Given `model`,
     each step of a trace also lists the steps that could follow it.
     """
-    traces = _collect_traces(result)
+    traces = collect_traces(result)
     views = build_trace_views(traces, model)
     names = {id(trace): view.name for trace, view in zip(traces, views, strict=True)}
     groups = [
@@ -117,7 +117,7 @@ def check_to_html(
     )
 
 
-def _collect_traces(result: CheckResult) -> list[Trace]:
+def collect_traces(result: CheckResult) -> list[Trace]:
     """Return the counterexamples, starting with the verdict's, followed by the reachability witnesses."""
     witnesses = [item.witness for item in result.properties if item.witness is not None]
     return [*counterexamples(result), *witnesses]
@@ -153,17 +153,15 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     """Return the search statistics as (label, value, remark) rows, using TLC's terms."""
     states, seconds = result.states, result.seconds
     speed = f"{format_rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
+    phases = {"load": seconds.load, "compile": seconds.compile, "explore": seconds.explore}
+    times = ", ".join(f"{phase} {format_duration(duration)}" for phase, duration in phases.items())
     rows = [
         ("distinct states", f"{states.distinct:,}", f"{states.generated:,} generated"),
         ("depth", f"{states.depth:,}", "states on the longest shortest path"),
         ("left on queue", f"{states.left_on_queue:,}", "states not expanded"),
         ("cut", f"{states.cut:,}", "steps that bounds dropped"),
         ("terminal", f"{states.terminal:,}", "states without any step"),
-        (
-            "time",
-            format_duration(seconds.total),
-            f"load {format_duration(seconds.load)}, compile {format_duration(seconds.compile)}, explore {format_duration(seconds.explore)}",
-        ),
+        ("time", format_duration(seconds.total), times),
         ("memory", format_bytes(result.memory_bytes), speed),
     ]
     if result.symmetry is not None and result.symmetry.nodes:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import Diagnostic
-from quorate.data.reasons.advice import ExpectedViolationMissed, MissingDecorator, UntakenActions
+from quorate.data.reasons.advice import AdviceNote, ExpectedViolationMissed, MissingDecorator, UntakenActions
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, HoldsWithinBounds
 from quorate_reports.text.values import format_parameters
@@ -14,7 +14,12 @@ if TYPE_CHECKING:
     from quorate.language.model import Model
 
 
-def missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
+def verdict_notes(result: CheckResult, instance: Model) -> tuple[AdviceNote, ...]:
+    notes = _missed_bug_note(result, instance), untaken_note(result), _missing_decorator_note(result)
+    return tuple(note for note in notes if note)
+
+
+def _missed_bug_note(result: CheckResult, instance: Model) -> ExpectedViolationMissed | None:
     """Return a note with the parameters that expose a broken variant's bug, if this check passed despite it."""
     expected = instance.expected
     checked = {item.name for item in result.properties}
@@ -32,7 +37,7 @@ def untaken_note(result: CheckResult) -> UntakenActions | None:
     return UntakenActions(names) if names and _has_passed(result) else None
 
 
-def uncalled_note(result: CheckResult) -> MissingDecorator | None:
+def _missing_decorator_note(result: CheckResult) -> MissingDecorator | None:
     """Return a note on the first method that a passing check ignored because it lacks a decorator."""
     warnings = [item for item in result.suspicions if isinstance(item, Diagnostic) and item.code in ("Q906", "Q907")]
     return MissingDecorator(warnings[0]) if warnings and _has_passed(result) else None

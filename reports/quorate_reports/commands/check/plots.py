@@ -17,8 +17,7 @@ class DepthHistogram:
 
     svg: Markup
     summary: str
-    most: int
-    first: int
+    tallest: int
     last: int
 
 
@@ -44,8 +43,11 @@ def depth_histogram(levels: Sequence[int]) -> DepthHistogram | None:
         )
     widest = levels.index(max(levels)) + 1
     summary = f"{len(levels):,} depths; most states, {max(levels):,}, at depth {widest:,}"
-    svg = _plot_svg(len(bins) * 10, summary, "".join(bars))
-    return DepthHistogram(svg, summary, tallest, 1, len(levels))
+    svg = Markup(
+        f'<svg class="plot" viewBox="0 0 {len(bins) * 10} {PLOT_HEIGHT}" preserveAspectRatio="none" role="img" '
+        f'aria-label="{summary}">{"".join(bars)}</svg>'
+    )
+    return DepthHistogram(svg, summary, tallest, len(levels))
 
 
 def proportion_bar(value: int, maximum: int) -> Markup:
@@ -55,11 +57,4 @@ def proportion_bar(value: int, maximum: int) -> Markup:
     return Markup(
         f'<svg class="bar" viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">'
         f'<rect class="ground" x="0" y="0" width="100" height="10"/>{bar}</svg>'
-    )
-
-
-def _plot_svg(width: int, label: str, body: str) -> Markup:
-    return Markup(
-        f'<svg class="plot" viewBox="0 0 {width} {PLOT_HEIGHT}" preserveAspectRatio="none" role="img" '
-        f'aria-label="{label}">{body}</svg>'
     )

@@ -15,11 +15,9 @@ from quorate_reports.text.properties import LIVENESS_KINDS
 def suggest_liveness(model: type[Model], spec: str) -> list[SuggestedCommand]:
     """Suggest checking a subclass that has liveness properties, if the model itself has none."""
     subclass = _liveness_subclass_spec(model, spec)
-    return (
-        []
-        if subclass is None
-        else [SuggestedCommand("check liveness", shell.join_command(["quorate", "check", subclass]))]
-    )
+    if subclass is None:
+        return []
+    return [SuggestedCommand("check liveness", shell.join_command(["quorate", "check", subclass]))]
 
 
 def suggest_suite(model: type[Model], spec: str) -> list[SuggestedCommand]:

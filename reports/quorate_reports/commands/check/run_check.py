@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import quorate
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
-from quorate.data.reasons.advice import AdviceNote, ExpectedViolationMissed, MissingDecorator, UntakenActions
+from quorate.data.reasons.advice import AdviceNote
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated
 from quorate_reports.cli.options import shell_command
@@ -19,7 +19,7 @@ from quorate_reports.cli.progress import ProgressLine
 from quorate_reports.cli.quantities import parse_bytes, parse_count, parse_seconds
 from quorate_reports.cli.save_trace import default_out_folder, try_save_traces, write_atomically
 from quorate_reports.cli.trace_model_lookup import trace_source
-from quorate_reports.commands.check.notes import missed_bug_note, uncalled_note, untaken_note
+from quorate_reports.commands.check.notes import verdict_notes
 from quorate_reports.commands.check.spill_to_disk import should_spill, unused_store_folder
 from quorate_reports.commands.disk_search.dask_cluster import cluster_executor
 from quorate_reports.text.console import BAD, WARN, TextPage
@@ -49,15 +49,9 @@ class CheckRun:
     result: CheckResult
     reproduce: str
     files: tuple[Path, ...]
-    variant_note: ExpectedViolationMissed | None
-    untaken_note: UntakenActions | None
-    uncalled_note: MissingDecorator | None
+    notes: tuple[AdviceNote, ...]
     layout: LayoutReport | None
     store: Path | None
-
-    @property
-    def notes(self) -> tuple[AdviceNote, ...]:
-        return tuple(note for note in (self.variant_note, self.untaken_note, self.uncalled_note) if note)
 
 
 class CheckRunner:
@@ -91,8 +85,7 @@ class CheckRunner:
         result = replace(result, seconds=seconds)
         reproduce = shell_command("check", self.options, instance.parameter_values)
         files = self._save_traces(result, folder, reproduce, type(instance))
-        notes = missed_bug_note(result, instance), untaken_note(result), uncalled_note(result)
-        return CheckRun(instance, result, reproduce, files, *notes, layout, store)
+        return CheckRun(instance, result, reproduce, files, verdict_notes(result, instance), layout, store)
 
     def _retry_on_disk(self, build: ModelBuild, partial: CheckResult, folder: Path) -> tuple[CheckResult, Path | None]:
         """Repeat on disk a search that ran out of memory. Its folder is kept only if the result is inconclusive."""

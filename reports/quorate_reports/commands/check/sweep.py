@@ -29,32 +29,28 @@ def write_sweep(page: TextPage, swept: Sequence[str], rows: Sequence[SweepRow], 
     header = [*swept, *counts, *map(printable, names)]
     alignment = "r" * (len(swept) + len(counts))
     widths = [max(len(name), *(len(_unstyled(row[column])) for row in table)) for column, name in enumerate(header)]
-    if sum(widths) + COLUMN_GAP * len(header) <= page.width:
-        page.table(header, table, indent=2, align=alignment)
-        _write_footnotes(page, swept, rows)
-        return
+    fits = sum(widths) + COLUMN_GAP * len(header) <= page.width
     numbers = [str(number) for number in range(1, len(names) + 1)]
-    page.table([*swept, *counts, *numbers], table, indent=2, align=alignment)
+    page.table(header if fits else [*swept, *counts, *numbers], table, indent=2, align=alignment)
     _write_footnotes(page, swept, rows)
-    page.blank()
-    for number, name in zip(numbers, names, strict=True):
-        page.line((f"{number:>3}  ", DIM), printable(name), indent=1)
+    if not fits:
+        page.blank()
+        for number, name in zip(numbers, names, strict=True):
+            page.line((f"{number:>3}  ", DIM), printable(name), indent=1)
 
 
 def _sweep_headline(results: Sequence[CheckResult], points: int) -> Segment:
     verdict = worst_verdict(tuple(result.verdict for result in results))
-    style = verdict_style(verdict) if len(results) == points else WARN
     failing = sum(isinstance(result.verdict, Violated) for result in results)
     unknown = points - len(results) + sum(isinstance(result.verdict, Inconclusive | Vacuous) for result in results)
+    style = verdict_style(verdict) if failing or len(results) == points else WARN
     if failing:
         message = f"Something fails in {failing} of {pluralize(points, 'case')}"
     elif unknown:
         message = f"Nothing fails, and in {unknown} of {pluralize(points, 'case')} not all is known"
     else:
         message = f"All checks pass in {'the only case' if points == 1 else f'all {points} cases'}"
-    return f"{VERDICT_MARKS[verdict_style(verdict) if failing else style]} {message}", verdict_style(
-        verdict
-    ) if failing else style
+    return f"{VERDICT_MARKS[style]} {message}", style
 
 
 def _table_row(

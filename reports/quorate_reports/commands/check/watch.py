@@ -13,6 +13,7 @@ from quorate.host.console import enable_ansi_escapes
 from quorate.language.loading.finder import resolve_model_file, split_spec
 from quorate.language.loading.importer import loaded_files
 from quorate_reports.cli.error_handling import run_reporting_errors
+from quorate_reports.commands.check.run_check import parse_limits
 from quorate_reports.text.console import DIM, TextPage
 
 if TYPE_CHECKING:
@@ -32,11 +33,13 @@ def watch(
 ) -> int:
     """Run `check` now and after every change until Ctrl-C, and return the last exit code.
 
-    z3 would dominate the run time, so it is skipped unless `--z3-time` is given. Raises UsageError unless the format is
-    text.
+    z3 would dominate the run time, so it is skipped unless `--z3-time` is given. Raises UsageError for an invalid limit
+    or a format other than text.
     """
     if options.format != "text":
         raise UsageError(f"--watch is for people, and --format {options.format} is not", hint="leave one of them out")
+    # No edit of the model can fix an invalid option, so report it before watching.
+    parse_limits(options)
     options = replace(options, no_z3=options.z3_time is None)
     file = (resolve_model_file(split_spec(options.model)[0]) or Path("model.py")).resolve()
     sources: dict[Path, bytes] = {}

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import socket
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
 
@@ -27,13 +26,13 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.quantities import parse_seconds
+from quorate_reports.commands.check.html import collect_traces
 from quorate_reports.commands.explore.page import CheckStatus
 from quorate_reports.commands.explore.server import AllowedHosts, explorer_app
 from quorate_reports.html.interactive_walk import ModelExplorer
 from quorate_reports.text.console import BOLD, DIM, TextPage
-from quorate_reports.text.result import counterexamples, format_headline
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import CSS_CLASSES, pluralize, verdict_style
+from quorate_reports.text.wording import pluralize
 
 DEFAULT_CHECK_TIME = "60s"
 
@@ -78,12 +77,7 @@ class BackgroundCheck:
     def status(self) -> CheckStatus:
         """Return the check's current progress, or its verdict and traces once it has finished."""
         if self.result is not None:
-            traces = [
-                *counterexamples(self.result),
-                *(p.witness for p in self.result.properties if p.witness is not None),
-            ]
-            verdict = self.result.verdict
-            return CheckStatus(False, format_headline(self.result), CSS_CLASSES[verdict_style(verdict)], tuple(traces))
+            return CheckStatus.finished(self.result, collect_traces(self.result))
         if self.error is not None:
             return CheckStatus(False, f"the check fails: {printable(self.error.message)}", "bad")
         if self.progress is None:
@@ -136,9 +130,8 @@ def serve_explorer(options: ExploreOptions, page: TextPage, interrupted: Callabl
     return 0
 
 
-@contextlib.contextmanager
-def _open_listener(host: str, port: int) -> Iterator[socket.socket]:
-    """Yield a listening TCP socket. Raises UsageError if the host is unknown or the port is unavailable."""
+def _open_listener(host: str, port: int) -> socket.socket:
+    """Return a listening TCP socket. Raises UsageError if the host is unknown or the port is unavailable."""
     try:
         family, _, _, _, address = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0]
     except (OSError, UnicodeError) as error:
@@ -149,11 +142,10 @@ def _open_listener(host: str, port: int) -> Iterator[socket.socket]:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         listener.bind(address)
         listener.listen(64)
-        yield listener
     except OSError as error:
-        raise UsageError(f"port {port} of {host}: {error.strerror}", hint="--port 0 takes one that is free") from error
-    finally:
         listener.close()
+        raise UsageError(f"port {port} of {host}: {error.strerror}", hint="--port 0 takes one that is free") from error
+    return listener
 
 
 def _run_uvicorn(app: Starlette, listener: socket.socket, interrupted: Callable[[], bool]) -> None:
@@ -167,7 +159,7 @@ def _run_uvicorn(app: Starlette, listener: socket.socket, interrupted: Callable[
             self.should_exit = self.should_exit or interrupted()
 
         async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-            app.state.end_answers()
+            app.state.stop_worker()
             await super().shutdown(sockets)
 
     config = uvicorn.Config(app, log_level="warning", access_log=False, lifespan="off", ws="none", server_header=False)

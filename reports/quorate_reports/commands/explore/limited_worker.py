@@ -14,8 +14,8 @@ from typing import Any, Generic, TypeVar
 from quorate.data.errors import InternalError, QuorateError
 from quorate.host import processes
 
-Question = TypeVar("Question")
-Answer = TypeVar("Answer")
+Request = TypeVar("Request")
+Response = TypeVar("Response")
 MAX_REQUEST_BYTES = 2 * 10**9
 """The additional memory that one request may use."""
 POLL_SECONDS = 0.05
@@ -23,11 +23,11 @@ READY = "ready"
 """The worker's first message, so that its start-up time is not charged to the first request."""
 
 
-class LimitedWorker(Generic[Question, Answer]):
+class LimitedWorker(Generic[Request, Response]):
     """A subprocess that calls `handler` on one request at a time. Each call may use `seconds` of CPU time, and may stay
     blocked (on a lock, for example) for equally long."""
 
-    def __init__(self, handler: Callable[[Question], Answer], seconds: float) -> None:
+    def __init__(self, handler: Callable[[Request], Response], seconds: float) -> None:
         self._handler, self._seconds = handler, seconds
         self._lock, self._is_closed = threading.Lock(), False
         self._start_process()
@@ -36,7 +36,7 @@ class LimitedWorker(Generic[Question, Answer]):
         self._process, self._pipe = processes.start_child(_worker_loop, self._handler, self._seconds)
         self._is_ready = False
 
-    def call(self, request: Question) -> Answer | None:
+    def call(self, request: Request) -> Response | None:
         """Return the handler's response, or None if it exceeded a limit. Raises InternalError if the handler fails."""
         with self._lock:
             if self._is_closed:
@@ -51,10 +51,10 @@ class LimitedWorker(Generic[Question, Answer]):
                     self._start_process()
             if isinstance(reply, QuorateError):
                 raise reply if isinstance(reply, InternalError) else InternalError(reply.message, hint=reply.hint)
-            response: Answer | None = reply
+            response: Response | None = reply
             return response
 
-    def _send_and_wait(self, request: Question) -> Any:
+    def _send_and_wait(self, request: Request) -> Any:
         if not self._is_ready:
             if (first := self._pipe.recv()) != READY:
                 return first

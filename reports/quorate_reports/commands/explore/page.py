@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 from markupsafe import Markup
 
 from quorate.data.errors import QuorateError, UsageError
+from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.explain_property import explain_expression, explain_property
 from quorate.execution.state_expression import StateExpression
@@ -19,8 +20,9 @@ from quorate_reports.html.interactive_walk import ChoicePath, ModelExplorer, for
 from quorate_reports.html.jinja_env import embedded_json, load_template, render_page
 from quorate_reports.html.state_table import build_state_tables
 from quorate_reports.html.trace_drawing import walk_markup
+from quorate_reports.text.result import format_headline
 from quorate_reports.text.values import format_step, format_value, printable
-from quorate_reports.text.wording import WITNESS_KINDS, trace_headline
+from quorate_reports.text.wording import CSS_CLASSES, WITNESS_KINDS, trace_headline, verdict_style
 
 CONTENT_SECURITY_POLICY = "default-src 'none'; base-uri 'none'; form-action 'self'; connect-src 'self'"
 MAX_EXPR_CHARS = 1000
@@ -34,17 +36,16 @@ class PropertyValue:
     kind: str
     value: str
     tone: str
-    why: str = ""
+    explanation: str = ""
 
 
 @dataclass(frozen=True)
 class EvalResult:
-    """The value of a user's expression with an explanation, or an error message if `is_refused` is set."""
+    """The value of a user's expression with an explanation, or an error message if `is_error` is set."""
 
-    expression: str
     text: str
-    why: str = ""
-    is_refused: bool = False
+    explanation: str = ""
+    is_error: bool = False
 
 
 @dataclass(frozen=True)
@@ -62,9 +63,13 @@ class CheckStatus:
     """The status of the background check. `traces` holds its counterexamples and witnesses, in report order."""
 
     is_running: bool
-    sentence: str
+    message: str
     tone: str = "quiet"
     traces: tuple[Trace, ...] = ()
+
+    @staticmethod
+    def finished(result: CheckResult, traces: Sequence[Trace]) -> CheckStatus:
+        return CheckStatus(False, format_headline(result), CSS_CLASSES[verdict_style(result.verdict)], tuple(traces))
 
 
 @dataclass(frozen=True)
@@ -101,11 +106,9 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
     failures = [route for route in map(explorer.find_path, traces) if route is not None]
     calls = ["start" if len(explorer.initial_states) == 1 else f"start {path[0] + 1}"]
     calls += [format_step(step) for step in trace.steps[1:]]
-    return render_page(
+    return _render(
         "explore.html",
-        script="explore.js",
-        policy=CONTENT_SECURITY_POLICY,
-        **_header_context(explorer.model),
+        explorer.model,
         path=format_path(path),
         length=len(path) - 1,
         trail=[(index, call, explorer_url(path[: index + 1], expression)) for index, call in enumerate(calls)],
@@ -115,14 +118,14 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
         tables=build_state_tables(state, before),
         next=explorer.next(path, run.last_state),
         link=lambda target: explorer_url(target, expression),
-        written=format_path,
-        truths=values,
+        format_path=format_path,
+        properties=values,
         expression=expression,
         answer=evaluate_expression(explorer.model, run.last_state, expression) if expression else None,
         drawing=walk_markup(trace, is_violation=any(value.tone == "bad" for value in values)),
         data=embedded_json(state),
-        beside=render_check_status(explorer, status, expression),
-        leads=lambda target: any(route[: len(target)] == target for route in failures),
+        status=render_check_status(explorer, status, expression),
+        leads_to_violation=lambda target: any(route[: len(target)] == target for route in failures),
     )
 
 
@@ -137,25 +140,13 @@ def render_start_page(explorer: ModelExplorer, expression: str, status: CheckSta
         )
         for index, state in enumerate(states)
     ]
-    return render_page(
-        "start.html",
-        script="explore.js",
-        policy=CONTENT_SECURITY_POLICY,
-        **_header_context(explorer.model),
-        starts=choices,
-        beside=render_check_status(explorer, status, expression),
+    return _render(
+        "start.html", explorer.model, starts=choices, status=render_check_status(explorer, status, expression)
     )
 
 
 def render_error_page(explorer: ModelExplorer, error: QuorateError) -> str:
-    return render_page(
-        "refusal.html",
-        script="explore.js",
-        policy=CONTENT_SECURITY_POLICY,
-        **_header_context(explorer.model),
-        message=printable(error.message),
-        hint=printable(error.hint or ""),
-    )
+    return _render("error.html", explorer.model, message=printable(error.message), hint=printable(error.hint or ""))
 
 
 def render_check_status(explorer: ModelExplorer, status: CheckStatus | None, expression: str = "") -> Markup:
@@ -168,7 +159,7 @@ def render_check_status(explorer: ModelExplorer, status: CheckStatus | None, exp
         if path is not None:
             is_good = trace.kind in WITNESS_KINDS
             links.append(TraceLink(trace_headline(trace), is_good, explorer_url(path, expression), format_path(path)))
-    return Markup(load_template("beside.html").render(background=status, found=links))
+    return Markup(load_template("check_status.html").render(status=status, links=links))
 
 
 def explorer_url(path: ChoicePath, expression: str = "") -> str:
@@ -180,20 +171,16 @@ def explorer_url(path: ChoicePath, expression: str = "") -> str:
 def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
     """Evaluate a user's expression in a state. An invalid or failing expression gives a refused result."""
     if len(text) > MAX_EXPR_CHARS:
-        return EvalResult(
-            text[:MAX_EXPR_CHARS], f"an expression here has at most {MAX_EXPR_CHARS:,} characters", is_refused=True
-        )
+        return EvalResult(f"an expression here has at most {MAX_EXPR_CHARS:,} characters", is_error=True)
     try:
         expression = StateExpression(model, text)
         value = expression.evaluate(state)
     except UsageError as error:
-        return EvalResult(
-            text, printable(f"{error.message}{f' ({error.hint})' if error.hint else ''}"), is_refused=True
-        )
+        return EvalResult(printable(f"{error.message}{f' ({error.hint})' if error.hint else ''}"), is_error=True)
     if isinstance(value, Fault):
-        return EvalResult(text, printable(f"it has no value in this state: {value.message}"), is_refused=True)
+        return EvalResult(printable(f"it has no value in this state: {value.message}"), is_error=True)
     explanation = explain_expression(expression, state).line() if isinstance(value, bool) else ""
-    return EvalResult(text, format_value(value), printable(explanation))
+    return EvalResult(format_value(value), printable(explanation))
 
 
 def evaluate_properties(model: Model, states: Sequence[State]) -> list[PropertyValue]:
@@ -228,7 +215,8 @@ def _evaluate_condition(kind: str, name: str, prop: Any, condition: Any, views: 
     return PropertyValue(printable(name), label, "true" if value else "false", tone, explanation)
 
 
-def _header_context(model: Model) -> dict[str, Any]:
+def _render(template: str, model: Model, **values: Any) -> str:
     name = printable(type(model).__name__)
     parameters = [(printable(key), format_value(value)) for key, value in model.parameter_values.items()]
-    return {"title": f"{name}: explore", "model": name, "parameters": parameters}
+    values |= {"title": f"{name}: explore", "model": name, "parameters": parameters}
+    return render_page(template, script="explore.js", policy=CONTENT_SECURITY_POLICY, **values)

@@ -119,5 +119,5 @@ def explorer_app(
         routes = [Route("/", respond), Route("/beside", respond)]
         app = Starlette(routes=routes, middleware=[Middleware(SameOriginMiddleware, names=names)])
         # Shutdown calls this, so that it does not wait for a request in progress.
-        app.state.end_answers = worker.close
+        app.state.stop_worker = worker.close
         yield app

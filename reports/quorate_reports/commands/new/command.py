@@ -62,10 +62,8 @@ def _write_starter(file: Path, name: str, page: TextPage) -> int:
 def _validate_file_name(file: Path) -> None:
     """Raise UsageError unless the name ends in `.py` and shadows neither a standard module nor `quorate`."""
     if file.suffix != ".py":
-        raise UsageError(
-            f"a model is a Python file, and {file} is none",
-            hint=shell.join_command(["quorate", "new", f"{file.name or 'jobs'}.py"]),
-        )
+        hint = shell.join_command(["quorate", "new", f"{file.name or 'jobs'}.py"])
+        raise UsageError(f"a model is a Python file, and {file} is none", hint=hint)
     if file.stem in sys.stdlib_module_names or file.stem == "quorate":
         hint = f"quorate new {shell.quote(str(file.with_stem(f'my_{file.stem}')))}"
         raise UsageError(f"programs beside {file.name} could no longer import Python's {file.stem}", hint=hint)

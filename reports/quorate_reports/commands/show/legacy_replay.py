@@ -43,12 +43,8 @@ class ReplayOptions:
 
 def run(options: ReplayOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     trace = read_trace(Path(options.trace))
-    model, budgets = resolve_trace_model(
-        trace,
-        options.model,
-        options.faults,
-        hint=shell.join_command(["quorate", "replay", str(options.trace), "MODEL"]),
-    )
+    hint = shell.join_command(["quorate", "replay", options.trace, "MODEL"])
+    model, budgets = resolve_trace_model(trace, options.model, options.faults, hint=hint)
     if not is_json(options.format):
         return show_trace(ShowOptions(subject=options.trace, model=model, faults=budgets), page, errors)
     replay = replay_saved_trace(trace, model, budgets)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import MISSING, dataclass, fields
+from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import TypeVar
 
@@ -16,7 +16,7 @@ from quorate_reports.text.console import OutputError
 
 TRACE, GRAPH = "a trace", "the states of a model"
 """Help headings of the options that apply only to traces, or only to state graphs."""
-Known = TypeVar("Known", bound=str)
+Format = TypeVar("Format", bound=str)
 """A `Literal` type of supported output formats."""
 SHOW_FORMATS = ("text", "json", "svg", "png", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
 
@@ -96,11 +96,11 @@ def is_trace_file(subject: str) -> bool:
 def reject_option_group(options: ShowOptions, group: str) -> None:
     """Raise UsageError if any option in `group` was given."""
     for field in fields(options):
-        if field.metadata.get("group") == group and getattr(options, field.name) != field.default is not MISSING:
+        if field.metadata.get("group") == group and getattr(options, field.name) != field.default:
             raise UsageError(f"{field.metadata['flags'][0]} is for {group}", hint="`quorate show --help` says more")
 
 
-def resolve_format(options: ShowOptions, supported: tuple[Known, ...]) -> Known:
+def resolve_format(options: ShowOptions, supported: tuple[Format, ...]) -> Format:
     """Return `--format`, or infer the format from the suffix of `--out`. Raises UsageError if it is unsupported."""
     out, requested = options.out, options.format
     if requested is None:

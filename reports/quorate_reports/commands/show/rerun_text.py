@@ -7,7 +7,6 @@ from typing import assert_never
 
 from quorate.execution.rerun_outcome import Blocked, Gone, Rerun, Still, Undecided
 from quorate_reports.text.console import BAD, GOOD, WARN, TextPage
-from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import change_segments, write_source_excerpt
 from quorate_reports.text.values import diff_states, format_call, printable
 from quorate_reports.text.wording import WITNESS_KINDS, failure_label
@@ -19,6 +18,7 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
     """Write the outcome of a replay, and how the model differs from the one that produced the trace."""
     outcome = replay.outcome
     label = failure_label(replay.recorded)
+    style = WARN if replay.exit_code else GOOD
     match outcome:
         case Still(trace) if trace.kind == "difference":
             other = printable(trace.property or "the other version")
@@ -31,12 +31,12 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
             )
         case Blocked():
             step = format_call(outcome.action, outcome.arguments)
-            page.line((f"{label} no longer happens: blocked at step {outcome.number}", _outcome_style(replay)))
+            page.line((f"{label} no longer happens: blocked at step {outcome.number}", style))
             page.line(f"{step} is {'cut by a bound' if outcome.cut else 'not possible'}", indent=2)
             page.line(printable(outcome.reason), indent=DETAIL_INDENT)
             write_source_excerpt(page, outcome.span, indent=DETAIL_INDENT)
         case Gone(trace, reason):
-            page.line((f"{label} no longer happens: the trace runs to its end", _outcome_style(replay)))
+            page.line((f"{label} no longer happens: the trace runs to its end", style))
             page.line(printable(reason), indent=2)
         case Undecided(reason):
             page.line((f"{label}: not known whether it still happens", WARN))
@@ -46,21 +46,15 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
     _write_differences(page, replay, lost_parameters)
 
 
-def _outcome_style(replay: Rerun) -> str:
-    return WARN if replay.exit_code else GOOD
-
-
 def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) -> None:
     differences: Sequence[tuple[str, tuple[str, ...]]] = (
         ("gained the variables", replay.gained),
         ("lost the variables", replay.lost),
         ("lost the parameters", tuple(lost_parameters)),
     )
-    notes: list[Segment] = [
-        (f"the model has {phrase} {', '.join(map(printable, names))}", WARN) for phrase, names in differences if names
-    ]
-    for note in notes:
-        page.line(note)
+    for phrase, names in differences:
+        if names:
+            page.line((f"the model has {phrase} {', '.join(map(printable, names))}", WARN))
     if replay.divergence is not None and not isinstance(replay.outcome, Undecided):
         number = replay.divergence.number
         subject = f"step {number} leads to" if number else "the start is"

@@ -44,7 +44,7 @@ def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
     path, spec = _locate_trace(options)
     trace = read_trace(path)
     if options.why is not None:
-        return _explain_step(options, page, trace, spec)
+        return _explain_step(options, page, errors, trace, spec)
     fmt = resolve_format(options, TRACE_FORMATS)
     if options.shape is not None and fmt != "text":
         raise UsageError(f"--as {options.shape} means nothing with --format {fmt}", hint="it is for text")
@@ -177,12 +177,7 @@ def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | No
     return sessions_to_sql(sessions, failure_label(trace)).encode(errors="backslashreplace")
 
 
-def _export_trace(
-    trace: Trace,
-    view: StateView,
-    fmt: ExportFormat,
-    replay: TraceReplay | None,
-) -> bytes:
+def _export_trace(trace: Trace, view: StateView, fmt: ExportFormat, replay: TraceReplay | None) -> bytes:
     """Serialize a trace in a machine-readable format, or as a sequence diagram."""
     match fmt:
         case "json":
@@ -222,7 +217,7 @@ def _export_trace(
 # -- explaining a step (--why)
 
 
-def _explain_step(options: ShowOptions, page: TextPage, trace: Trace, spec: str | None) -> int:
+def _explain_step(options: ShowOptions, page: TextPage, errors: TextPage, trace: Trace, spec: str | None) -> int:
     from quorate_reports.commands.show.explain_step import attempts_to_data, write_attempts
 
     assert options.why is not None
@@ -231,10 +226,14 @@ def _explain_step(options: ShowOptions, page: TextPage, trace: Trace, spec: str 
     fmt = resolve_format(options, ("text", "json"))
     with open_model(model_name, faults) as model:
         attempts = attempt_step(model(**dict(trace.parameters)), trace, options.why, options.at)
+    text = page if options.out is None else TextPage.in_memory(page.width)
     if fmt == "json":
-        page.verbatim(json.dumps(attempts_to_data(attempts), indent=2, ensure_ascii=False))
+        text.verbatim(json.dumps(attempts_to_data(attempts), indent=2, ensure_ascii=False))
     else:
-        write_attempts(page, attempts)
+        write_attempts(text, attempts)
+    if options.out is not None:
+        write_output_file(options.out, text.text().encode(errors="backslashreplace"))
+        errors.verbatim(f"wrote {options.out}")
     return 0
 
 

@@ -1,5 +1,5 @@
 "use strict";
-// Conveniences of the explorer. Its links and forms work without them.
+// Progressive enhancement of the explorer: its links and forms also work without JavaScript.
 
 const status = document.querySelector("[data-copy-state] + [role=status]");
 const filter = document.querySelector("input[type=search]");
@@ -36,26 +36,26 @@ document.addEventListener("keydown", (event) => {
   if (event.key === "ArrowLeft" && back) back.click();
 });
 
-// the check beside tells where it is until it has ended
-async function ask() {
-  const answer = await fetch(`/beside${location.search}`);
-  if (!answer.ok) return;
-  beside.innerHTML = await answer.text();
-  guide();
-  again();
+// Fetch the status of the background check.
+async function refreshStatus() {
+  const response = await fetch(`/beside${location.search}`);
+  if (!response.ok) return;
+  beside.innerHTML = await response.text();
+  markCounterexampleSteps();
+  pollWhileRunning();
 }
 
-// which step leads on towards a failure that the check has found
-function guide() {
-  const ways = [...document.querySelectorAll(".beside .bad[data-path]")].map((chip) => `${chip.dataset.path}.`);
+// Mark the steps that continue a counterexample found by the background check.
+function markCounterexampleSteps() {
+  const paths = [...document.querySelectorAll(".beside .bad[data-path]")].map((chip) => `${chip.dataset.path}.`);
   for (const choice of document.querySelectorAll(".choice[data-path]")) {
-    choice.querySelector(".badge").hidden = !ways.some((way) => way.startsWith(`${choice.dataset.path}.`));
+    choice.querySelector(".badge").hidden = !paths.some((path) => path.startsWith(`${choice.dataset.path}.`));
   }
 }
 
-function again() {
-  if (beside && beside.querySelector("[data-running]")) setTimeout(() => { ask().catch(() => {}); }, 500);
+function pollWhileRunning() {
+  if (beside && beside.querySelector("[data-running]")) setTimeout(() => { refreshStatus().catch(() => {}); }, 500);
 }
 
-guide();
-again();
+markCounterexampleSteps();
+pollWhileRunning();

@@ -1,5 +1,5 @@
 "use strict";
-// Steps through the traces of a report. All it shows is in the page already; without it every step stands below the other.
+// Steps through the traces of a report. All steps are already in the page; without JavaScript they appear as a list.
 
 const traces = JSON.parse(document.getElementById("traces").textContent);
 const steppers = [];
@@ -39,19 +39,19 @@ class Stepper {
     this.drawing.addEventListener("click", (event) => this.choose(event.clientY));
   }
 
-  // the drawing has a shadow root so that its styles stay its own
-  drawn() {
+  // The diagram's rows. A shadow root isolates its styles from the page.
+  diagramRows() {
     const root = this.drawing.firstElementChild.shadowRoot;
     return root ? [...root.querySelectorAll("[data-row]")] : [];
   }
 
-  // the step that is drawn nearest to a height
+  // Show the step whose row is nearest to the vertical position y.
   choose(y) {
     let best = null;
-    for (const row of this.drawn()) {
+    for (const row of this.diagramRows()) {
       const box = row.getBoundingClientRect();
-      const away = Math.max(box.top - y, y - box.bottom, 0);
-      if (best === null || away < best.away) best = { away, index: Number(row.dataset.row) };
+      const distance = Math.max(box.top - y, y - box.bottom, 0);
+      if (best === null || distance < best.distance) best = { distance, index: Number(row.dataset.row) };
     }
     if (best) this.show(best.index, true);
   }
@@ -73,7 +73,7 @@ class Stepper {
     if (this.index > 0) this.show(this.index - 1, true);
   }
 
-  show(index, linked) {
+  show(index, updatesUrl) {
     this.index = Math.max(0, Math.min(index, this.steps.length - 1));
     this.steps.forEach((step, number) => { step.hidden = number !== this.index; });
     const round = this.rounds ? `, round ${this.rounds + 1}` : "";
@@ -82,16 +82,16 @@ class Stepper {
     this.output.textContent = this.index ? `step ${this.index} of ${this.steps.length - 1}${round}` : "start";
     this.status.textContent = "";
     this.mark();
-    if (linked) {
+    if (updatesUrl) {
       active = this;
       const place = new URLSearchParams({ p: this.name, s: this.index });
       history.replaceState(null, "", `#${place}`);
     }
   }
 
-  // a band behind the current step in the drawing
+  // Highlight the current step in the diagram.
   mark() {
-    const row = this.drawn().find((element) => Number(element.dataset.row) === this.index);
+    const row = this.diagramRows().find((element) => Number(element.dataset.row) === this.index);
     if (!row) return;
     const box = row.getBBox();
     if (!this.band) {
@@ -99,7 +99,7 @@ class Stepper {
       for (const [name, value] of Object.entries({ x: 0, width: "100%", fill: "#5b8def", "fill-opacity": 0.22 })) {
         this.band.setAttribute(name, value);
       }
-      // above the ground of the columns, below everything else
+      // above the lane backgrounds, below everything else
       row.parentNode.querySelector(".life").before(this.band);
     }
     // a violating step has a band of its own
@@ -138,7 +138,7 @@ async function toClipboard(text) {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // a page opened from disk may have no clipboard of its own
+    // a page opened from disk may lack the Clipboard API
     const area = document.createElement("textarea");
     area.value = text;
     document.body.append(area);
@@ -149,9 +149,9 @@ async function toClipboard(text) {
   }
 }
 
-function follow() {
+function followUrlFragment() {
   const place = new URLSearchParams(location.hash.slice(1));
-  const stepper = steppers.find((one) => one.name === place.get("p"));
+  const stepper = steppers.find(({ name }) => name === place.get("p"));
   if (!stepper) return;
   active = stepper;
   stepper.rounds = 0;
@@ -171,6 +171,6 @@ document.documentElement.classList.add("scripted");
 for (const section of document.querySelectorAll(".trace")) steppers.push(new Stepper(section));
 for (const stepper of steppers) stepper.show(stepper.returns ? stepper.loop + 1 : stepper.steps.length - 1, false);
 active = steppers[0] || null;
-follow();
-addEventListener("hashchange", follow);
+followUrlFragment();
+addEventListener("hashchange", followUrlFragment);
 document.addEventListener("keydown", onKey);

@@ -178,7 +178,7 @@ def test_level_plot_bar_heights_are_proportional_to_states():
     plot = depth_histogram((1, 4, 8, 2))
     heights = [float(height) for height in re.findall(r'height="([\d.]+)"', plot.svg)]
     assert heights == [12.5, 50.0, 100.0, 25.0]
-    assert (plot.most, plot.last) == (8, 4)
+    assert (plot.tallest, plot.last) == (8, 4)
 
 
 def test_level_plot_merges_depths_without_losing_states():
@@ -187,7 +187,7 @@ def test_level_plot_merges_depths_without_losing_states():
     counts = [int(number.replace(",", "")) for number in re.findall(r": ([\d,]+) states", plot.svg)]
     assert len(counts) <= MAX_BARS
     assert sum(counts) == sum(levels)
-    assert max(counts) == plot.most
+    assert max(counts) == plot.tallest
 
 
 def test_level_plot_needs_at_least_two_depths():

@@ -85,3 +85,9 @@ def test_show_without_saved_failure_is_usage_error(quorate, models):
 )
 def test_options_that_do_not_apply_to_target_are_rejected(quorate, failed, arguments):
     assert quorate("show", *arguments).code == Exit.USAGE
+
+
+def test_why_writes_its_explanation_to_the_output_file(quorate, failed):
+    args = ["show", f"{failed}:Asserting", "--why", "count"]
+    assert quorate(*args, "-o", "why.txt").out == ""
+    assert Path("why.txt").read_text(encoding="utf-8") == quorate(*args).out
