@@ -19,9 +19,9 @@ function start() {
       else if (data.error) pending.reject(new Error(data.error));
       else pending.resolve(data.answer);
     };
-    worker.onerror = (event) => reject(new Error(event.message || "it cannot be loaded"));
+    worker.onerror = (event) => reject(new Error(event.message || "the worker failed to load"));
   });
-  ready.catch((error) => setStatus(`This browser does not run it: ${error.message}`));
+  ready.catch((error) => setStatus(`The playground cannot run in this browser: ${error.message}`));
 }
 
 // Run a command on the model, then display and return its answer. Returns undefined if the command was stopped.
@@ -29,7 +29,7 @@ async function run(command, ...values) {
   const width = columns();
   busy(true);
   try {
-    setStatus("loading Python, once …");
+    setStatus("loading Python (first run only) …");
     await ready;
     setStatus("…");
     const answer = await new Promise((resolve, reject) => {
@@ -153,9 +153,9 @@ async function share() {
   history.replaceState(null, "", `#model=${text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`);
   try {
     await navigator.clipboard.writeText(location.href);
-    setStatus("The address of this page has the model now. It is copied.");
+    setStatus("Copied a link to this model.");
   } catch {
-    setStatus("The address of this page has the model now.");
+    setStatus("This page's URL now contains the model.");
   }
 }
 
@@ -175,7 +175,7 @@ async function open() {
       text = await response.text();
     }
   } catch {
-    setStatus("The address of this page has no model that can be read.");
+    setStatus("Cannot load a model from this URL.");
     return;
   }
   // Keep anything that the user typed during the download.

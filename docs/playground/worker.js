@@ -17,7 +17,7 @@ export async function begin() {
   onmessage = async ({ data: { command, values } }) => {
     try {
       if (command === "prove") {
-        if (!z3) onProgress("loading z3, once …");
+        if (!z3) onProgress("loading z3 (first run only) …");
         await (z3 ??= download("z3.zip").then(unpack));
       }
       const answer = playground[command](...values, onProgress);

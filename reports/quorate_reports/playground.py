@@ -166,7 +166,7 @@ def _load_main_model() -> type[Model]:
     candidates = [model for model in models if model.expected is None] or models
     if len(candidates) > 1:
         names = join_names([model.__name__ for model in candidates])
-        raise UsageError(f"there are several models: {names}", hint="keep one; this page checks one at a time")
+        raise UsageError(f"the source defines several models: {names}", hint="keep one; this page checks one at a time")
     return candidates[0]
 
 

@@ -76,9 +76,9 @@ def _dispatch(
     command = COMMANDS.get(name) or LEGACY_COMMANDS.get(name)
     if current != argv or name in LEGACY_COMMANDS:
         usage = LEGACY_COMMANDS[name].summary if name in LEGACY_COMMANDS else shell.join_command(["quorate", *current])
-        errors.line(("note: ", WARN), f"today this is `{usage}`", wraps=False)
+        errors.line(("note: ", WARN), f"deprecated syntax; use `{usage}`", wraps=False)
     if command is None:
-        raise UsageError(f"there is no command {name}", hint=_unknown_command_hint(argv))
+        raise UsageError(f"unknown command {name}", hint=_unknown_command_hint(argv))
     if any(arg in HELP_FLAGS for arg in rest):
         from quorate_reports.cli.help import write_command_help
 
@@ -112,7 +112,7 @@ def _warn_about_local_copies(options: object, errors: TextPage) -> None:
         copy = find_local_module(name.replace("-", "_"))
         if copy is not None and name in installed_model_names() and not Path(name, "quorate.toml").is_file():
             path = f"./{copy.parent}" if copy.name == "__init__.py" else copy
-            errors.line(("note: ", WARN), f"{name} is the shipped protocol, not {path} in this folder", wraps=False)
+            errors.line(("note: ", WARN), f"{name} refers to the shipped protocol, not to {path}", wraps=False)
 
 
 def _unknown_command_hint(argv: Sequence[str]) -> str:

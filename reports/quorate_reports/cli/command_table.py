@@ -22,41 +22,31 @@ class Subcommand:
 
 
 COMMAND_GROUPS = {
-    "Find": {
+    "Basics": {
         "new": Subcommand("write a starter model, or copy a protocol", "commands.new.command", "NewOptions"),
-        "check": Subcommand("search for a way to break a model", "commands.check.command", "CheckOptions"),
-        "simulate": Subcommand(
-            "take random walks where a model is too large", "commands.simulate.command", "SimulateOptions"
-        ),
-        "mend": Subcommand("the smallest changes that keep every promise", "commands.repair.command", "MendOptions"),
-        "examples": Subcommand("the protocols that come with Quorate", "cli.examples", "ExamplesOptions"),
+        "check": Subcommand("check every reachable state", "commands.check.command", "CheckOptions"),
+        "show": Subcommand("show a counterexample or a state graph", "commands.show.command", "ShowOptions"),
+        "test": Subcommand("run a suite of checks against its baseline", "commands.suite.command", "TestOptions"),
+        "prove": Subcommand("prove invariants by induction", "commands.prove.command", "ProveOptions"),
     },
-    "Show": {
-        "show": Subcommand("draw the last failure, or the states of a model", "commands.show.command", "ShowOptions"),
-        "explore": Subcommand("walk through a model in the browser", "commands.explore.command", "ExploreOptions"),
-    },
-    "Prove": {
-        "prove": Subcommand("prove its properties for any number of steps", "commands.prove.command", "ProveOptions"),
-        "chance": Subcommand(
-            "how likely something is, and how long it takes", "commands.probabilistic.command", "ChanceOptions"
-        ),
-    },
-    "Hold": {
-        "test": Subcommand("run a project's or a protocol's checks", "commands.suite.command", "TestOptions"),
-        "check-log": Subcommand(
-            "compare a program's log with a model", "commands.conformance.command", "CheckLogOptions"
-        ),
-        "diff": Subcommand("what an edit changes in behaviour", "commands.diff.command", "DiffOptions"),
-        "mutate": Subcommand("would the properties notice a mistake?", "commands.mutation.command", "MutateOptions"),
-        "receipt": Subcommand("what is known of a design, on one page", "commands.receipt.command", "ReceiptOptions"),
+    "Analyze": {
+        "explore": Subcommand("step through a model in a browser", "commands.explore.command", "ExploreOptions"),
+        "simulate": Subcommand("random simulation of large models", "commands.simulate.command", "SimulateOptions"),
+        "diff": Subcommand("compare the behavior of two models", "commands.diff.command", "DiffOptions"),
+        "mend": Subcommand("automatic repair of a failing model", "commands.repair.command", "MendOptions"),
+        "mutate": Subcommand("mutation testing of the properties", "commands.mutation.command", "MutateOptions"),
+        "chance": Subcommand("probabilistic model checking", "commands.probabilistic.command", "ChanceOptions"),
+        "check-log": Subcommand("trace validation of a log", "commands.conformance.command", "CheckLogOptions"),
+        "receipt": Subcommand("one-page assurance report", "commands.receipt.command", "ReceiptOptions"),
     },
     "Agents": {
-        "agent": Subcommand("teach a coding agent to use Quorate", "agents.install", "AgentOptions"),
-        "mcp": Subcommand("serve Quorate's tools to a coding agent", "agents.mcp_command", "McpOptions"),
+        "agent": Subcommand("set up a coding agent to use Quorate", "agents.install", "AgentOptions"),
+        "mcp": Subcommand("serve Quorate's tools over MCP", "agents.mcp_command", "McpOptions"),
     },
     "Help": {
-        "completion": Subcommand("let Tab complete commands and models", "cli.completion", "CompletionOptions"),
-        "help": Subcommand("a command's options; `help language`: how to write a model", "cli.help", "HelpOptions"),
+        "examples": Subcommand("list the protocols that ship with Quorate", "cli.examples", "ExamplesOptions"),
+        "completion": Subcommand("print a shell completion script", "cli.completion", "CompletionOptions"),
+        "help": Subcommand("command help, or `help language` for the language guide", "cli.help", "HelpOptions"),
     },
 }
 """The commands under each help heading, in the order in which users typically need them."""

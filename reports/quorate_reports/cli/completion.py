@@ -23,15 +23,15 @@ SHELLS = ("bash", "zsh", "fish")
 class CompletionOptions:
     """Print a shell script that completes commands, options, models, and their parameters and properties.
 
-    bash: put  eval "$(quorate completion bash)"  into ~/.bashrc
+    bash: add  eval "$(quorate completion bash)"  to ~/.bashrc
 
-    zsh:  put  eval "$(quorate completion zsh)"  into ~/.zshrc, after compinit
+    zsh:  add  eval "$(quorate completion zsh)"  to ~/.zshrc, after compinit
 
     fish: run  quorate completion fish > ~/.config/fish/completions/quorate.fish
     """
 
     shell: str = argument("SHELL", "bash, zsh or fish.", choices=SHELLS)
-    line: str | None = argument("LINE", "What was typed: what may come next is printed.", required=False)
+    line: str | None = argument("LINE", "Print the completions of this partial command line instead.", required=False)
 
 
 def complete_line(line: str) -> list[tuple[str, str]]:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 class ExamplesOptions:
     """List the protocols that come with Quorate, or show one: its parameters, properties and broken variants."""
 
-    model: str | None = argument("MODEL", "Show this one, or a model of yours.", required=False)
+    model: str | None = argument("MODEL", "The shipped protocol or model file to describe.", required=False)
     format: TextOrJson = report_format()
 
 
@@ -89,7 +89,7 @@ def write_model_list(page: TextPage, models: Sequence[ShippedModel]) -> None:
             if item.idea == idea:
                 page.line(f"{item.name:<{width}}  ", *_summary_parts(item), indent=2, hang=width + 2)
         page.blank()
-    page.line("quorate examples NAME shows one of them and its bugs, quorate check NAME checks it.")
+    page.line("`quorate examples NAME` describes a protocol and its bugs; `quorate check NAME` checks it.")
 
 
 def _summary_parts(item: ShippedModel) -> Iterator[Segment]:
@@ -138,7 +138,7 @@ def write_model_details(page: TextPage, spec: str, model: type[Model]) -> None:
         page.table(["lemma", ""], rows, indent=2)
     if model.expected is not None:
         page.blank()
-        page.line(("broken on purpose: ", WARN), _format_expected_violation(model), indent=2)
+        page.line(("intentionally broken: ", WARN), _format_expected_violation(model), indent=2)
     broken = find_variants(model)
     if broken:
         page.blank()
@@ -156,7 +156,7 @@ def _format_expected_violation(variant: type[Model]) -> str:
     expected = variant.expected
     assert expected is not None
     hidden = "" if expected.hidden_at is None else f", hidden at {_format_assignment(expected.hidden_at)}"
-    return f"breaks {printable(expected.property)}: found at {_format_assignment(expected.found_at)}{hidden}"
+    return f"violates {printable(expected.property)}: found at {_format_assignment(expected.found_at)}{hidden}"
 
 
 def _format_assignment(values: Mapping[str, Any]) -> str:

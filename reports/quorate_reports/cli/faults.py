@@ -38,7 +38,7 @@ def parse_faults(text: str) -> FaultBudgets:
     for part in text.split(","):
         name, _, budget = (piece.strip() for piece in part.partition("="))
         if not name or name in budgets:
-            raise UsageError(f"--faults {text}: a fault is missing or named twice", hint="write crash=1,partition=1")
+            raise UsageError(f"--faults {text}: a fault name is missing or repeated", hint="write crash=1,partition=1")
         budgets[name] = parse_count(budget, f"--faults {name}") if budget else 1
     return budgets
 

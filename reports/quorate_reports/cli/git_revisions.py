@@ -45,7 +45,7 @@ def open_model(spec: str, faults: FaultBudgets | None = None) -> Iterator[type[M
         copy = next((file for file in (tree / relative, tree / path) if file.is_file()), None)
         if copy is None:
             hint = f"`git ls-tree -r --name-only {revision}` lists its files"
-            raise LoadError(f"git has no {path} in revision {revision}", hint=hint)
+            raise LoadError(f"{path} does not exist in git revision {revision}", hint=hint)
         try:
             with _redirect_imports(root, tree):
                 model = load_with_faults(f"{copy}:{name}" if name else str(copy), faults)
@@ -81,11 +81,11 @@ def _git(*arguments: str, revision: str, env: dict[str, str] | None = None, stdi
             ["git", *arguments], capture_output=True, check=False, input=stdin, env=os.environ | (env or {})
         )
     except OSError as error:
-        raise LoadError(f"git cannot be run: {error.strerror}", hint="install git, or name two files") from None
+        raise LoadError(f"cannot run git: {error.strerror}", hint="install git, or pass a file instead") from None
     if process.returncode != 0:
         reason = process.stderr.decode(errors="replace").strip().splitlines()
         hint = reason[-1] if reason else "`git log` shows the revisions"
-        raise LoadError(f"git cannot show revision {revision}", hint=hint)
+        raise LoadError(f"cannot read git revision {revision}", hint=hint)
     return process.stdout
 
 

@@ -23,20 +23,20 @@ MAX_FLAG_COLUMN_WIDTH = 26
 class HelpOptions:
     """Show a command's description and options, or a guide to the modeling language."""
 
-    topic: str | None = argument("COMMAND or language", "Without it: all commands.", required=False)
+    topic: str | None = argument("COMMAND or language", "If omitted, list all commands.", required=False)
 
 
 def write_overview(page: TextPage) -> None:
-    page.line("Quorate tries every order of events in a design, and shows how it breaks.")
+    page.line("Quorate is a model checker for distributed protocols written in Python.")
     page.blank()
-    page.verbatim("quorate new jobs.py        write a first model, with a bug in it", indent=2)
-    page.verbatim("quorate check jobs.py      find the bug", indent=2)
+    page.verbatim("quorate new jobs.py        write a starter model that has a bug", indent=2)
+    page.verbatim("quorate check jobs.py      print a shortest counterexample", indent=2)
     page.blank()
     for heading, commands in COMMAND_GROUPS.items():
         for index, (name, command) in enumerate(commands.items()):
             page.line((f"{'' if index else heading:<9}", BOLD), f"{name:<13}{command.summary}")
     page.blank()
-    page.line("quorate COMMAND --help says more.")
+    page.line("Run `quorate COMMAND --help` for a command's options.")
 
 
 def write_command_help(page: TextPage, name: str, command: Subcommand) -> None:
@@ -88,5 +88,5 @@ def run(options: HelpOptions, page: TextPage, errors: TextPage, interrupted: Cal
         write_command_help(page, options.topic, COMMANDS[options.topic])
     else:
         hint = did_you_mean(options.topic, [*COMMANDS, "language"]) or "`quorate help` lists the commands"
-        raise UsageError(f"there is no command {options.topic}", hint=hint)
+        raise UsageError(f"unknown command {options.topic}", hint=hint)
     return 0

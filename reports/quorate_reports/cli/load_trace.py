@@ -23,7 +23,7 @@ def read_trace(path: Path) -> Trace:
         data = json.loads(text, parse_float=_parse_float)
     except json.JSONDecodeError as error:
         is_truncated = not text.strip() or error.pos >= len(text.rstrip())
-        reason = "it ends too early" if is_truncated else f"line {error.lineno}, column {error.colno}: {error.msg}"
+        reason = "its JSON is truncated" if is_truncated else f"line {error.lineno}, column {error.colno}: {error.msg}"
         raise _invalid_trace_error(path, reason) from None
     except (RecursionError, ValueError):
         raise _invalid_trace_error(path, "its values are too large to read") from None
@@ -40,5 +40,5 @@ def _parse_float(text: str) -> int | float:
 
 
 def _invalid_trace_error(path: Path, reason: str) -> UsageError:
-    hint = "`quorate check` saves one for each violation; those in ITF are read too"
+    hint = "pass a trace that `quorate check` saved, or an ITF trace"
     return UsageError(f"{path} is not a trace file: {reason}", hint=hint)

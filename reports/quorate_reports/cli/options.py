@@ -22,7 +22,7 @@ from quorate.host.files import portable_path
 from quorate_reports.cli.faults import merge_faults, parse_faults
 
 Options = TypeVar("Options")
-MODEL_HELP = "A name (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
+MODEL_HELP = "A shipped protocol (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
 LIMITS, OUTPUT, ENGINE = "limits", "output", "engine"
 """Help headings that several commands share."""
 
@@ -70,7 +70,7 @@ def int_range(minimum: int, maximum: int) -> Callable[[str], int]:
 
     def parse(text: str) -> int:
         if not re.fullmatch(r"\d{1,9}", text) or not minimum <= int(text) <= maximum:
-            raise argparse.ArgumentTypeError(f"{text!r} is no whole number from {minimum} to {maximum}")
+            raise argparse.ArgumentTypeError(f"{text!r} is not an integer from {minimum} to {maximum}")
         return int(text)
 
     return parse
@@ -79,17 +79,17 @@ def int_range(minimum: int, maximum: int) -> Callable[[str], int]:
 # -- shared options
 
 
-def parameters_option(help: str = "Set a parameter; repeatable.") -> Any:
+def parameters_option(help: str = "Set a model parameter; repeatable.") -> Any:
     return option("-p --parameter", help, default=(), metavar="NAME=VALUE")
 
 
 def faults_option() -> Any:
-    help = "What may fail, and how often: crash=1,partition=1,loss=1,duplication=1."
+    help = "Inject faults, each at most this many times: crash=1,partition=1,loss=1,duplication=1."
     return option("--faults", help, metavar="FAULTS", type=parse_faults, merge=merge_faults)
 
 
 def along_option() -> Any:
-    help = 'Only runs that take these steps: "time_out(s1), ..., vote".'
+    help = 'Explore only executions that match this scenario: "time_out(s1), ..., vote".'
     return option("--along", help, metavar="STEPS")
 
 
@@ -99,12 +99,12 @@ def max_time_option(help: str = "Stop after TIME (90, 90s, 5m, 1h).") -> Any:
 
 def folder_option() -> Any:
     """Declare `--out`. If the field is named `folder`, it is checked for writability before the command runs."""
-    help = "Where counterexamples are saved.  [default: quorate-out/MODEL]"
+    help = "The folder for saved counterexamples.  [default: quorate-out/MODEL]"
     return option("--out", help, metavar="DIR", type=Path, group=OUTPUT, rerun=False)
 
 
 def quiet_option() -> Any:
-    return option("-q --quiet", "No progress, and the verdict only.", default=False, rerun=False)
+    return option("-q --quiet", "Print only the verdict, without progress.", default=False, rerun=False)
 
 
 TextOrJson: TypeAlias = Literal["text", "json"]
@@ -114,7 +114,8 @@ def report_format(formats: Any = TextOrJson, *, has_schema: bool = True) -> Any:
     """Declare `--format` with the choices of the `Literal` type `formats`, plus `schema`, which `app` handles. Give the
     field the same type and match on it exhaustively, so that an unhandled format is a type error."""
     choices = (*get_args(formats), *(["schema"] if has_schema else []))
-    help = f"{', '.join(get_args(formats))}{', or schema: the JSON Schema of what json gives' if has_schema else ''}."
+    schema = "; schema prints the JSON Schema of the json output" if has_schema else ""
+    help = f"Output format: {', '.join(get_args(formats))}{schema}."
     return option("--format", help, default="text", metavar="FORMAT", choices=choices, group=OUTPUT, rerun=False)
 
 
@@ -137,7 +138,7 @@ def parse_options(options_class: type[Options], command: str, args: Sequence[str
     Unless `strict` is set, missing positional arguments become None.
     """
     fields = {field.name: field for field in dataclasses.fields(options_class)}  # type: ignore[arg-type]
-    see_help = f"quorate {command} --help"
+    see_help = f"see `quorate {command} --help`"
     try:
         namespace, unknown = _build_parser(fields.values()).parse_known_intermixed_args(args)
     except argparse.ArgumentError as error:
@@ -153,7 +154,7 @@ def parse_options(options_class: type[Options], command: str, args: Sequence[str
         if value is None and strict and fields[name].default is dataclasses.MISSING:
             raise UsageError(f"{metadata['metavar']} is missing", hint=see_help)
         if metadata["choices"] and value is not None and value not in metadata["choices"]:
-            hint = did_you_mean(str(value), metadata["choices"]) or f"there is {', '.join(metadata['choices'])}"
+            hint = did_you_mean(str(value), metadata["choices"]) or f"use one of {', '.join(metadata['choices'])}"
             raise UsageError(f"{metadata.get('flags', [metadata['metavar']])[0]} cannot be {value}", hint=hint)
     return options_class(**values)
 
@@ -206,7 +207,7 @@ class _StoreOnceAction(argparse.Action):
     def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, value: Any, *_: Any) -> None:
         if self.seen:
             if self.merge is None:
-                raise argparse.ArgumentError(self, "it is given twice; leave one out")
+                raise argparse.ArgumentError(self, "the option is given twice; remove one")
             value = self.merge(getattr(namespace, self.dest), value)
         self.seen = True
         setattr(namespace, self.dest, value)

@@ -46,11 +46,11 @@ def parse_parameters(model: type[Model], assignments: Sequence[str]) -> Paramete
         name, equals, value = text.partition("=")
         name = name.strip()
         if not equals or not name:
-            raise UsageError(f"-p {text}: it must be name=value or name=low..high")
+            raise UsageError(f"-p {text}: expected name=value or name=low..high")
         if name not in declared:
             raise unknown_parameter(model.__name__, name, model.parameters() or declared)
         if name in domains:
-            raise UsageError(f"-p {name} is given twice", hint=f"a sweep is written -p {name}=low..high")
+            raise UsageError(f"-p {name} is given twice", hint=f"for a sweep, write -p {name}=low..high")
         domains[name] = _parse_values(declared[name], value.strip())
         if ".." in value or "," in value:
             swept.append(name)
@@ -72,7 +72,7 @@ def _parse_values(param: Param, text: str) -> list[Constant]:
     if len(ends) == 2 and all(ends) and param.choices is None:
         low, high = (_parse_int(param, end) for end in ends)
         if low > high:
-            raise ParameterError(f"parameter {param.name}={text}: the sweep is empty", hint=f"{high}..{low} is not")
+            raise ParameterError(f"parameter {param.name}={text}: the range is empty", hint=f"write {high}..{low}")
         # Validate both ends before enumerating a range that may be huge.
         param.check(low)
         param.check(high)
@@ -80,8 +80,8 @@ def _parse_values(param: Param, text: str) -> list[Constant]:
         return [param.check(value) for value in range(low, high + 1)]
     parts = [part.strip() for part in text.split(",")]
     if param.choices is None and parse_int(text) is not None and any(part.startswith("0") for part in parts[1:]):
-        hint = f"write {parse_int(text)}; a comma stands between the values of a sweep"
-        raise ParameterError(f"parameter {param.name}={text} may be one number or several", hint=hint)
+        hint = f"write {parse_int(text)}; commas separate the values of a sweep"
+        raise ParameterError(f"parameter {param.name}={text} is ambiguous: one number or several", hint=hint)
     values = [param.parse(part) if param.choices else param.check(_parse_int(param, part)) for part in parts]
     return list(dict.fromkeys(values))
 
@@ -92,13 +92,13 @@ def _parse_int(param: Param, text: str) -> int:
     is_too_long = value is None and text.isascii() and text.lstrip("-").isdecimal()
     if value is None and not is_too_long:
         span = re.fullmatch(r"(\d+)(?:-|:|\.\.\.| to )(\d+)", text)
-        hint = f"a sweep is written {param.name}={span[1]}..{span[2]}" if span else f"it must be {param.allowed()}"
-        raise ParameterError(f"parameter {param.name}={text}: that is not a whole number", hint=hint)
+        hint = f"for a sweep, write {param.name}={span[1]}..{span[2]}" if span else f"it must be {param.allowed()}"
+        raise ParameterError(f"parameter {param.name}={text}: the value is not an integer", hint=hint)
     if value is None or abs(value) > MAX_MODEL_INT:
         side = "small" if text.startswith("-") else "large"
         shown = text if len(text) <= 40 else f"{text[:39]}…"
-        hint = f"it must be {param.allowed()}; the numbers of the language are -2**61..2**61"
-        raise ParameterError(f"parameter {param.name}={shown}: that is too {side}", hint=hint)
+        hint = f"it must be {param.allowed()}; model integers are limited to -2**61..2**61"
+        raise ParameterError(f"parameter {param.name}={shown}: the value is too {side}", hint=hint)
     return value
 
 

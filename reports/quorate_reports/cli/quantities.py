@@ -43,13 +43,13 @@ def parse_seconds(text: str, option: str) -> float:
     expected = "a duration such as 90, 90s, 5m or 1.5h"
     seconds = sum(_parse_scaled(part, option, TIME_UNITS, expected) for part in (parts if is_sum else [text]))
     if seconds <= 0:
-        raise UsageError(f"{option} {text}: it must be more than 0")
+        raise UsageError(f"{option} {text}: the duration must be more than 0")
     return seconds
 
 
 def _to_int(value: float, text: str, option: str) -> int:
     if value < 1:
-        raise UsageError(f"{option} {text}: it must be at least 1")
+        raise UsageError(f"{option} {text}: the value must be at least 1")
     return round(value)
 
 
@@ -60,5 +60,5 @@ def _parse_scaled(text: str, option: str, units: Mapping[str, float], expected: 
     scale = units.get(match[2]) if match else None
     value = float(re.sub("[_,]", "", match[1])) * scale if match and scale is not None else math.inf
     if not value < math.inf:
-        raise UsageError(f"{option} {text!r} is not understood", hint=f"give {expected}")
+        raise UsageError(f"{option}: cannot parse {text!r}", hint=f"give {expected}")
     return value

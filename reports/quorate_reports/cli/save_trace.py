@@ -55,8 +55,8 @@ def try_save_traces(
         for path in save_traces(annotated, folder, model):
             paths.append(path)
     except OSError as error:
-        prefix = f"after {paths[-1].name} no more of the trace can be" if paths else "the trace cannot be"
-        return tuple(paths), f"{prefix} saved in {folder}: {error.strerror or error}"
+        subject = f"the trace files after {paths[-1].name}" if paths else "the trace"
+        return tuple(paths), f"{subject} cannot be saved in {folder}: {error.strerror or error}"
     return tuple(paths), None
 
 
@@ -86,13 +86,13 @@ def require_writable(folder: Path, option: str) -> None:
     """Raise UsageError if `folder` cannot be created or written to, so that a command fails before it searches."""
     try:
         existing = next(path for path in (folder, *folder.absolute().parents) if path.exists())
-        reason = "" if existing.is_dir() else f"{existing} is no folder"
+        reason = "" if existing.is_dir() else f"{existing} is not a folder"
         if not reason and not os.access(existing, os.W_OK | os.X_OK):
-            reason = f"{existing} is not to be written to"
+            reason = f"{existing} is not writable"
     except OSError as error:
         reason = error.strerror or str(error)
     if reason:
-        raise UsageError(f"{option} {folder}: nothing can be saved there: {reason}", hint="name another folder")
+        raise UsageError(f"{option} {folder}: cannot save files there: {reason}", hint="choose another folder")
 
 
 def write_atomically(path: Path, content: bytes) -> Path:

@@ -6,10 +6,10 @@ from pathlib import Path
 
 STARTERS = {
     "queue": "a job queue",
-    "messages": "a note on two phones",
-    "cache": "a cache before a database",
+    "messages": "a note shared by two phones",
+    "cache": "a read-through cache",
     "lock": "a lock that expires",
-    "worker": "two clerks at one counter",
+    "worker": "a seat booking by two clerks",
 }
 """A description of each model in `starters/`, by file stem."""
 

@@ -31,9 +31,9 @@ def resolve_trace_model(
     if model is not None:
         return model, faults
     if source is None:
-        raise UsageError("the trace does not say which model it is of", hint=f"name it: {hint}")
+        raise UsageError("the trace does not record its model", hint=f"name the model: {hint}")
     if not is_shipped_model(source):
-        message = f"the trace is of {source}, which is not run unless you name it yourself"
+        message = f"the trace refers to {source}, which Quorate executes only if you name it explicitly"
         raise UsageError(message, hint=hint.replace("MODEL", shell.quote(str(source))))
     return str(source), faults
 

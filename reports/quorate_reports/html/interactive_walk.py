@@ -98,21 +98,21 @@ class ModelExplorer:
         """Parse a path such as `0.3.1`. Raises UsageError if it is malformed or too long."""
         parts = text.split(".")
         if len(parts) > MAX_STEPS or not all(part.isascii() and part.isdigit() and len(part) <= 9 for part in parts):
-            raise UsageError("this is no path", hint="a path is numbers with dots between them, such as 0.3.1")
+            raise UsageError("invalid path", hint="write step indices separated by dots, such as 0.3.1")
         return tuple(map(int, parts))
 
     def follow(self, path: ChoicePath) -> Execution:
         """Return the execution along a path. Raises UsageError if the model has no such path."""
         if path[0] >= len(self.initial_states):
-            raise UsageError(f"there is no initial state {path[0]}: they are 0..{len(self.initial_states) - 1}")
+            raise UsageError(f"initial state {path[0]} is out of range 0..{len(self.initial_states) - 1}")
         run = Execution(self.initial_states[path[0]])
         for position, index in enumerate(path[1:], start=1):
             transitions = self.transitions(run.last_state)
             if index >= len(transitions):
-                raise UsageError(f"step {position} of the path is number {index} of {len(transitions)} steps")
+                raise UsageError(f"step {position} of the path: index {index} must be less than {len(transitions)}")
             step = transitions[index]
             if step.state is None:
-                raise UsageError(f"step {position} of the path cannot be taken: {step.action} is cut, or fails")
+                raise UsageError(f"step {position} of the path cannot be taken: {step.action} is pruned or fails")
             run = run.extended(step)
         return run
 

@@ -1,15 +1,15 @@
 # Completion of quorate in bash: eval "$(quorate completion bash)"
 _quorate() {
     local line="${COMP_LINE:0:COMP_POINT}" word
-    # line by line, so that a file called a[b].py is no pattern
+    # read line by line, so that a file name such as a[b].py is not expanded as a glob
     mapfile -t COMPREPLY < <(quorate completion bash "$line" 2>/dev/null)
-    # bash takes what stands before : or = for words of their own
+    # bash splits words at : and =, so remove that prefix from the completions
     word="${line##*[[:space:]]}"
     if [[ "$word" == *[:=]* ]]; then
         word="${word%"${word##*[:=]}"}"
         COMPREPLY=("${COMPREPLY[@]#"$word"}")
     fi
-    # what stands on the line is split and expanded once more, unless a quote is open
+    # escape the completions, unless they are inserted inside an open quote
     if [[ "$word" != [\'\"]* ]]; then
         local number
         for number in "${!COMPREPLY[@]}"; do

@@ -1,4 +1,4 @@
-"""Readers fill a cache from the database; a write empties it."""
+"""Readers fill a cache from the database; a write invalidates it."""
 
 from quorate import Int, Map, Model, Node, Option, action, invariant, require
 
@@ -13,7 +13,7 @@ class Cache(Model):
     fetched = Map(Reader, Option(Version), init=None)
 
     @action(r=Reader)
-    def miss(self, r):  # nothing is cached: ask the database
+    def miss(self, r):  # cache miss: read the database
         require(self.cached is None and self.fetched[r] is None)
         self.fetched[r] = self.database
 
@@ -31,5 +31,5 @@ class Cache(Model):
 
     @invariant
     def fresh(self):
-        """What is cached is what the database has."""
+        """The cached value always matches the database."""
         return self.cached is None or self.cached == self.database

@@ -1,4 +1,4 @@
-"""Clients lock a file to write it. A slow client loses the lock to the next."""
+"""Clients lock a file to write it. A slow client's lock can expire."""
 
 from quorate import Bool, Int, Map, Model, Node, action, require, step_invariant
 
@@ -7,8 +7,8 @@ class LockedFile(Model):
     Client = Node(2)
 
     free = Bool(init=True)
-    turn = Int(0, 2, init=0)  # how often the lock was given
-    mine = Map(Client, Int(0, 2), init=0)  # of each client, until it writes
+    turn = Int(0, 2, init=0)  # number of times the lock was granted
+    mine = Map(Client, Int(0, 2), init=0)  # each client's turn, until it writes
     written = Int(0, 2, init=0)  # the turn of the last write
 
     @action(c=Client)

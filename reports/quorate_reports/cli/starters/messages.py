@@ -1,4 +1,4 @@
-"""Two phones share a note, and tell each other of every change."""
+"""Two phones share a note, and send each other every edit."""
 
 from quorate import (
     Int,

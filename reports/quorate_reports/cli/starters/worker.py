@@ -1,4 +1,4 @@
-"""Clerks sell the last seat. Each looks first, and books when the guest has paid."""
+"""Clerks sell the last seat. Each checks that it is free, and books it later."""
 
 from quorate import Int, Model, Node, invariant, process, require
 
@@ -11,7 +11,7 @@ class Theatre(Model):
     @process(c=Clerk)
     def sell(self, c):
         while True:
-            yield "look"  # here others may do something
+            yield "look"  # other clerks can run at each yield
             require(self.sold == 0)
             yield "book"
             self.sold += 1

@@ -55,9 +55,7 @@ class CheckCommand:
         if self.options.report is not None:
             _validate_report_path(self.options.report, grid)
         if self.options.store is not None and grid.swept:
-            raise UsageError(
-                "--store keeps one search, and a sweep makes several", hint="give each parameter one value"
-            )
+            raise UsageError("--store cannot be used with a sweep", hint="give each parameter one value")
         is_quiet = self.options.quiet and not self.options.is_json
         hides_z3 = (is_quiet or self.options.format == "junit") and self.options.report is None
         if self.options.z3_time is None and (grid.swept or hides_z3):
@@ -194,7 +192,7 @@ class CheckCommand:
         failed = next((run for run in runs if run.files), None)
         if failed is not None:
             self.page.blank()
-            self.page.line((f"Saved in {self.runner.out_folder()}, a folder for each row", DIM))
+            self.page.line((f"Saved in {self.runner.out_folder()}, one folder per row", DIM))
             point = {name: failed.instance.parameter_values[name] for name in grid.points[0]}
             self.page.blank()
             write_next_step(self.page, SuggestedCommand("check point", shell_command("check", self.options, point)))
@@ -219,10 +217,10 @@ def _check_run_to_data(check: CheckRun) -> dict[str, Any]:
 def _validate_report_path(path: Path, grid: ParameterGrid) -> None:
     """Raise UsageError before the search starts if the HTML report cannot be written."""
     if grid.swept:
-        raise UsageError("--report shows one check, and a sweep makes several", hint="give each parameter one value")
+        raise UsageError("--report cannot be used with a sweep", hint="give each parameter one value")
     if path.is_dir():
-        raise UsageError(f"--report {path}: this is a folder", hint=f"name a file, such as {path / 'report.html'}")
-    require_writable(path.parent, "--report in")
+        raise UsageError(f"--report {path} is a folder", hint=f"name a file, such as {path / 'report.html'}")
+    require_writable(path.parent, "--report folder")
 
 
 def run(options: CheckOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:

@@ -145,7 +145,9 @@ def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, .
     inconclusive = printable(verdict.reason) if isinstance(verdict, Inconclusive) and verdict != result.verdict else ""
     # After a violation the check does not wait for z3, so "unknown" needs no explanation.
     gave_up = proof is not None and proof.status == "unknown" and not isinstance(result.verdict, Violated)
-    unsolved = f"z3 has no answer: {printable(proof.reason)}" if proof is not None and gave_up and proof.reason else ""
+    unsolved = (
+        f"z3 was inconclusive: {printable(proof.reason)}" if proof is not None and gave_up and proof.reason else ""
+    )
     return tuple(text for text in (verdict_remark(item), inconclusive, unsolved) if text)
 
 
@@ -159,8 +161,8 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
         ("distinct states", f"{states.distinct:,}", f"{states.generated:,} generated"),
         ("depth", f"{states.depth:,}", "states on the longest shortest path"),
         ("left on queue", f"{states.left_on_queue:,}", "states not expanded"),
-        ("cut", f"{states.cut:,}", "steps that bounds dropped"),
-        ("terminal", f"{states.terminal:,}", "states without any step"),
+        ("pruned", f"{states.cut:,}", "steps that exceed a bound"),
+        ("terminal", f"{states.terminal:,}", "states with no enabled step"),
         ("time", format_duration(seconds.total), times),
         ("memory", format_bytes(result.memory_bytes), speed),
     ]

@@ -21,7 +21,7 @@ def run_lint(model: str, output_format: CheckFormat, page: TextPage) -> int:
     from quorate.compiler.lint import lint
 
     if output_format == "junit":
-        raise UsageError("mistakes cannot be shown as junit", hint="there is text, json, github")
+        raise UsageError("--only-read does not support --format junit", hint="use text, json or github")
     diagnostics = lint(model)
     code = Exit.LOAD if any(item.severity == "error" for item in diagnostics) else Exit.HOLDS
     match output_format:

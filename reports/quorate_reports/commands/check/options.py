@@ -28,7 +28,7 @@ CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
 
 @dataclass(frozen=True)
 class CheckOptions:
-    """Explore every reachable state of a model.
+    """Check a model's properties in every reachable state.
 
     A violation is shown as a shortest counterexample, and saved with its sequence diagram.
 
@@ -37,71 +37,81 @@ class CheckOptions:
     """
 
     model: str = argument("MODEL", MODEL_HELP)
-    parameters: tuple[str, ...] = parameters_option("Set a parameter; low..high or a,b sweeps.")
-    only: tuple[str, ...] = option("--only", "Check this property only; repeatable.", default=(), metavar="PROPERTY")
+    parameters: tuple[str, ...] = parameters_option("Set a model parameter, or sweep it with low..high or a,b.")
+    only: tuple[str, ...] = option("--only", "Check only this property; repeatable.", default=(), metavar="PROPERTY")
     along: str | None = along_option()
-    watch: bool = option("--watch", "Check again whenever the model is saved.", default=False, rerun=False)
+    watch: bool = option("--watch", "Rerun the check whenever the model is saved.", default=False, rerun=False)
     only_read: bool = option(
-        "--only-read", "Find mistakes in the text, and explore nothing.", default=False, group=ENGINE
+        "--only-read",
+        "Report errors and warnings in the source without exploring any states.",
+        default=False,
+        group=ENGINE,
     )
     format: CheckFormat = report_format(CheckFormat)
     faults: FaultBudgets | None = faults_option()
     folder: Path | None = folder_option()
-    report: Path | None = option("--report", "Write a page for a browser too.", metavar="FILE", type=Path, rerun=False)
-    deadlock: bool = option("--deadlock", "A state without any step is a violation.", default=False, group=ENGINE)
-    max_states: str | None = option("--max-states", "Stop at N distinct states (as 10M).", metavar="N", group=LIMITS)
-    max_depth: str | None = option("--max-depth", "Stop at depth N.", metavar="N", group=LIMITS)
+    report: Path | None = option("--report", "Also write an HTML report.", metavar="FILE", type=Path, rerun=False)
+    deadlock: bool = option(
+        "--deadlock", "Report states with no enabled step as deadlocks.", default=False, group=ENGINE
+    )
+    max_states: str | None = option("--max-states", "Stop at N distinct states (e.g. 10M).", metavar="N", group=LIMITS)
+    max_depth: str | None = option("--max-depth", "Stop at search depth N.", metavar="N", group=LIMITS)
     max_time: str | None = max_time_option()
-    max_memory: str | None = option("--max-memory", "Stop at SIZE (512MB, 2GB, 1GiB).", metavar="SIZE", group=LIMITS)
+    max_memory: str | None = option(
+        "--max-memory", "Limit memory to SIZE (512MB, 2GB, 1GiB).", metavar="SIZE", group=LIMITS
+    )
     z3_time: str | None = option(
         "--z3-time",
-        "How long to wait for z3 after the search.  [default: 2s; in a sweep no z3]",
+        "Time to wait for z3 after the search.  [default: 2s; sweeps skip z3]",
         metavar="TIME",
         group=LIMITS,
     )
     no_z3: bool = option(
-        "--no-z3", "Do not use z3 to prove invariants or to find vacuous ones.", default=False, group=ENGINE
+        "--no-z3", "Do not use z3 to prove invariants or detect vacuous ones.", default=False, group=ENGINE
     )
-    no_symmetry: bool = option(
-        "--no-symmetry", "Keep every state, also where nodes are interchangeable.", default=False, group=ENGINE
-    )
+    no_symmetry: bool = option("--no-symmetry", "Disable symmetry reduction.", default=False, group=ENGINE)
     audit: bool = option(
-        "--audit", "Look at the states again, with native Python and with z3.", default=False, group=ENGINE
+        "--audit", "Cross-check the compiled search against native Python and z3.", default=False, group=ENGINE
     )
     threads: str | None = option(
-        "--threads", "Threads that expand states.  [default: one per processor]", metavar="N", group=ENGINE, rerun=False
+        "--threads", "Number of search threads.  [default: one per CPU]", metavar="N", group=ENGINE, rerun=False
     )
     store: Path | None = option(
         "--store",
-        "Keep the search in a folder: for more states than fit into memory.",
+        "Store the search on disk, for state spaces that do not fit in memory.",
         metavar="DIR",
         type=Path,
         group=ENGINE,
         rerun=False,
     )
-    resume: bool = option("--resume", "Go on with the search in --store.", default=False, group=ENGINE, rerun=False)
+    resume: bool = option("--resume", "Resume the search saved in --store.", default=False, group=ENGINE, rerun=False)
     cluster: str | None = option(
         "--cluster",
-        "Search on the Dask workers of a scheduler (tcp://host:8786).",
+        "Distribute the search over a Dask cluster (tcp://host:8786).",
         metavar="ADDRESS",
         group=ENGINE,
         rerun=False,
     )
-    show_layout: bool = option("--show-layout", "Show how a state is packed.", default=False, group=OUTPUT, rerun=False)
+    show_layout: bool = option(
+        "--show-layout", "Print the bit layout of a state.", default=False, group=OUTPUT, rerun=False
+    )
     coverage: bool = option(
         "--coverage",
-        "Show the source, with which conditions were ever true and false.",
+        "Print the source, annotated with condition coverage.",
         default=False,
         group=OUTPUT,
         rerun=False,
     )
     keep_going: bool = option(
         "--keep-going",
-        "Go on after a violated invariant or a deadlock; a step invariant, an assert or a fault ends it.",
+        "Continue after an invariant violation or deadlock. A violated step invariant, failed assertion "
+        "or runtime error still ends the search.",
         default=False,
         group=ENGINE,
     )
-    verbose: bool = option("-v --verbose", "Add docstrings, z3 details and coverage.", default=False, rerun=False)
+    verbose: bool = option(
+        "-v --verbose", "Also print docstrings, z3 results and coverage.", default=False, rerun=False
+    )
     quiet: bool = quiet_option()
 
     @property

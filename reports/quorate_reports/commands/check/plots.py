@@ -42,7 +42,7 @@ def depth_histogram(levels: Sequence[int]) -> DepthHistogram | None:
             f"<title>{label}: {states:,} states</title></rect>"
         )
     widest = levels.index(max(levels)) + 1
-    summary = f"{len(levels):,} depths; most states, {max(levels):,}, at depth {widest:,}"
+    summary = f"{len(levels):,} levels; peak of {max(levels):,} states at depth {widest:,}"
     svg = Markup(
         f'<svg class="plot" viewBox="0 0 {len(bins) * 10} {PLOT_HEIGHT}" preserveAspectRatio="none" role="img" '
         f'aria-label="{summary}">{"".join(bars)}</svg>'

@@ -91,12 +91,12 @@ class CheckRunner:
         """Repeat on disk a search that ran out of memory. Its folder is kept only if the result is inconclusive."""
         store, elapsed = unused_store_folder(folder), partial.seconds.total
         if not self.options.quiet:
-            text = f"memory is full ({format_bytes(partial.memory_bytes)}): the search goes on in files, in {store}"
+            text = f"out of memory ({format_bytes(partial.memory_bytes)}): restarting the search on disk, in {store}"
             self.errors.line(("note: ", WARN), text)
         try:
             result = self._search(build, keep_going=self.options.keep_going, store=store)
         except UsageError as error:
-            self.errors.line(("note: ", WARN), f"it cannot go on there: {error.message}")
+            self.errors.line(("note: ", WARN), f"cannot search on disk: {error.message}")
             return partial, None
         result = replace(result, seconds=replace(result.seconds, total=result.seconds.total + elapsed))
         if isinstance(result.verdict, Inconclusive):

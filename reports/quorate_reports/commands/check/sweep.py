@@ -45,9 +45,9 @@ def _sweep_headline(results: Sequence[CheckResult], points: int) -> Segment:
     unknown = points - len(results) + sum(isinstance(result.verdict, Inconclusive | Vacuous) for result in results)
     style = verdict_style(verdict) if failing or len(results) == points else WARN
     if failing:
-        message = f"Something fails in {failing} of {pluralize(points, 'case')}"
+        message = f"Violations in {failing} of {pluralize(points, 'case')}"
     elif unknown:
-        message = f"Nothing fails, and in {unknown} of {pluralize(points, 'case')} not all is known"
+        message = f"No violation found, but no conclusive result in {unknown} of {pluralize(points, 'case')}"
     else:
         message = f"All checks pass in {'the only case' if points == 1 else f'all {points} cases'}"
     return f"{VERDICT_MARKS[style]} {message}", style
@@ -88,7 +88,7 @@ def _write_footnotes(page: TextPage, swept: Sequence[str], rows: Sequence[SweepR
             page.line((f"{label}: ", BOLD), printable(reason), indent=2)
     proofs = [item.proof for _, result in rows if isinstance(result, CheckResult) for item in result.properties]
     if any(proof is not None and proof.status == "inductive" for proof in proofs):
-        page.line(f"z3: also proved, for runs of any length{format_assumptions(proofs)}", indent=2)
+        page.line(f"z3: also proved by induction, for executions of any length{format_assumptions(proofs)}", indent=2)
 
 
 def _unstyled(part: Segment) -> str:

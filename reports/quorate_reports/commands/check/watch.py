@@ -37,7 +37,7 @@ def watch(
     or a format other than text.
     """
     if options.format != "text":
-        raise UsageError(f"--watch is for people, and --format {options.format} is not", hint="leave one of them out")
+        raise UsageError(f"--watch cannot be used with --format {options.format}", hint="remove one of them")
     # No edit of the model can fix an invalid option, so report it before watching.
     parse_limits(options)
     options = replace(options, no_z3=options.z3_time is None)
@@ -50,7 +50,7 @@ def watch(
             page.stream.write(CLEAR_SCREEN)
         code = run_reporting_errors(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
         page.blank()
-        page.line((f"Watching {options.model}. Ctrl-C ends it.", DIM))
+        page.line((f"Watching {options.model}. Press Ctrl-C to stop.", DIM))
         page.flush()
         loaded = loaded_files()
         sources = loaded | sources

@@ -49,9 +49,13 @@ class ExploreOptions:
     faults: FaultBudgets | None = faults_option()
     host: str = option("--host", "The address to listen on.  [default: 127.0.0.1]", default="127.0.0.1", metavar="HOST")
     port: int = option(
-        "--port", "The port; 0 takes a free one.  [default: 8765]", default=8765, metavar="N", type=int_range(0, 65535)
+        "--port",
+        "The port to listen on; 0 picks a free one.  [default: 8765]",
+        default=8765,
+        metavar="N",
+        type=int_range(0, 65535),
     )
-    max_time: str | None = max_time_option("Time limit of the check in the background.  [default: 60s]")
+    max_time: str | None = max_time_option("Time limit for the background check.  [default: 60s]")
     no_check: bool = option("--no-check", "Do not check the model in the background.", default=False)
 
 
@@ -79,7 +83,7 @@ class BackgroundCheck:
         if self.result is not None:
             return CheckStatus.finished(self.result, collect_traces(self.result))
         if self.error is not None:
-            return CheckStatus(False, f"the check fails: {printable(self.error.message)}", "bad")
+            return CheckStatus(False, f"the background check could not run: {printable(self.error.message)}", "bad")
         if self.progress is None:
             return CheckStatus(True, "checking …")
         states = pluralize(self.progress.distinct, "distinct state")
@@ -110,7 +114,7 @@ def serve_explorer(options: ExploreOptions, page: TextPage, interrupted: Callabl
     model = load_with_faults(options.model, options.faults)
     grid = parse_parameters(model, options.parameters)
     if grid.swept:
-        raise UsageError("explore looks at one model, and a sweep is several", hint="give each parameter one value")
+        raise UsageError("explore does not support sweeps", hint="give each parameter one value")
     instance = model(**grid.points[0])
     explorer = ModelExplorer(instance)
     with ExitStack() as stack:
@@ -124,7 +128,7 @@ def serve_explorer(options: ExploreOptions, page: TextPage, interrupted: Callabl
             stack.callback(check.stop)
         url_host = f"[{host}]" if ":" in host else host
         page.line((type(instance).__name__, BOLD), f"  http://{url_host}:{port}/")
-        page.line(("Ctrl-C ends it", DIM))
+        page.line(("Press Ctrl-C to stop", DIM))
         page.flush()
         _run_uvicorn(app, listener, interrupted)
     return 0
@@ -135,7 +139,7 @@ def _open_listener(host: str, port: int) -> socket.socket:
     try:
         family, _, _, _, address = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0]
     except (OSError, UnicodeError) as error:
-        raise UsageError(f"--host {host}: no such address", hint="the default is 127.0.0.1") from error
+        raise UsageError(f"--host {host}: cannot resolve the address", hint="the default is 127.0.0.1") from error
     listener = socket.socket(family, socket.SOCK_STREAM)
     try:
         # Allow binding to a port whose previous connections are still in TIME_WAIT.
@@ -144,7 +148,8 @@ def _open_listener(host: str, port: int) -> socket.socket:
         listener.listen(64)
     except OSError as error:
         listener.close()
-        raise UsageError(f"port {port} of {host}: {error.strerror}", hint="--port 0 takes one that is free") from error
+        hint = "use --port 0 to pick a free port"
+        raise UsageError(f"cannot listen on port {port} of {host}: {error.strerror}", hint=hint) from error
     return listener
 
 

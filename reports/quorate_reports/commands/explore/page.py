@@ -171,14 +171,14 @@ def explorer_url(path: ChoicePath, expression: str = "") -> str:
 def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:
     """Evaluate a user's expression in a state. An invalid or failing expression gives a refused result."""
     if len(text) > MAX_EXPR_CHARS:
-        return EvalResult(f"an expression here has at most {MAX_EXPR_CHARS:,} characters", is_error=True)
+        return EvalResult(f"the expression is longer than {MAX_EXPR_CHARS:,} characters", is_error=True)
     try:
         expression = StateExpression(model, text)
         value = expression.evaluate(state)
     except UsageError as error:
         return EvalResult(printable(f"{error.message}{f' ({error.hint})' if error.hint else ''}"), is_error=True)
     if isinstance(value, Fault):
-        return EvalResult(printable(f"it has no value in this state: {value.message}"), is_error=True)
+        return EvalResult(printable(f"the expression is undefined in this state: {value.message}"), is_error=True)
     explanation = explain_expression(expression, state).line() if isinstance(value, bool) else ""
     return EvalResult(format_value(value), printable(explanation))
 

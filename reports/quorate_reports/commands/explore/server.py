@@ -84,13 +84,13 @@ class SameOriginMiddleware:
         headers = request.headers
         host = headers.get("host", "")
         if not self.hosts.allows(host):
-            return "this server does not go by that name"
+            return "the Host header is not allowed"
         origin = headers.get("origin")
         if origin is not None and origin.lower() != f"http://{host.lower()}":
-            return "requests of other origins are refused"
+            return "cross-origin requests are refused"
         is_cross_site = headers.get("sec-fetch-site", "none") not in ("none", "same-origin")
         if is_cross_site and (headers.get("sec-fetch-mode"), headers.get("sec-fetch-dest")) != ("navigate", "document"):
-            return "requests of other sites are refused"
+            return "cross-site requests are refused"
         return None
 
 
@@ -110,8 +110,8 @@ def explorer_app(
         except InternalError as error:
             response = 500, render_error_page(explorer, error)
         if response is None:
-            hint = "let the expression range over less" if expression else "try a smaller model"
-            too_costly = UsageError(f"this takes more than {seconds:g} s, or too much memory", hint=hint)
+            hint = "try a cheaper expression" if expression else "try a smaller model"
+            too_costly = UsageError(f"the request needs more than {seconds:g} s or too much memory", hint=hint)
             response = 503, render_error_page(explorer, too_costly)
         return HTMLResponse(response[1], response[0], SECURITY_HEADERS)
 

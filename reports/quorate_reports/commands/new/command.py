@@ -28,7 +28,7 @@ class NewOptions:
     file: Path = argument("PATH", "The Python file for a starter (jobs.py), or the folder for a protocol.", type=Path)
     like: str = option(
         "--like",
-        f"A starter ({', '.join(STARTERS)}), or a protocol that `quorate examples` lists.  [default: queue]",
+        f"A starter model ({', '.join(STARTERS)}), or a protocol that `quorate examples` lists.  [default: queue]",
         default="queue",
         metavar="STARTER or PROTOCOL",
     )
@@ -41,7 +41,7 @@ def run(options: NewOptions, page: TextPage, errors: TextPage, interrupted: Call
         return _copy_protocol(options.file, options.like, page, errors, interrupted)
     listing = f"the starters are {', '.join(STARTERS)}; `quorate examples` lists the protocols"
     hint = did_you_mean(options.like, [*STARTERS, *installed_model_names()]) or listing
-    raise UsageError(f"--like {options.like}: there is no such starter or protocol", hint=hint)
+    raise UsageError(f"--like {options.like}: unknown starter or protocol", hint=hint)
 
 
 def _write_starter(file: Path, name: str, page: TextPage) -> int:
@@ -50,7 +50,7 @@ def _write_starter(file: Path, name: str, page: TextPage) -> int:
         with file.open("xb") as out:
             out.write(read_starter(name))
     except FileExistsError:
-        raise UsageError(f"{file} exists already", hint="choose another name") from None
+        raise UsageError(f"{file} already exists", hint="choose another name") from None
     except OSError as error:
         raise UsageError(f"cannot write {file}: {error.strerror}") from None
     page.line(f"Wrote {file}: {STARTERS[name]} with a bug in it.")
@@ -63,10 +63,10 @@ def _validate_file_name(file: Path) -> None:
     """Raise UsageError unless the name ends in `.py` and shadows neither a standard module nor `quorate`."""
     if file.suffix != ".py":
         hint = shell.join_command(["quorate", "new", f"{file.name or 'jobs'}.py"])
-        raise UsageError(f"a model is a Python file, and {file} is none", hint=hint)
+        raise UsageError(f"{file} is not a Python file name: it must end in .py", hint=hint)
     if file.stem in sys.stdlib_module_names or file.stem == "quorate":
         hint = f"quorate new {shell.quote(str(file.with_stem(f'my_{file.stem}')))}"
-        raise UsageError(f"programs beside {file.name} could no longer import Python's {file.stem}", hint=hint)
+        raise UsageError(f"{file.name} would shadow the Python module {file.stem}", hint=hint)
 
 
 def _copy_protocol(
@@ -78,7 +78,7 @@ def _copy_protocol(
 
     if folder.suffix == ".py":
         hint = f"quorate new {shell.quote(str(folder.with_suffix('')))} --like {name}"
-        raise UsageError(f"a copy of {name} is a folder, and {folder} names a Python file", hint=hint)
+        raise UsageError(f"a copy of {name} is a folder, but {folder} names a Python file", hint=hint)
     files = protocol_files(name)
     _write_folder(folder, files)
     errors.line(f"Running the checks of {folder} to record their baseline", wraps=False)
@@ -104,7 +104,7 @@ def _write_folder(folder: Path, files: Mapping[PurePosixPath, str]) -> None:
     """Write all files into a new or empty folder, or none of them. Raises UsageError."""
     try:
         if os.path.lexists(folder) and (not folder.is_dir() or any(entry.name != ".git" for entry in folder.iterdir())):
-            raise UsageError(f"{folder} exists already, and is not an empty folder", hint="choose another name")
+            raise UsageError(f"{folder} already exists and is not an empty folder", hint="choose another name")
         try:
             for path, text in files.items():
                 (folder / path).parent.mkdir(parents=True, exist_ok=True)

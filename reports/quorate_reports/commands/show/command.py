@@ -11,13 +11,13 @@ from quorate_reports.text.console import TextPage
 
 def run(options: ShowOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     if options.at is not None and options.why is None:
-        raise UsageError("--at is for --why", hint="--why 'take(w1)' --at 3")
+        raise UsageError("--at requires --why", hint="name a step, as in --why 'take(w1)' --at 3")
     if options.subject is None or is_trace_file(options.subject) or options.why is not None:
         from quorate_reports.commands.show.trace_command import show_trace
 
         reject_option_group(options, GRAPH)
         if options.parameters:
-            raise UsageError("a trace has its parameters", hint="leave out -p")
+            raise UsageError("-p cannot be used with a trace, which records its own parameters", hint="remove -p")
         return show_trace(options, page, errors)
     from quorate_reports.commands.show.graph_command import GraphCommand
 

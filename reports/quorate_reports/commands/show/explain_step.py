@@ -18,7 +18,7 @@ def write_attempts(page: TextPage, attempts: list[tuple[Attempt, dict[str, Any]]
     ordered = sorted(attempts, key=lambda item: item[0].state is None)
     for attempt, before in ordered[:MAX_ATTEMPTS_SHOWN]:
         if attempt.state is not None:
-            page.line((str(attempt), BOLD), "  ", ("can be taken", GOOD))
+            page.line((str(attempt), BOLD), "  ", ("is enabled", GOOD))
             after = {name: value for name, value in attempt.state.to_data().items() if name in before}
             for change in diff_states(before, after):
                 page.line(*change_segments(change), indent=DETAIL_INDENT)
@@ -27,14 +27,14 @@ def write_attempts(page: TextPage, attempts: list[tuple[Attempt, dict[str, Any]]
             write_source_excerpt(page, attempt.fault.span, indent=DETAIL_INDENT)
             write_fault_values(page, attempt.fault.values)
         else:
-            status = "is cut by a bound" if attempt.cut else "is not enabled"
+            status = "is pruned by a bound" if attempt.cut else "is not enabled"
             page.line((str(attempt), BOLD), "  ", (status, BAD))
             if attempt.blocked is not None:
                 page.line(printable(attempt.blocked.line()), indent=DETAIL_INDENT)
             write_source_excerpt(page, attempt.span, indent=DETAIL_INDENT)
 
     if len(attempts) > MAX_ATTEMPTS_SHOWN:
-        page.line((f"and {len(attempts) - MAX_ATTEMPTS_SHOWN} more; give more arguments to choose among them", DIM))
+        page.line((f"and {len(attempts) - MAX_ATTEMPTS_SHOWN} more; give the step's arguments to select one", DIM))
 
 
 def attempts_to_data(attempts: list[tuple[Attempt, dict[str, Any]]]) -> list[dict[str, Any]]:

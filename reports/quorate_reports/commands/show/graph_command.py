@@ -50,7 +50,7 @@ class GraphCommand:
             DEFAULT_MAX_STATES if options.max_states is None else parse_count(options.max_states, "--max-states")
         )
         if options.radius is not None and options.around is None:
-            raise UsageError("--radius is the distance from a trace", hint="name the trace: --around TRACE")
+            raise UsageError("--radius requires --around", hint="add --around TRACE")
 
     def run(self) -> int:
         trace = None if self.options.around is None else read_trace(self.options.around)
@@ -71,13 +71,13 @@ class GraphCommand:
         """Save the graph as SVG (or DOT without Graphviz) and print its path, unless it is too large to read."""
         self.page.blank()
         if len(graph.nodes) > self.max_nodes:
-            self.page.line(f"More than {self.max_nodes} are too many for a picture: --group-by merges states.")
+            self.page.line(f"Too large to draw (more than {self.max_nodes} nodes); merge states with --group-by.")
             return
         suffix = "svg" if has_graphviz() else "dot"
         path = default_out_folder(self.options.subject or "") / f"states.{suffix}"
         dot = graph_to_dot(graph)
         write_output_file(path, render_dot(dot, suffix) if suffix == "svg" else dot.encode(errors="backslashreplace"))
-        self.page.verbatim(f"{'As a picture' if suffix == 'svg' else 'For graphviz'}:  {path}")
+        self.page.verbatim(f"{'Diagram' if suffix == 'svg' else 'Graphviz source'}:  {path}")
 
     def _instantiate_model(self, trace: Trace | None) -> Model:
         """Instantiate the model with the `-p` values, or with the parameters of the `--around` trace."""
@@ -86,10 +86,10 @@ class GraphCommand:
             grid = parse_parameters(model, self.options.parameters)
             if grid.swept:
                 swept = ", ".join(grid.swept)
-                raise UsageError(f"a graph takes one value of each parameter, not a sweep over {swept}")
+                raise UsageError(f"a state graph needs one value per parameter, not a sweep over {swept}")
             return model(**grid.points[0])
         if self.options.parameters:
-            raise UsageError("--around has the parameters of its trace", hint="leave out -p")
+            raise UsageError("-p cannot be used with --around, which uses the trace's parameters", hint="remove -p")
         return model(**dict(trace.parameters))
 
     def _build_graph(self, instance: Model, trace: Trace | None) -> StateGraph:
@@ -144,6 +144,6 @@ def _too_large_error(limit: str, option: str, instance: Model, trace: Trace | No
     """Build the error for an oversized graph, with hints on shrinking it or raising the limit."""
     variables = [name for name, kind in instance.variables.items() if not isinstance(kind, NetworkType)]
     merge = f"--group-by m.{variables[0]}" if variables else "--group-by EXPR"
-    smaller = "smaller parameters (-p), the surroundings of a counterexample (--around TRACE)"
-    hints = f"merge states ({merge}), {smaller if trace is None else 'a smaller --radius'}, or more with {option} N"
-    return UsageError(f"{type(instance).__name__} has more than {limit}", hint=f"try one of these: {hints}")
+    smaller = "reduce parameters (-p), show only states near a counterexample (--around TRACE)"
+    hint = f"merge states ({merge}), {smaller if trace is None else 'reduce --radius'}, or raise {option}"
+    return UsageError(f"{type(instance).__name__} has more than {limit}", hint=hint)

@@ -35,7 +35,7 @@ from quorate_reports.text.console import TextPage
 class ReplayOptions:
     """Check whether a saved counterexample still reproduces. Deprecated: use `quorate show TRACE --model MODEL`."""
 
-    trace: str = argument("TRACE", "A trace that `quorate check` saved, or one in ITF.")
+    trace: str = argument("TRACE", "A trace that `quorate check` saved, or an ITF trace.")
     model: str | None = argument("MODEL", MODEL_HELP, required=False)
     faults: FaultBudgets | None = faults_option()
     format: TextOrJson = report_format(has_schema=False)

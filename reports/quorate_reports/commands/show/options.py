@@ -14,7 +14,7 @@ from quorate_reports.cli.options import OUTPUT, argument, faults_option, int_ran
 from quorate_reports.cli.save_trace import write_atomically
 from quorate_reports.text.console import OutputError
 
-TRACE, GRAPH = "a trace", "the states of a model"
+TRACE, GRAPH = "traces", "state graphs"
 """Help headings of the options that apply only to traces, or only to state graphs."""
 Format = TypeVar("Format", bound=str)
 """A `Literal` type of supported output formats."""
@@ -32,57 +32,61 @@ class ShowOptions:
     graph that is too large; 150 load error, 151 bad parameter or step.
     """
 
-    subject: str | None = argument("TRACE or MODEL", "Without it: the last trace in quorate-out.", required=False)
+    subject: str | None = argument("TRACE or MODEL", "If omitted, the latest trace in quorate-out.", required=False)
     out: Path | None = option(
-        "-o --out", "Write it there, in the format that its name ends in.", metavar="FILE", type=Path, rerun=False
+        "-o --out", "Write to FILE; its extension selects the format.", metavar="FILE", type=Path, rerun=False
     )
     why: str | None = option(
-        "--why", "Say why a step can or cannot be taken, such as 'take(w1)' or 'take'.", metavar="STEP"
+        "--why", "Explain why a step, such as 'take(w1)' or 'take', is enabled or disabled.", metavar="STEP"
     )
     at: int | None = option(
         "--at",
-        "With --why: after step N; 0 is the start.  [default: the last]",
+        "With --why, use the state after step N; 0 is the initial state.  [default: the last step]",
         metavar="N",
         type=int_range(0, 999_999_999),
     )
-    model: str | None = option("--model", "Run it again in this model, as that is now.", metavar="MODEL", group=TRACE)
+    model: str | None = option("--model", "Replay the trace against this model.", metavar="MODEL", group=TRACE)
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
     format: str | None = option(
         "--format",
-        f"{', '.join(SHOW_FORMATS[:-1])}; or schema: that of json.",
+        f"Output format: {', '.join(SHOW_FORMATS[:-1])}; schema prints the JSON Schema of the json output.",
         metavar="FORMAT",
         choices=SHOW_FORMATS,
         group=OUTPUT,
         rerun=False,
     )
     shape: str | None = option(
-        "--as", "Text as a list of steps or a sequence diagram.", choices=("list", "sequence"), group=TRACE
+        "--as", "Print the trace as a list of steps or a sequence diagram.", choices=("list", "sequence"), group=TRACE
     )
     expressions: tuple[str, ...] = option(
-        "--eval", "Show this after every step, such as 'm.term[s1]'.", default=(), metavar="EXPR", group=TRACE
+        "--eval", "Evaluate EXPR in every state (e.g. 'm.term[s1]').", default=(), metavar="EXPR", group=TRACE
     )
     only: tuple[str, ...] = option(
-        "--only", "Show this variable only; repeatable.", default=(), metavar="VARIABLE", group=TRACE
+        "--only", "Show only this variable; repeatable.", default=(), metavar="VARIABLE", group=TRACE
     )
     hide: tuple[str, ...] = option(
-        "--hide", "Do not show this variable; repeatable.", default=(), metavar="VARIABLE", group=TRACE
+        "--hide", "Hide this variable; repeatable.", default=(), metavar="VARIABLE", group=TRACE
     )
     full: bool = option("--full", "Show all variables after every step.", default=False, group=TRACE)
     group_by: tuple[str, ...] = option(
-        "--group-by", "Merge states in which this is the same, such as m.role.", default=(), metavar="EXPR", group=GRAPH
+        "--group-by", "Merge states with equal values of EXPR (e.g. m.role).", default=(), metavar="EXPR", group=GRAPH
     )
     around: Path | None = option(
-        "--around", "Only the states near those of a saved trace.", metavar="TRACE", type=Path, group=GRAPH
+        "--around", "Show only the states near a saved trace.", metavar="TRACE", type=Path, group=GRAPH
     )
     radius: int | None = option(
-        "--radius", "How many steps from the trace.  [default: 1]", metavar="N", type=int_range(0, 99), group=GRAPH
+        "--radius",
+        "Maximum distance from that trace, in steps.  [default: 1]",
+        metavar="N",
+        type=int_range(0, 99),
+        group=GRAPH,
     )
     max_nodes: str | None = option(
-        "--max-nodes", "The most nodes of a picture.  [default: 200]", metavar="N", group=GRAPH
+        "--max-nodes", "Maximum number of nodes to draw.  [default: 200]", metavar="N", group=GRAPH
     )
     max_states: str | None = option(
-        "--max-states", "The most states to look at.  [default: 20,000]", metavar="N", group=GRAPH
+        "--max-states", "Maximum number of states to explore.  [default: 20,000]", metavar="N", group=GRAPH
     )
 
 
@@ -97,7 +101,7 @@ def reject_option_group(options: ShowOptions, group: str) -> None:
     """Raise UsageError if any option in `group` was given."""
     for field in fields(options):
         if field.metadata.get("group") == group and getattr(options, field.name) != field.default:
-            raise UsageError(f"{field.metadata['flags'][0]} is for {group}", hint="`quorate show --help` says more")
+            raise UsageError(f"{field.metadata['flags'][0]} applies only to {group}", hint="see `quorate show --help`")
 
 
 def resolve_format(options: ShowOptions, supported: tuple[Format, ...]) -> Format:
@@ -109,12 +113,12 @@ def resolve_format(options: ShowOptions, supported: tuple[Format, ...]) -> Forma
         name = "" if out is None else out.name.lower()
         requested = next((fmt for suffix, fmt in suffixes.items() if name.endswith(suffix)), None if out else "text")
     if requested is None:
-        raise UsageError(f"the name of {out} does not say its format", hint=f"add --format: {', '.join(supported)}")
+        raise UsageError(f"cannot infer the format of {out}", hint=f"add --format: {', '.join(supported)}")
     matched = next((fmt for fmt in supported if fmt == requested), None)
     if matched is None:
-        raise UsageError(f"this cannot be shown as {requested}", hint=f"there is {', '.join(supported)}")
+        raise UsageError(f"format {requested} is not supported here", hint=f"use one of {', '.join(supported)}")
     if matched == "png" and out is None:
-        raise UsageError("a PNG goes into a file", hint="name it: --out picture.png")
+        raise UsageError("PNG output requires a file", hint="add --out diagram.png")
     return matched
 
 

@@ -22,24 +22,23 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
     match outcome:
         case Still(trace) if trace.kind == "difference":
             other = printable(trace.property or "the other version")
-            page.line(("the run is still possible", WARN), f"; `quorate diff` says whether {other} takes it now")
+            page.line(("the trace is still possible", WARN), f"; `quorate diff` checks whether {other} now allows it")
         case Still(trace):
             good = trace.kind in WITNESS_KINDS
             same = failure_label(trace) == label
-            page.line(
-                (f"{label} still happens" if same else f"{label}: now {failure_label(trace)}", GOOD if good else BAD)
-            )
+            status = "still reproduces" if same else f"the trace now ends differently: {failure_label(trace)}"
+            page.line((f"{label}: {status}", GOOD if good else BAD))
         case Blocked():
             step = format_call(outcome.action, outcome.arguments)
-            page.line((f"{label} no longer happens: blocked at step {outcome.number}", style))
-            page.line(f"{step} is {'cut by a bound' if outcome.cut else 'not possible'}", indent=2)
+            page.line((f"{label}: no longer reproduces; blocked at step {outcome.number}", style))
+            page.line(f"{step} is {'pruned by a bound' if outcome.cut else 'not enabled'}", indent=2)
             page.line(printable(outcome.reason), indent=DETAIL_INDENT)
             write_source_excerpt(page, outcome.span, indent=DETAIL_INDENT)
         case Gone(trace, reason):
-            page.line((f"{label} no longer happens: the trace runs to its end", style))
+            page.line((f"{label}: no longer reproduces; the trace runs to its end", style))
             page.line(printable(reason), indent=2)
         case Undecided(reason):
-            page.line((f"{label}: not known whether it still happens", WARN))
+            page.line((f"{label}: cannot determine whether the trace still reproduces", WARN))
             page.line(printable(reason), indent=2)
         case _:
             assert_never(outcome)
@@ -57,8 +56,8 @@ def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[
             page.line((f"the model has {phrase} {', '.join(map(printable, names))}", WARN))
     if replay.divergence is not None and not isinstance(replay.outcome, Undecided):
         number = replay.divergence.number
-        subject = f"step {number} leads to" if number else "the start is"
-        page.line((f"{subject} another state than in the file:", WARN))
+        subject = f"the state after step {number}" if number else "the initial state"
+        page.line((f"{subject} differs from the saved trace:", WARN))
         old, new = replay.recorded.steps[number].state, replay.outcome.trace.steps[number].state
         variables = replay.divergence.variables
         for change in diff_states({name: old[name] for name in variables}, {name: new[name] for name in variables}):

@@ -47,7 +47,7 @@ def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
         return _explain_step(options, page, errors, trace, spec)
     fmt = resolve_format(options, TRACE_FORMATS)
     if options.shape is not None and fmt != "text":
-        raise UsageError(f"--as {options.shape} means nothing with --format {fmt}", hint="it is for text")
+        raise UsageError(f"--as {options.shape} cannot be used with --format {fmt}", hint="remove --as")
     replay = None
     if spec is not None or (fmt in ("text", "json") and trace.source and is_shipped_model(trace.source)):
         replay = _try_replay(trace, spec, options.faults, errors)
@@ -97,7 +97,7 @@ def _locate_trace(options: ShowOptions) -> tuple[Path, str | None]:
     if is_trace_file(subject):
         return Path(subject), options.model
     if options.model is not None:
-        raise UsageError(f"{subject} is a model, and so is {options.model}", hint="name one of them")
+        raise UsageError(f"two models were given: {subject} and {options.model}", hint="remove one of them")
     return find_latest_trace(default_out_folder(subject)), subject
 
 
@@ -105,8 +105,8 @@ def find_latest_trace(folder: Path) -> Path:
     """Return the most recently modified trace file under `folder`. Raises UsageError if there is none."""
     candidates = [(path.stat().st_mtime_ns, path) for path in folder.rglob("*.trace.json")]
     if not candidates:
-        hint = "`quorate check MODEL` saves each failure; `quorate show MODEL` shows the states of a model"
-        raise UsageError(f"no failure has been saved in {folder}", hint=hint)
+        hint = "run `quorate check MODEL` to find one, or `quorate show MODEL` for the state graph"
+        raise UsageError(f"no counterexample has been saved in {folder}", hint=hint)
     return max(candidates)[1]
 
 
@@ -117,7 +117,7 @@ def _try_replay(trace: Trace, spec: str | None, faults: FaultBudgets | None, err
     except QuorateError as error:
         if spec is not None:
             raise
-        errors.line(("note: ", WARN), f"it could not be run again: {printable(error.message)}")
+        errors.line(("note: ", WARN), f"cannot replay the trace: {printable(error.message)}")
         return None
 
 
@@ -140,14 +140,14 @@ def _write_trace_footer(page: TextPage, trace: Trace, path: Path, *, was_replaye
     picture = path.with_name(f"{path.name.removesuffix('.trace.json')}.svg")
     if picture.is_file():
         page.blank()
-        page.verbatim(f"As a picture:  {printable(str(picture))}")
+        page.verbatim(f"Diagram:  {printable(str(picture))}")
     file = None if trace.source is None else resolve_model_file(trace.source.place)
     if file is None or not file.is_file() or was_replayed:
         return
     if file.stat().st_mtime_ns > path.stat().st_mtime_ns:
         command = shell.join_command(["quorate", "show", str(path), "--model", str(trace.source)])
         page.blank()
-        page.line(f"{printable(str(file))} has changed since. Does it still happen?")
+        page.line(f"{printable(str(file))} has changed since this trace was saved. To replay it:")
         page.verbatim(printable(command), indent=2)
 
 
@@ -197,7 +197,7 @@ def _export_trace(trace: Trace, view: StateView, fmt: ExportFormat, replay: Trac
             try:
                 text = trace_to_apalache_json(view.apply_to(trace))
             except ValueError as error:
-                raise UsageError(str(error), hint="leave variables out with --hide") from None
+                raise UsageError(str(error), hint="omit variables with --hide") from None
         case "mermaid":
             from quorate_reports.diagrams.sequence.mermaid import sequence_to_mermaid
 
@@ -246,6 +246,6 @@ def attempt_step(model: Any, trace: Trace, step: str, at: int | None) -> list[tu
     last = len(trace.steps) - 1
     index = last if at is None else at
     if index > last:
-        raise UsageError(f"the trace has {last} steps, and no step {index}")
+        raise UsageError(f"step {index} is out of range: the trace ends at step {last}")
     data = dict(trace.steps[index].state)
     return [(attempt, dict(trace.shown(index))) for attempt in why(model, model.state_from_data(data), step)]

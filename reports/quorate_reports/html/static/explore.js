@@ -26,7 +26,7 @@ if (copy) copy.addEventListener("click", async () => {
     await navigator.clipboard.writeText(JSON.stringify(state, null, 2));
     status.textContent = "copied";
   } catch {
-    status.textContent = "the browser does not allow it";
+    status.textContent = "clipboard access denied";
   }
 });
 

@@ -76,7 +76,7 @@ class Stepper {
   show(index, updatesUrl) {
     this.index = Math.max(0, Math.min(index, this.steps.length - 1));
     this.steps.forEach((step, number) => { step.hidden = number !== this.index; });
-    const round = this.rounds ? `, round ${this.rounds + 1}` : "";
+    const round = this.rounds ? `, iteration ${this.rounds + 1}` : "";
     this.slider.value = this.index;
     this.slider.setAttribute("aria-valuetext", this.steps[this.index].querySelector("h3").textContent.trim());
     this.output.textContent = this.index ? `step ${this.index} of ${this.steps.length - 1}${round}` : "start";
@@ -129,7 +129,7 @@ class Stepper {
   async copy() {
     const states = traces[this.name].steps;
     const text = JSON.stringify(states[Math.min(this.index, states.length - 1)].state, null, 2);
-    this.status.textContent = (await toClipboard(text)) ? "copied" : "the browser does not allow it";
+    this.status.textContent = (await toClipboard(text)) ? "copied" : "clipboard access denied";
   }
 }
 
