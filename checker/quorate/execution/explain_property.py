@@ -142,7 +142,7 @@ def explain_property(prop: Property, *states: Any) -> Reason | None:
         return None
     defaults = function.code.__defaults__ or ()
     names = dict(zip(function.parameters, (*states, *defaults), strict=True))
-    return Explainer().function(function, names, SourcePrinter(function.path, {}))
+    return Explainer().explain_function(function, names, SourcePrinter(function.path, {}))
 
 
 def explain_expression(expression: StateExpression, state: State) -> Reason:
@@ -161,7 +161,9 @@ class Explainer:
     def __init__(self) -> None:
         self.depth = 0
 
-    def function(self, function: SourceFunction, names: Mapping[str, Any], texts: SourcePrinter) -> Reason | None:
+    def explain_function(
+        self, function: SourceFunction, names: Mapping[str, Any], printer: SourcePrinter
+    ) -> Reason | None:
         """Explain a function's return value, or return None if its body does more than select a value."""
         code = function.code
         cells = zip(code.__code__.co_freevars, code.__closure__ or (), strict=True)
@@ -172,12 +174,12 @@ class Explainer:
             return None
         if result is None:
             return None
-        texts = texts.without({name for name, value in names.items() if result.env[name] is not value})
+        printer = printer.without({name for name, value in names.items() if result.env[name] is not value})
         for name, value in result.definitions:
-            source = texts.format(value)
-            texts = texts.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
+            source = printer.format(value)
+            printer = printer.with_names({name: source if isinstance(value, ATOMIC_NODES) else f"({source})"})
         bound = {name: show_value(result.env[name]) for name in result.loop_variables}
-        reason = self.explain(result.node, result.env, texts.with_names(bound))
+        reason = self.explain(result.node, result.env, printer.with_names(bound))
         reason = reason.negated() if result.is_negated else reason
         if not bound:
             return reason
@@ -200,107 +202,105 @@ class Explainer:
         result = self.try_eval(node, env)
         return isinstance(result, EvalFailure) or bool(result) == stop_value
 
-    def explain(self, node: ast.expr, env: dict[str, Any], texts: SourcePrinter) -> Reason:
+    def explain(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain the value of an expression, and record the state locations that it reads."""
-        result = self._dispatch(node, env, texts)
-        return result if result.places() else replace(result, reads=tuple(self.find_reads(node, env, texts)))
+        result = self._dispatch(node, env, printer)
+        return result if result.places() else replace(result, reads=tuple(self.find_reads(node, env, printer)))
 
-    def find_reads(self, node: ast.AST, env: dict[str, Any], texts: SourcePrinter) -> Iterator[StatePath]:
+    def find_reads(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> Iterator[StatePath]:
         """Yield the state locations that an expression reads, each with as many keys as can be evaluated."""
         parts = list(ast.iter_child_nodes(node))
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
             # A method call reads its receiver.
             parts = [node.func.value, *node.args, *node.keywords]
-        elif location := self.location(node, env, texts):
+        elif location := self.location(node, env, printer):
             yield location
             parts = [child.slice for child in ast.walk(node) if isinstance(child, ast.Subscript)]
         for part in parts:
-            yield from self.find_reads(part, env, texts)
+            yield from self.find_reads(part, env, printer)
 
-    def location(self, node: ast.AST, env: dict[str, Any], texts: SourcePrinter) -> StatePath:
+    def location(self, node: ast.AST, env: dict[str, Any], printer: SourcePrinter) -> StatePath:
         """Return the state location that an expression denotes, or an empty tuple if it denotes none."""
         match node:
             case ast.Name(id=name):
-                return texts.locations.get(name, ())
+                return printer.locations.get(name, ())
             case ast.Attribute(value=ast.Name(id=name), attr=attribute) if isinstance(env.get(name), Model):
                 return (attribute,) if attribute in env[name].variables else ()
             case ast.Attribute(value=inner, attr=attribute):
-                base = self.location(inner, env, texts)
+                base = self.location(inner, env, printer)
                 return (*base, attribute) if base else ()
             case ast.Subscript(value=inner, slice=index):
-                base, key = self.location(inner, env, texts), self.try_eval(index, env)
+                base, key = self.location(inner, env, printer), self.try_eval(index, env)
                 return (*base, show_value(key)) if base and not isinstance(key, EvalFailure) else base
         return ()
 
-    def _dispatch(self, node: ast.expr, env: dict[str, Any], texts: SourcePrinter) -> Reason:
+    def _dispatch(self, node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         match node:
             case ast.BoolOp():
-                return self.explain_bool_op(node, env, texts)
+                return self.explain_bool_op(node, env, printer)
             case ast.UnaryOp(ast.Not(), ast.Compare(ops=[operator]) as operand) if type(operator) in NEGATED_OPERATORS:
-                return self.explain_negated_comparison(operand, NEGATED_OPERATORS[type(operator)], env, texts)
+                return self.explain_negated_comparison(operand, NEGATED_OPERATORS[type(operator)], env, printer)
             case ast.UnaryOp(ast.Not(), operand):
-                return self.explain(operand, env, texts).negated()
+                return self.explain(operand, env, printer).negated()
             case ast.IfExp(test, body, orelse):
                 condition = self.try_eval(test, env)
                 branch = test if isinstance(condition, EvalFailure) else body if condition else orelse
-                return self.explain(branch, env, texts)
+                return self.explain(branch, env, printer)
             case ast.Compare():
-                return Reason(texts.format(node), self.describe_operands(node, env, texts))
+                return Reason(printer.format(node), self.describe_operands(node, env, printer))
             case ast.Call(ast.Name(name), [argument], []) if name in ("any", "all") and name not in env:
                 if isinstance(argument, Comprehension):
-                    return self.explain_quantifier(name, argument, env, texts)
+                    return self.explain_quantifier(name, argument, env, printer)
             case ast.Call():
-                reason = self.explain_call(node, env, texts)
+                reason = self.explain_call(node, env, printer)
                 if reason is not None:
                     return reason
-        return Reason(texts.format(node), _describe_result(self.try_eval(node, env)))
+        return Reason(printer.format(node), _describe_result(self.try_eval(node, env)))
 
-    def explain_bool_op(self, node: ast.BoolOp, env: dict[str, Any], texts: SourcePrinter) -> Reason:
+    def explain_bool_op(self, node: ast.BoolOp, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain `and` or `or` by the operand that short-circuits it, or by all operands if none does."""
         decisive = isinstance(node.op, ast.Or)
-        evaluated = []
         for operand in node.values:
             if self.short_circuits(operand, env, decisive):
-                return self.explain(operand, env, texts)
-            evaluated.append(operand)
-        parts = tuple(self.explain(operand, env, texts) for operand in evaluated)
-        return Reason(texts.format(node), word="or" if decisive else "and", parts=parts)
+                return self.explain(operand, env, printer)
+        parts = tuple(self.explain(operand, env, printer) for operand in node.values)
+        return Reason(printer.format(node), word="or" if decisive else "and", parts=parts)
 
     def explain_negated_comparison(
-        self, node: ast.Compare, operator: type[ast.cmpop], env: dict[str, Any], texts: SourcePrinter
+        self, node: ast.Compare, operator: type[ast.cmpop], env: dict[str, Any], printer: SourcePrinter
     ) -> Reason:
         """Explain `not a < b` as the opposite comparison, `a >= b`."""
         opposite = ast.copy_location(ast.Compare(node.left, [operator()], node.comparators), node)
         if self.try_eval(opposite, env) is self.try_eval(node, env):
             # Sets are only partially ordered: `not a <= b` does not imply `a > b`.
-            return self.explain(node, env, texts).negated()
-        sides = [as_operand(texts.format(side), node) for side in (node.left, *node.comparators)]
+            return self.explain(node, env, printer).negated()
+        sides = [as_operand(printer.format(side), node) for side in (node.left, *node.comparators)]
         text = ast.unparse(ast.Compare(_NAME, [operator()], [_NAME]))[1:-1].join(sides)
-        return Reason(text, self.describe_operands(opposite, env, texts))
+        return Reason(text, self.describe_operands(opposite, env, printer))
 
-    def explain_quantifier(self, name: str, node: Comprehension, env: dict[str, Any], texts: SourcePrinter) -> Reason:
+    def explain_quantifier(self, name: str, node: Comprehension, env: dict[str, Any], printer: SourcePrinter) -> Reason:
         """Explain `any` or `all` by the first deciding binding, or report that no binding decides it."""
-        source = texts.format(node)
+        source = printer.format(node)
         call = f"{name}{source}" if isinstance(node, ast.GeneratorExp) else f"{name}({source})"
         # A database query is rewritten to a quantifier whose nodes all have the query's source span.
-        is_query = texts.format(node.elt) == source
+        is_query = printer.format(node.elt) == source
         call = source if is_query else call
         try:
             for binding in self.bindings(node.generators, env):
                 inner = {**env, **binding}
                 if self.short_circuits(node.elt, inner, name == "any"):
                     shown = {key: show_value(value) for key, value in binding.items()}
-                    part = self.explain(node.elt, inner, texts.with_names(shown))
+                    part = self.explain(node.elt, inner, printer.with_names(shown))
                     return Reason(source, bindings=tuple(shown.items()), parts=(part,), whole=call)
         except Exception as error:  # noqa: BLE001 - model code may raise anything
             return Reason(call, _describe_result(EvalFailure(fault_from_exception(error, "", {}).message)))
         if is_query:
             return Reason(source, _describe_result(name == "all"))
-        remark, texts = NONE_TRUE if name == "any" else ALL_TRUE, texts.without(loop_variables(node.generators))
+        remark, printer = NONE_TRUE if name == "any" else ALL_TRUE, printer.without(loop_variables(node.generators))
         names = ", ".join(ast.unparse(generator.target) for generator in node.generators)
-        filters = [as_operand(texts.format(test), _NOT) for generator in node.generators for test in generator.ifs]
+        filters = [as_operand(printer.format(test), _NOT) for generator in node.generators for test in generator.ifs]
         where = f" where {' and '.join(filters)}" if filters else ""
-        return Reason(texts.format(node.elt), f"{remark} of {names}{where}", whole=call)
+        return Reason(printer.format(node.elt), f"{remark} of {names}{where}", whole=call)
 
     def bindings(self, generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:
         """Yield, in order, the bindings of nested generators that pass their filters. Exceptions propagate."""
@@ -315,11 +315,11 @@ class Explainer:
                 for remaining in self.bindings(rest, inner):
                     yield {**binding, **remaining}
 
-    def describe_operands(self, node: ast.Compare, env: dict[str, Any], texts: SourcePrinter) -> str:
+    def describe_operands(self, node: ast.Compare, env: dict[str, Any], printer: SourcePrinter) -> str:
         """Describe the operand values of a comparison, omitting those that its source already shows."""
         sides = [node.left, *node.comparators]
         results = [self.try_eval(side, env) for side in sides]
-        sources = [texts.format(side) for side in sides]
+        sources = [printer.format(side) for side in sides]
         result = self.try_eval(node, env)
         if isinstance(result, EvalFailure):
             failing = next((s for s, side in zip(sources, results, strict=True) if isinstance(side, EvalFailure)), "it")
@@ -341,7 +341,7 @@ class Explainer:
         is_obvious = isinstance(node.ops[0], ast.Eq | ast.Is) and result
         return "" if is_obvious else f"it is {informative[0]}"
 
-    def explain_call(self, node: ast.Call, env: dict[str, Any], texts: SourcePrinter) -> Reason | None:
+    def explain_call(self, node: ast.Call, env: dict[str, Any], printer: SourcePrinter) -> Reason | None:
         """Explain a call to a helper method or function from its body, or return None if that is not possible."""
         callee = self.try_eval(node.func, env)
         if getattr(callee, "__func__", None) is Model._enabled:
@@ -349,7 +349,7 @@ class Explainer:
             node = ast.copy_location(ast.Call(node.func, node.args[1:], node.keywords), node)
         failing = next((arg for arg in node.args if isinstance(self.try_eval(arg, env), EvalFailure)), None)
         if failing is not None:
-            return self.explain(failing, env, texts)
+            return self.explain(failing, env, printer)
         if getattr(builtins, getattr(callee, "__name__", ""), None) is callee or self.depth >= MAX_HELPER_DEPTH:
             return None
         unwrapped, receiver = _unwrap_helper(callee)
@@ -359,19 +359,19 @@ class Explainer:
             function = SourceCache().function(unwrapped)
         except LoadError:
             return None
-        parameters, names, texts_by_name = list(function.parameters), {}, {}
+        parameters, names, arguments = list(function.parameters), {}, {}
         locations: dict[str, StatePath] = {}
         if receiver is not None:
             owner = parameters.pop(0)
             names[owner] = receiver
-            texts_by_name[owner] = texts.format(node.func.value) if isinstance(node.func, ast.Attribute) else owner
+            arguments[owner] = printer.format(node.func.value) if isinstance(node.func, ast.Attribute) else owner
         for parameter, argument in zip(parameters, node.args, strict=False):
             names[parameter] = self.try_eval(argument, env)
-            texts_by_name[parameter] = texts.format(argument)
-            locations[parameter] = self.location(argument, env, texts)
+            arguments[parameter] = printer.format(argument)
+            locations[parameter] = self.location(argument, env, printer)
         self.depth += 1
         try:
-            return self.function(function, names, SourcePrinter(function.path, texts_by_name, locations))
+            return self.explain_function(function, names, SourcePrinter(function.path, arguments, locations))
         finally:
             self.depth -= 1
 

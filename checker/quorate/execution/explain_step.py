@@ -6,7 +6,7 @@ import ast
 import dataclasses
 import itertools
 import types
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -53,10 +53,24 @@ def attempt_step(model: Model, action: Action, arguments: Mapping[str, Any], bef
         reason = _explain_guard(stop)
         return Attempt(action.name, shown, blocked=reason, span=exception_span(stop), cut=isinstance(stop, StepPruned))
     except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
-        fault = fault_from_exception(error, action.name, model.arguments_data(action, arguments))
-        fault = with_hint(dataclasses.replace(fault, values=error_values(error), title=title_of(working)), model)
+        fault = explain_error(error, action.name, model.arguments_data(action, arguments))
+        fault = with_hint(dataclasses.replace(fault, title=title_of(working)), model)
         return Attempt(action.name, shown, fault=fault)
     return Attempt(action.name, shown, state=model._make_state(working._working))
+
+
+def explain_error(error: Exception, name: str, arguments: Mapping[str, Any]) -> Fault:
+    """Convert an exception in the named action or property to a `Fault` with the values that its statement read."""
+    return dataclasses.replace(fault_from_exception(error, name, arguments), values=_error_values(error))
+
+
+def find_condition_fault(name: str, condition: Callable[..., Any], *views: Any) -> Fault | None:
+    """Evaluate a condition on state views, and return its runtime error, or None if it raises none."""
+    try:
+        condition(*views)
+    except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
+        return explain_error(error, name, {})
+    return None
 
 
 def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
@@ -174,7 +188,7 @@ def _inlined_values(frame: types.FrameType, span: Span) -> dict[str, str]:
     }
 
 
-def error_values(error: BaseException) -> tuple[tuple[str, str], ...]:
+def _error_values(error: BaseException) -> tuple[tuple[str, str], ...]:
     """Return (source, value) for each distinct expression that the failing statement reads, in order."""
     for frame, span in _model_frames(error):
         statement = _node_at(span, ast.stmt)

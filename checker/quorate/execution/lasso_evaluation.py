@@ -1,25 +1,37 @@
-"""Native evaluation of LTL properties and of weak and strong fairness on a lasso (a prefix and a loop)."""
+"""Native evaluation of LTL properties and of weak and strong fairness on a lasso.
+
+A lasso is given as `states` and the index `loop`: the last state equals `states[loop]`, and the steps between the two
+repeat forever. If `loop` is the last index, the execution stutters there.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from quorate.execution.explain_property import Reason, explain_property
+from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import LassoValuation, is_refuted
 from quorate.language.state import State, Transition
 
 
-class LassoVerdict:
-    """The value of a temporal property on the execution that follows `prefix` and then repeats `loop` forever. `loop`
-    does not repeat its first state at the end."""
+def loop_states(states: Sequence[State], loop: int) -> Sequence[State]:
+    """Return the states of a lasso's loop, without repeating its first state at the end."""
+    return states[loop:-1] or states[loop:]
 
-    def __init__(self, prop: Property, model: Model, prefix: Sequence[State], loop: Sequence[State]) -> None:
-        self.formula, self.views = prop.of_runs, [model.at(state) for state in (*prefix, *loop)]
+
+class LassoVerdict:
+    """The value of a temporal property on a lasso, or on a finite prefix if `loop` is None."""
+
+    def __init__(self, prop: Property, model: Model, states: Sequence[State], loop: int | None = None) -> None:
+        loop = len(states) - 1 if loop is None else loop
+        self.formula = prop.of_runs
+        self.views = [model.at(state) for state in (*states[:loop], *loop_states(states, loop))]
         values = {atom: [bool(atom(view)) for view in self.views] for atom in prop.conditions}
-        self.valuation = LassoValuation(values, len(self.views), len(prefix))
+        self.valuation = LassoValuation(values, len(self.views), loop)
 
     @property
     def is_violated(self) -> bool:
@@ -41,28 +53,37 @@ class LassoVerdict:
         return reason
 
 
-def may_change_state(step: Transition, state: State) -> bool:
+def _may_change_state(step: Transition, state: State) -> bool:
     """Return True if a step is not a stuttering step. A step pruned by a bound is assumed to change the state."""
     return step.cut or (step.state is not None and not step.state._is_identical(state))
 
 
-def find_starved_action(
-    model: Model, states: Sequence[State], taken: Sequence[Sequence[tuple[str, Mapping[str, Any]]]]
-) -> str | None:
-    """Return the first action whose declared fairness a loop violates, or None if the loop is fair.
+def changing_steps(model: Model, state: State) -> Iterator[Transition]:
+    """Yield the transitions from a state that count as enabled for fairness."""
+    return (step for step in model.transitions(state) if _may_change_state(step, state))
 
-    For each state of the loop, `taken` lists the (action, arguments) pairs that could be the step taken from it.
-    """
-    group_of = _FairnessClassifier(model)
-    executed = {group for steps in taken for action, arguments in steps if (group := group_of(action, arguments))}
-    enabled = [
-        {
-            group
-            for step in model.transitions(state)
-            if may_change_state(step, state) and (group := group_of(step.action, step.arguments))
+
+def steps_along(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:
+    """Yield every non-stuttering transition between two consecutive states that matches the pattern for that step."""
+    for (old, new), pattern in zip(pairwise(states), patterns, strict=False):
+        steps = matching_steps(model, old, pattern)
+        yield from (step for step in steps if step.state == new and _may_change_state(step, old))
+
+
+def find_starved_action(model: Model, states: Sequence[State], loop: int, taken: Iterable[Transition]) -> str | None:
+    """Return the first action whose declared fairness a lasso violates, or None if the lasso is fair. `taken` holds
+    every transition that the loop may have taken."""
+    actions = {action.name: action for action in model.actions if action.kind != "init"}
+
+    def groups_of(steps: Iterable[Transition]) -> set[_FairnessKey]:
+        return {
+            _FairnessKey(action.fair_as or action.name, action.fair, tuple(map(step.arguments.get, action.fair_per)))
+            for step in steps
+            if (action := actions.get(step.action)) and action.fair and action.is_fair(model, step.arguments)
         }
-        for state in states
-    ]
+
+    executed = groups_of(taken)
+    enabled = [groups_of(changing_steps(model, state)) for state in loop_states(states, loop)]
     for pending in sorted(set().union(*enabled) - executed, key=str):
         if pending.strength == "strong" or all(pending in groups for groups in enabled):
             return pending.name
@@ -75,17 +96,3 @@ class _FairnessKey(NamedTuple):
     name: str
     strength: str
     values: tuple[Any, ...]
-
-
-class _FairnessClassifier:
-    """A callable that maps a step to its fairness group, or to None if no fairness applies to the step."""
-
-    def __init__(self, model: Model) -> None:
-        self.model, self.actions = model, {action.name: action for action in model.actions if action.kind != "init"}
-
-    def __call__(self, name: str, arguments: Mapping[str, Any]) -> _FairnessKey | None:
-        action = self.actions.get(name)
-        if action is None or action.fair is None or not action.is_fair(self.model, arguments):
-            return None
-        values = tuple(arguments[parameter] for parameter in action.fair_per)
-        return _FairnessKey(action.fair_as or name, action.fair, values)

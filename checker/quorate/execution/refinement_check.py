@@ -8,7 +8,8 @@ from typing import Any
 
 from quorate.data.reasons.trace_notes import FairnessMismatch, InitialStateMismatch, TransitionMismatch
 from quorate.execution.explain_property import show_value
-from quorate.execution.lasso_evaluation import find_starved_action, may_change_state
+from quorate.execution.lasso_evaluation import find_starved_action, steps_along
+from quorate.execution.state_estimation import StepPattern
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
 from quorate.language.state import State
@@ -30,21 +31,12 @@ def find_refinement_violation(
         return InitialStateMismatch(name, tuple((key, show_value(value)) for key, value in mapped[0].items()))
     for old, new in itertools.pairwise(mapped):
         if old != new and all(step.state != new and not step.cut for step in abstract.transitions(old)):
-            return TransitionMismatch(
-                name, tuple(change for key in old for change in _changes(key, old[key], new[key]))
-            )
+            changes = (change for key in old for change in _changes(key, old[key], new[key]))
+            return TransitionMismatch(name, tuple(changes))
     if loop is None:
         return None
-    loop_states = mapped[loop:-1] or mapped[loop:]
-    taken = [
-        [
-            (step.action, step.arguments)
-            for step in abstract.transitions(old)
-            if step.state == new and may_change_state(step, old)
-        ]
-        for old, new in zip(mapped[loop:], mapped[loop + 1 :], strict=False)
-    ]
-    action = find_starved_action(abstract, loop_states, taken)
+    taken = steps_along(abstract, mapped[loop:], itertools.repeat(StepPattern()))
+    action = find_starved_action(abstract, mapped, loop, taken)
     return None if action is None else FairnessMismatch(name, action)
 
 

@@ -12,7 +12,7 @@ from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
-from quorate.execution.state_estimation import StepPattern, matching_steps
+from quorate.execution.state_estimation import StepPattern, matching_steps, violated_constraint
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data
@@ -63,8 +63,7 @@ def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
             name: coerce_or_keep(model.variables[name], value) if name in model.variables else value
             for name, value in step.state.items()
         }
-        is_known = step.action in names
-        steps.append(replace(step, state=state, action=step.action if is_known else None))
+        steps.append(replace(step, state=state, action=step.action if step.action in names else None))
     return replace(recorded, steps=tuple(steps))
 
 
@@ -95,9 +94,8 @@ def advance_executions(model: Model, runs: Sequence[Execution], recorded: StepDa
         matches = recorded.action is not None or states_agree(recorded.state, state.to_data())
         return matches and violated_constraint(model, state) is None
 
-    pattern = StepPattern(
-        recorded.action, partial(_same_args, {} if recorded.action is None else recorded.arguments), accepts
-    )
+    arguments = {} if recorded.action is None else recorded.arguments
+    pattern = StepPattern(recorded.action, partial(arguments_agree, arguments), accepts)
     unique: dict[tuple[int, State], Execution] = {}
     for index, run in enumerate(runs):
         for step in matching_steps(model, run.last_state, pattern):
@@ -108,13 +106,8 @@ def advance_executions(model: Model, runs: Sequence[Execution], recorded: StepDa
     return ([run for run in longer if states_agree(recorded.state, run.last_state.to_data())] or longer)[:MAX_RUNS]
 
 
-def _same_args(recorded: Mapping[str, Data], arguments: Mapping[str, Any]) -> bool:
+def arguments_agree(recorded: Mapping[str, Data], arguments: Mapping[str, Any]) -> bool:
     return states_agree(recorded, {name: value_to_data(value) for name, value in arguments.items()})
-
-
-def violated_constraint(model: Model, state: State) -> str | None:
-    """Return the name of the first state constraint that a state violates, or None. The search drops such states."""
-    return next((constraint.name for constraint in model.constraints() if not constraint(model.at(state))), None)
 
 
 def attempt_recorded_step(
@@ -125,7 +118,7 @@ def attempt_recorded_step(
         for action in model.actions:
             if action.name == name and action.kind != "init":
                 for chosen, before in model.choices(action, run.last_state):
-                    if _same_args(arguments, chosen):
+                    if arguments_agree(arguments, chosen):
                         yield run, attempt_step(model, action, chosen, before)
 
 

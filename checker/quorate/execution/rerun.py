@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import Any
 
 from quorate.data.errors import UsageError, did_you_mean
@@ -12,28 +13,26 @@ from quorate.data.reasons.conformance import NoSuchArguments, NoSuchMessage, Ste
 from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.explain_property import Reason, explain_property, with_explanation
-from quorate.execution.explain_step import error_values
-from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, may_change_state
+from quorate.execution.explain_step import explain_error
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_along
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,
     advance_executions,
+    arguments_agree,
     attempt_recorded_step,
     can_reach,
     data_equal,
     initial_executions,
-    states_agree,
-    violated_constraint,
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
+from quorate.execution.state_estimation import StepPattern, violated_constraint
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
-from quorate.language.runtime_errors import fault_from_exception
-from quorate.language.state import value_to_data
 from quorate.language.types import loss_actions
 
 MAX_STATES = 5_000
@@ -94,7 +93,7 @@ class _Rerunner:
     """The replay of one recorded trace in one model."""
 
     def __init__(self, model: Model, recorded: Trace) -> None:
-        self.model, self.recorded = model, recorded
+        self.model, self.recorded, self.model_name = model, recorded, type(model).__name__
         declared = (*model.model_properties(), *model.model_lemmas())
         self.properties = {prop.name: prop for prop in declared}
 
@@ -125,24 +124,19 @@ class _Rerunner:
     def _recorded_property(self) -> Property:
         name = self.recorded.property or ""
         if name not in self.properties:
-            raise _UndecidedError(
-                reasons.MissingFromModel(self._name, "property", name, did_you_mean(name, self.properties))
-            )
+            hint = did_you_mean(name, self.properties)
+            raise _UndecidedError(reasons.MissingFromModel(self.model_name, "property", name, hint))
         prop, kind = self.properties[name], self.recorded.kind
         if prop.kind != kind and (kind != "induction" or prop.kind not in ("invariant", "step_invariant")):
             raise _UndecidedError(reasons.PropertyKindChanged(name, prop.kind, kind))
         return prop
-
-    @property
-    def _name(self) -> str:
-        return type(self.model).__name__
 
     def _initial_executions(self) -> list[Execution]:
         first = self.recorded.steps[0]
         if self.recorded.kind != "induction":
             runs = initial_executions(self.model, first)
             if not runs:
-                raise _UndecidedError(reasons.ModelCannotStart(self._name))
+                raise _UndecidedError(reasons.ModelCannotStart(self.model_name))
             return runs
         # A counterexample to induction may start in any state.
         try:
@@ -154,7 +148,8 @@ class _Rerunner:
         names = [step.name for step in self.model.actions if step.kind != "init"]
         names += loss_actions(self.model.variables)
         if action is not None and action not in names:
-            raise _UndecidedError(reasons.MissingFromModel(self._name, "action", action, did_you_mean(action, names)))
+            hint = did_you_mean(action, names)
+            raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action", action, hint))
 
     # -- replaying steps
 
@@ -162,11 +157,10 @@ class _Rerunner:
         try:
             return advance_executions(self.model, runs, step)
         except Exception as error:  # noqa: BLE001 - any error in a state constraint is reported as a fault
-            raise _ReplayFaultError(runs[0], self._to_fault(error, step.action or "?")) from None
+            raise _ReplayFaultError(runs[0], explain_error(error, step.action or "?", {})) from None
 
     def _diagnose_step(self, runs: Sequence[Execution], step: StepData, number: int) -> RerunOutcome:
-        """Return the outcome for a step that no execution can take: a runtime error, or the reason why it is
-        blocked."""
+        """Return the outcome for a step that no execution can take: a runtime error, or why it is blocked."""
         if step.action is None:
             return Blocked(self.trace(runs[0], "run", None), number, "?", {}, reasons.NoMatchingStep())
         attempts = list(attempt_recorded_step(self.model, runs, step.action, step.arguments))
@@ -194,7 +188,7 @@ class _Rerunner:
                 count = 2 if prop.kind == "step_invariant" else 1
                 views = [self.model.at(state) for state in run.last_states(count)]
                 if len(views) == count and not self._holds(run, prop, *views):
-                    return Still(self.trace(run, prop.kind, prop.name, reason=self._explain(prop, *views)))
+                    return Still(self.trace(run, prop.kind, prop.name, reason=explain_property(prop, *views)))
         return None
 
     def _holds(self, run: Execution, condition: Callable[..., bool], *views: Any) -> bool:
@@ -202,15 +196,7 @@ class _Rerunner:
             return bool(condition(*views))
         except Exception as error:  # noqa: BLE001 - any error in model code is reported as a fault
             name = condition.name if isinstance(condition, Property) else condition.__name__
-            raise _ReplayFaultError(run, self._to_fault(error, name)) from None
-
-    @staticmethod
-    def _to_fault(error: Exception, name: str) -> Fault:
-        return dataclasses.replace(fault_from_exception(error, name, {}), values=error_values(error))
-
-    @staticmethod
-    def _explain(prop: Property, *views: Any) -> Reason | None:
-        return explain_property(prop, *views)
+            raise _ReplayFaultError(run, explain_error(error, name, {})) from None
 
     # -- checking the completed execution
 
@@ -250,17 +236,12 @@ class _Rerunner:
         return Gone(self.trace(run, "run", None), reason)
 
     def _check_deadlock(self, run: Execution) -> RerunOutcome:
-        action = self._enabled_action(run)
-        if action is None:
-            return Still(self.trace(run, "deadlock", None))
-        return self._not_reproduced(run, reasons.NoDeadlock(action))
-
-    def _enabled_action(self, run: Execution) -> str | None:
-        """Return an action that is enabled in the last state, or None if that state is a deadlock."""
         steps = sorted(self.model.transitions(run.last_state), key=lambda step: step.cut)
-        if steps and steps[0].cut:
+        if not steps:
+            return Still(self.trace(run, "deadlock", None))
+        if steps[0].cut:
             raise _UndecidedError(reasons.OnlyPrunedStep(steps[0].action))
-        return steps[0].action if steps else None
+        return self._not_reproduced(run, reasons.NoDeadlock(steps[0].action))
 
     def _check_fault(self, run: Execution) -> RerunOutcome:
         fault = self.recorded.fault
@@ -272,11 +253,11 @@ class _Rerunner:
             results = list(attempt_recorded_step(self.model, [run], fault.action, fault.arguments))
             if not results or any(step.fault for _, step in results) or all(step.state is None for _, step in results):
                 step = StepData(fault.action, fault.arguments, {})
-                return self._diagnose_step([run], step, len(run.states) + 1)
+                return self._diagnose_step([run], step, len(run.states))
             return self._not_reproduced(run, reasons.NoLongerFails(fault.action))
         conditions = list(self._named_conditions(fault.action, run))
         if not conditions:
-            raise _UndecidedError(reasons.MissingFromModel(self._name, "action and no property", fault.action))
+            raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action and no property", fault.action))
         for condition, views in conditions:
             self._holds(run, condition, *views)
         return self._not_reproduced(run, reasons.NoLongerFails(fault.action, is_property=True))
@@ -322,20 +303,15 @@ class _Rerunner:
             raise _UndecidedError(reasons.ReachabilityUndecided(prop.name, MAX_STATES))
         if hit:
             return self._not_reproduced(run, reasons.ReachableNow(prop.name))
-        return Still(self.trace(run, prop.kind, prop.name, reason=self._explain(prop, self.model.at(run.last_state))))
+        reason = explain_property(prop, self.model.at(run.last_state))
+        return Still(self.trace(run, prop.kind, prop.name, reason=reason))
 
     def _check_all_temporal(self, run: Execution) -> RerunOutcome:
         """Check a trace without a recorded property against the LTL properties. Invariants were checked on the way."""
-        temporal = [
-            prop
-            for prop in self.properties.values()
-            if prop.kind in TEMPORAL_KINDS and prop.kind not in ("recoverable", "refines")
-        ]
-        if self.recorded.loop is not None:
-            for prop in temporal:
-                outcome = self._check_lasso(prop, run)
-                if isinstance(outcome, Still):
-                    return outcome
+        for prop in self.properties.values() if self.recorded.loop is not None else ():
+            is_ltl = prop.kind in TEMPORAL_KINDS and prop.kind not in ("recoverable", "refines")
+            if is_ltl and isinstance(outcome := self._check_lasso(prop, run), Still):
+                return outcome
         return self._not_reproduced(run, reasons.ViolatesNothing())
 
     def _check_refinement(self, prop: Refinement, run: Execution) -> RerunOutcome:
@@ -352,7 +328,7 @@ class _Rerunner:
     def _check_lasso(self, prop: Property, run: Execution) -> RerunOutcome:
         loop = self.recorded.loop
         if loop is None:
-            lasso = LassoVerdict(prop, self.model, run.states[:-1], run.states[-1:])
+            lasso = LassoVerdict(prop, self.model, run.states)
             if not lasso.is_bad_prefix:
                 raise _UndecidedError(reasons.NotALasso())
             return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain()))
@@ -362,8 +338,7 @@ class _Rerunner:
         for condition in prop.conditions:
             for state in run.states:
                 self._holds(run, condition, self.model.at(state))
-        # An execution that terminates has no steps in its loop: it stutters in its last state.
-        lasso = LassoVerdict(prop, self.model, run.states[:loop], run.states[loop:-1] or run.states[loop:])
+        lasso = LassoVerdict(prop, self.model, run.states, loop)
         if not lasso.is_violated:
             return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "of it"))
         if (action := self._starved_action(run, loop)) is not None:
@@ -371,20 +346,9 @@ class _Rerunner:
         return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain(), loop=loop))
 
     def _starved_action(self, run: Execution, loop: int) -> str | None:
-        states, calls = run.states[loop:-1], self.recorded.steps[loop + 1 :]
-        steps = [
-            [
-                (step.action, step.arguments)
-                for step in self.model.transitions(old, only=recorded.action)
-                if step.state == new
-                and may_change_state(step, old)
-                and states_agree(
-                    recorded.arguments, {name: value_to_data(value) for name, value in step.arguments.items()}
-                )
-            ]
-            for old, new, recorded in zip(states, run.states[loop + 1 :], calls, strict=True)
-        ]
-        return find_starved_action(self.model, states or run.states[loop:], steps)
+        recorded = self.recorded.steps[loop + 1 :]
+        patterns = [StepPattern(step.action, partial(arguments_agree, step.arguments)) for step in recorded]
+        return find_starved_action(self.model, run.states, loop, steps_along(self.model, run.states[loop:], patterns))
 
     def trace(
         self,

@@ -1,11 +1,8 @@
-"""State estimation: tracking the set of model states that are consistent with partially observed steps.
-
-Both log checking and counterexample replay use this module.
-"""
+"""Matching of partially known steps against a model's transitions, for conformance checking and for replay."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -42,6 +39,11 @@ def find_step_between(model: Model, old: State, new: State, action: str | None =
     return next(matching_steps(model, old, StepPattern(action, state=new.__eq__)), None)
 
 
+def violated_constraint(model: Model, state: State) -> str | None:
+    """Return the name of the first state constraint that a state violates, or None. The search drops such states."""
+    return next((constraint.name for constraint in model.constraints() if not constraint(model.at(state))), None)
+
+
 def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
     actions = [action for action in model.actions if action.name == pattern.action and action.kind != "init"]
     if not actions:
@@ -62,22 +64,8 @@ class EstimateLimit:
         self.hint, self.interrupted = hint, interrupted
 
     def check(self, count: int) -> None:
-        """Raise KeyboardInterrupt if interrupted, or UsageError if `count` exceeds `MOST_STATES`."""
+        """Raise KeyboardInterrupt if interrupted, or UsageError if `count` exceeds `MAX_POSSIBLE_STATES`."""
         if self.interrupted():
             raise KeyboardInterrupt
         if count > MAX_POSSIBLE_STATES:
             raise UsageError(f"the model may be in more than {MAX_POSSIBLE_STATES:,} states", hint=self.hint)
-
-
-class StateEstimator:
-    """A tracker of the states that are consistent with observed steps, bounded by an `EstimateLimit`."""
-
-    def __init__(self, model: Model, limit: EstimateLimit) -> None:
-        self.model, self.limit = model, limit
-
-    def successors(self, states: Iterable[State], pattern: StepPattern) -> dict[State, None]:
-        """Return the ordered set of states that one matching step reaches from any of `states`."""
-        targets = (step.state for state in states for step in matching_steps(self.model, state, pattern))
-        possible = {state: None for state in targets if state is not None}
-        self.limit.check(len(possible))
-        return possible

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import enum
-import linecache
 import sys
 import types
 import warnings
@@ -23,6 +22,7 @@ from quorate.data.trace import Data, Fault
 from quorate.host.digest import digest
 from quorate.language.model import Model
 from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.source.parse_cache import register_source
 from quorate.language.state import State, value_to_data
 from quorate.language.types import (
     EnumType,
@@ -61,7 +61,7 @@ class StateExpression:
         parameters = [*MODEL_NAMES, *self._constants]
         source = f"def expression({', '.join(parameters)}):\n    return {self._unparse(tree)}\n"
         filename = f"<expression {digest(source)[:8]}>"
-        linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)
+        register_source(source, filename)
         self.function = self._compile(source, filename)
         self._validate()
 

@@ -6,7 +6,6 @@ Quorate, and raises InternalError.
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Sequence
 from itertools import pairwise
 
@@ -14,13 +13,12 @@ from quorate.codegen.kernel import Kernel
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
 from quorate.execution.explain_property import Reason, explain_property
-from quorate.execution.explain_step import attempt_step, error_values
+from quorate.execution.explain_step import attempt_step, find_condition_fault
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.state_estimation import find_step_between
+from quorate.execution.state_estimation import find_step_between, violated_constraint
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.state import State, Transition
 from quorate.search.bfs import Violation
 from quorate.search.results import ExploredSpace
@@ -41,10 +39,8 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
         new = model.at(step.state)
         checks = [(prop, (new,)) for prop in model.constraints()]
         for prop, states in [*checks, *((prop, (model.at(old), new)) for prop in step_invariants)]:
-            try:
-                prop(*states)
-            except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-                return dataclasses.replace(fault_from_exception(error, prop.name, {}), values=error_values(error))
+            if (fault := find_condition_fault(prop.name, prop, *states)) is not None:
+                return fault
     return None
 
 
@@ -57,20 +53,17 @@ class TraceReplayer:
 
     def witness_trace(self, index: int, state_id: int) -> Trace:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
-        path = self.path_to(state_id)
-        if not self.properties[index](self.model.at(path[-1])):
-            name = self.properties[index].name
-            raise self.mismatch(f"{name} is false natively in the witness the kernel found")
-        return self.build_trace("reachable", self.properties[index].name, path)
+        prop, path = self.properties[index], self.path_to(state_id)
+        if not prop(self.model.at(path[-1])):
+            raise self.mismatch(f"{prop.name} is false natively in the witness the kernel found")
+        return self.build_trace("reachable", prop.name, path)
 
     def counterexample(self, violation: Violation) -> Trace:
         """Return the trace that leads to a violation. Raises InternalError if CPython cannot reproduce it."""
         path = self.path_to(violation.state)
         match violation.kind:
-            case "invariant":
+            case "invariant" | "step_invariant":
                 return self._invariant_trace(violation, path)
-            case "step_invariant":
-                return self._step_invariant_trace(violation, path)
             case "deadlock":
                 if any(True for _ in self.model.transitions(path[-1])):
                     raise self.mismatch("native Python can leave a state the kernel found terminal")
@@ -80,58 +73,41 @@ class TraceReplayer:
 
     def _invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
         prop = self._property_of(violation)
-        if prop(self.model.at(path[-1])):
-            raise self.mismatch(f"{prop.name} is true natively in the state the kernel found it false in")
-        return self.build_trace("invariant", prop.name, path, reason=explain_property(prop, self.model.at(path[-1])))
+        views = [self.model.at(path[-1])]
+        if violation.kind == "step_invariant":
+            assert violation.successor is not None
+            is_reduced = self.search.canonicalizer or path[-1]._has_versions
+            path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
+            views.append(self.model.at(path[-1]))
+        if prop(*views):
+            raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
+        return self.build_trace(violation.kind, prop.name, path, reason=explain_property(prop, *views))
 
-    def _step_invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
-        prop = self._property_of(violation)
-        assert violation.successor is not None
-        is_reduced = self.search.canonicalizer or path[-1]._has_versions
-        path.append(self._find_violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
-        if prop(self.model.at(path[-2]), self.model.at(path[-1])):
-            raise self.mismatch(f"{prop.name} is true natively of the step the kernel found it false of")
-        views = self.model.at(path[-2]), self.model.at(path[-1])
-        return self.build_trace("step_invariant", prop.name, path, reason=explain_property(prop, *views))
-
-    def _find_violating_successor(self, prop: Property, old: State) -> State:
+    def _violating_successor(self, prop: Property, old: State) -> State:
         """Return a successor of `old` whose step violates a step invariant. The search saw such a step only from an
         equivalent state, with permuted nodes or renumbered versions."""
         for step in self.model.transitions(old):
-            if step.state is not None:
-                new = self.model.at(step.state)
-                if all(constraint(new) for constraint in self.model.constraints()) and not prop(
-                    self.model.at(old), new
-                ):
-                    return step.state
+            new = step.state
+            if new is None or violated_constraint(self.model, new) is not None:
+                continue
+            if not prop(self.model.at(old), self.model.at(new)):
+                return new
         raise self.mismatch(f"{prop.name} is true natively of each step from a state the kernel found it false in")
 
-    def _fault_trace(self, error: Violation, path: list[State]) -> Trace:
-        if error.action is None:
-            fault = self._property_fault(error, path[-1])
+    def _fault_trace(self, violation: Violation, path: list[State]) -> Trace:
+        if violation.action is None:
+            prop = self._property_of(violation)
+            name, fault = prop.name, find_condition_fault(prop.name, prop, self.model.at(path[-1]))
         else:
-            fault = find_step_fault(
-                self.model, self.kernel.system.actions[error.action].name, path[-1], self.properties
-            )
-        site = self.kernel.system.sites[error.site or 0]
+            name = self.kernel.system.actions[violation.action].name
+            fault = find_step_fault(self.model, name, path[-1], self.properties)
+        site = self.kernel.system.sites[violation.site or 0]
         if fault is None and site.kind == "overflow":
             message = "a number here goes beyond 2**61, which Quorate's kernel cannot hold"
-            fault = Fault("overflow", message, self._faulting_name(error), {}, site.span)
+            fault = Fault("overflow", message, name, {}, site.span)
         if fault is None:
             raise self.mismatch("native Python takes the step at which the kernel found a fault")
         return self.build_trace("fault", None, path, fault)
-
-    def _faulting_name(self, error: Violation) -> str:
-        """Return the name of the action or property in which a runtime error occurred."""
-        return self._property_of(error).name if error.action is None else self.kernel.system.actions[error.action].name
-
-    def _property_fault(self, violation: Violation, state: State) -> Fault | None:
-        prop = self._property_of(violation)
-        try:
-            prop(self.model.at(state))
-        except Exception as error:  # noqa: BLE001 - any exception in model code is reported
-            return dataclasses.replace(fault_from_exception(error, prop.name, {}), values=error_values(error))
-        return None
 
     def _property_of(self, violation: Violation) -> Property:
         assert violation.property is not None
@@ -158,12 +134,7 @@ class TraceReplayer:
         return self.kernel.codec.decode(words, self.model.variables)
 
     def build_trace(
-        self,
-        kind: str,
-        name: str | None,
-        path: list[State],
-        fault: Fault | None = None,
-        reason: Reason | None = None,
+        self, kind: str, name: str | None, path: list[State], fault: Fault | None = None, reason: Reason | None = None
     ) -> Trace:
         return self.participants.trace(kind, name, self.replay_path(path), fault, reason)
 
@@ -178,10 +149,8 @@ class TraceReplayer:
         """Return the CPython transition from `old` to `new` by the action that the kernel takes between them."""
         encode = self.kernel.codec.encode
         index = self.search.expander.action_between(encode(old), encode(new))
-        step = None
-        if index is not None:
-            step = find_step_between(self.model, old, new, self.kernel.system.actions[index].name)
-        if step is not None:
+        name = None if index is None else self.kernel.system.actions[index].name
+        if name is not None and (step := find_step_between(self.model, old, new, name)) is not None:
             return step
         raise self.mismatch("the kernel takes a step that native Python does not")
 

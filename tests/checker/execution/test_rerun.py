@@ -325,6 +325,21 @@ def test_rerun_outcome_for_step_invariants_deadlocks_and_runtime_errors(saved, e
     assert (type(again.outcome), again.exit_code) == (outcome, code)
 
 
+def test_step_that_failed_and_is_now_guarded_is_numbered_like_any_blocked_step():
+    class Counter(Model):
+        limit = Param(3)
+        count = Int(0, 2, init=0)
+
+        @action
+        def increment(self):
+            require(self.count < self.limit)
+            self.count += 1
+
+    trace = violation(Counter())
+    assert rerun(Counter(limit=1), trace).outcome.number == 2
+    assert rerun(Counter(limit=2), trace).outcome.number == 3
+
+
 def test_kernel_integer_overflow_is_undecided_in_python():
     trace = violation(Overwound())
     fault = dataclasses.replace(trace.fault, kind="overflow")

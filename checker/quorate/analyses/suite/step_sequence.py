@@ -57,8 +57,8 @@ def follow_sequence(
     on_progress: Callable[[Progress], None] | None = None,
     threads: int | None = None,
 ) -> SequenceResult:
-    """Search for an execution that takes the steps in `text`, written in the syntax of `ScenarioRestriction`. The other arguments are
-    as in `quorate.check`. Raises ParameterError if the sequence does not fit the model."""
+    """Search for an execution that takes the steps in `text`, written as for `ScenarioRestriction`. The other arguments
+    are as in `quorate.check`. Raises ParameterError if the sequence does not fit the model."""
     limits = Limits(max_states, max_depth, max_time, default_memory_limit() if max_memory is None else max_memory)
     scenario = ScenarioRestriction(model, text)
     properties = (*scenario.goals[:-1], scenario.unfinished)

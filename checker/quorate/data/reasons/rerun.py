@@ -147,12 +147,12 @@ class UnrelatedModel(Fieldless):
 
 @dataclass(frozen=True)
 class MissingFromModel:
-    """An action or property of the trace that the model lacks. `near` is a did-you-mean hint."""
+    """An action or property of the trace that the model lacks. `hint` suggests a similar name."""
 
     model: str
     what: Literal["property", "action", "action and no property"]
     name: str
-    near: str | None = None
+    hint: str | None = None
 
 
 @dataclass(frozen=True)
@@ -169,9 +169,9 @@ class ModelCannotStart:
 
 @dataclass(frozen=True)
 class InvalidStartState:
-    """A trace whose first state is not a state of the model. `wrong` is the message."""
+    """A trace whose first state is not a state of the model."""
 
-    wrong: str
+    message: str
 
 
 @dataclass(frozen=True)
@@ -198,10 +198,10 @@ class OverflowNotReplayable(Fieldless):
 
 @dataclass(frozen=True)
 class ReachabilityUndecided:
-    """A reachability check that hit a model bound or the limit of `most` states."""
+    """A reachability check that hit a model bound or the limit of `max_states`."""
 
     property: str
-    most: int
+    max_states: int
 
 
 class NotALasso(Fieldless):

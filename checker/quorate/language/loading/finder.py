@@ -228,7 +228,7 @@ def _module_exists(module: str) -> bool:
 
 
 def _models_in(module: ModuleType) -> list[type[Model]]:
-    """List the models that a module defines, in source order, or those that a package without any re-exports."""
+    """List the models that a module defines, in source order, or else those that it re-exports as a package."""
     visible = _visible_models(module)
     defined = [model for model in visible if model.__module__ == module.__name__]
     return defined or [model for model in visible if _is_in_package(sys.modules.get(model.__module__), module)]

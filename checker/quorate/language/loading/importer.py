@@ -26,7 +26,7 @@ from typing import Any
 from quorate.data.errors import QuorateError
 from quorate.host.digest import digest
 from quorate.host.input import is_piped, read_input_bytes
-from quorate.language.source.parse_cache import compile_source, parse_source
+from quorate.language.source.parse_cache import compile_source, parse_source, register_source
 
 MODULE_PREFIX = "_quorate_"
 """The name prefix of modules that are identified by path, so that two files with the same name never collide."""
@@ -165,8 +165,7 @@ class SourceImporter:
                     self.hidden_modules[name] = sys.modules.pop(name)
 
     def _hide_shadowed_modules(self, tree: ast.Module, folder: Path) -> None:
-        """Hide library modules that a sibling file shadows: `import queue` must find a local `queue.py` if there is
-        one."""
+        """Hide library modules that a sibling file shadows: `import queue` must find a local `queue.py`."""
         imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
         imported |= {str(node.module) for node in ast.walk(tree) if isinstance(node, ast.ImportFrom) and not node.level}
         for name in {dotted.partition(".")[0] for dotted in imported} - {*QUORATE_PACKAGES, "__main__"}:
@@ -273,7 +272,7 @@ class SourceImporter:
         linecache.cache.pop(filename, None)
         with contextlib.suppress(SyntaxError, UnicodeDecodeError):
             # Piped input cannot be read again, so cache its lines now.
-            linecache.cache[filename] = len(content), None, decode_source(content).splitlines(keepends=True), filename
+            register_source(decode_source(content), filename)
         self.sources.files[filename] = LoadedSource(path, content, stamp)
         setattr(module, SOURCES_KEY, self.sources)
         previous = sys.modules.get(module.__name__)

@@ -63,8 +63,7 @@ class _ValueParser:
         return self.tokens[self.position] if self.position < len(self.tokens) else ""
 
     def consume(self, *expected: str) -> str:
-        """Consume and return the next token. Raises ValueError at the end, or if `expected` is given and excludes
-        it."""
+        """Return the next token and advance. Raises ValueError at the end, or if it is not among any `expected`."""
         token = self.peek()
         if not token or (expected and token not in expected):
             raise ValueError(f"{token or 'the end'} is in the wrong place")
@@ -74,12 +73,12 @@ class _ValueParser:
     def parse_list(self) -> list[Any]:
         values = []
         while self.peek():
-            values.append(self.value(0))
+            values.append(self.parse_value(0))
             if self.peek():
                 self.consume(",")
         return values
 
-    def value(self, depth: int) -> Any:
+    def parse_value(self, depth: int) -> Any:
         if depth > MAX_DEPTH:
             raise ValueError("it is nested too deeply")
         start, token = self.position, self.consume()
@@ -102,14 +101,13 @@ class _ValueParser:
         return KEYWORDS.get(token, token.strip("'\"")) if number is None else number
 
     def parse_bracketed(self, opening: str, depth: int) -> list[tuple[str | None, Any]]:
-        """Parse items up to the closing bracket into (keyword, value) pairs. The keyword is None for a positional
-        item."""
+        """Parse items up to the closing bracket into (keyword, value) pairs, with None for a missing keyword."""
         items = []
         while self.peek() != CLOSING_BRACKETS[opening]:
             name = self.consume() if self.tokens[self.position + 1 : self.position + 2] == ["="] else None
             if name is not None:
                 self.consume("=")
-            items.append((name, self.value(depth + 1)))
+            items.append((name, self.parse_value(depth + 1)))
             if self.peek() != CLOSING_BRACKETS[opening]:
                 self.consume(",")
         self.consume(CLOSING_BRACKETS[opening])
@@ -119,10 +117,10 @@ class _ValueParser:
         """Parse a set, or a map in which several keys may share a value, as in `{s1, s2: 0}`."""
         keys, pairs = list[Any](), list[list[Any]]()
         while self.peek() != "}":
-            keys.append(self.value(depth + 1))
+            keys.append(self.parse_value(depth + 1))
             if self.peek() == ":":
                 self.consume()
-                value = self.value(depth + 1)
+                value = self.parse_value(depth + 1)
                 pairs += [[key, value] for key in keys]
                 keys = []
             if self.peek() != "}":

@@ -33,10 +33,14 @@ def referenced_names(code: types.CodeType) -> set[str]:
     return set(code.co_names).union(*map(referenced_names, inner))
 
 
-def exec_source(source: str, filename: str, scope: dict[str, Any]) -> dict[str, Any]:
-    """Execute generated source in `scope`, and return `scope`. The source is registered in `linecache` under
-    `filename`, where the compiler and error messages look it up."""
+def register_source(source: str, filename: str) -> None:
+    """Store source in `linecache` under `filename`, where the compiler and error messages look it up."""
     linecache.cache[filename] = (len(source), None, source.splitlines(keepends=True), filename)
+
+
+def exec_source(source: str, filename: str, scope: dict[str, Any]) -> dict[str, Any]:
+    """Register generated source under `filename`, execute it in `scope`, and return `scope`."""
+    register_source(source, filename)
     exec(compile_source(source, filename), scope)
     return scope
 

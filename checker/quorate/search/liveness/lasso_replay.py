@@ -16,13 +16,12 @@ from quorate.data.reasons.trace_notes import (
 )
 from quorate.data.trace import Trace
 from quorate.execution.explain_property import Reason, explain_property, show_value, with_explanation
-from quorate.execution.explain_step import error_values
-from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, may_change_state
+from quorate.execution.explain_step import find_condition_fault
+from quorate.execution.lasso_evaluation import LassoVerdict, changing_steps, find_starved_action, loop_states
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
-from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.state import State, Transition
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.fairness import FairnessGroups
@@ -40,12 +39,10 @@ class LassoReplay:
     def error_trace(self, path: tuple[int, ...], condition: Callable[..., Any]) -> Trace:
         """Return the trace to a state in which evaluating a condition raises an error."""
         states = self.decode_states(path)
-        try:
-            condition(self.model.at(states[-1]))
-        except Exception as error:  # noqa: BLE001 - any error in model code is reported
-            fault = dataclasses.replace(fault_from_exception(error, condition.__name__, {}), values=error_values(error))
-            return self.replay.build_trace("fault", None, states, fault)
-        raise self.replay.mismatch(f"{condition.__name__} can be evaluated natively where the kernel fails")
+        fault = find_condition_fault(condition.__name__, condition, self.model.at(states[-1]))
+        if fault is None:
+            raise self.replay.mismatch(f"{condition.__name__} can be evaluated natively where the kernel fails")
+        return self.replay.build_trace("fault", None, states, fault)
 
     def unrecoverable_trace(self, prop: Property, path: tuple[int, ...], count: int) -> Trace:
         """Return the trace to one of the `count` states from which the property's condition is unreachable."""
@@ -58,84 +55,64 @@ class LassoReplay:
 
     def lasso_trace(self, prop: Property, lasso: Lasso) -> Trace:
         """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""
-        prefix = self.decode_states(lasso.prefix)
-        steps = self._loop_transitions(lasso, prefix[-1])
-        loop = [step.state for step in steps if step.state is not None]
-        truth = LassoVerdict(prop, self.model, prefix[:-1], [prefix[-1], *loop[:-1]])
-        if not truth.is_violated:
+        states, loop, steps = self._unroll(lasso)
+        verdict = LassoVerdict(prop, self.model, states, loop)
+        if not verdict.is_violated:
             raise self.replay.mismatch(f"{prop.name} is true natively of the run that was found to violate it")
-        self._check_fairness(steps, [prefix[-1], *loop[:-1]])
-        run = self.replay.replay_path(prefix).extended(*steps)
-        trace = self.replay.participants.trace(prop.kind, prop.name, run, None, truth.explain(), len(prefix) - 1)
-        is_stuck = not loop and not any(True for _ in self.model.transitions(prefix[-1]))
+        if (action := find_starved_action(self.model, states, loop, steps)) is not None:
+            raise self.replay.mismatch(f"a loop that was found to be fair puts {action} off for ever")
+        run = self.replay.replay_path(states[: loop + 1]).extended(*steps)
+        trace = self.replay.participants.trace(prop.kind, prop.name, run, None, verdict.explain(), loop)
+        is_stuck = not steps and not any(True for _ in self.model.transitions(states[-1]))
         return dataclasses.replace(trace, is_stuck=is_stuck)
 
     def bad_prefix_trace(self, prop: Property, path: tuple[int, ...]) -> Trace:
         """Return the trace of a finite path that violates a temporal property on every continuation."""
         states = self.decode_states(path)
-        truth = LassoVerdict(prop, self.model, states[:-1], states[-1:])
-        if not truth.is_bad_prefix:
+        verdict = LassoVerdict(prop, self.model, states)
+        if not verdict.is_bad_prefix:
             raise self.replay.mismatch(f"{prop.name} may still come true natively, and was found to be false")
-        return with_explanation(self.replay.build_trace(prop.kind, prop.name, states), truth.explain())
+        return self.replay.build_trace(prop.kind, prop.name, states, reason=verdict.explain())
 
     def refinement_trace(self, prop: Refinement, lasso: Lasso, *, is_infinite: bool) -> Trace:
         """Return the trace of an execution that the abstract model does not allow, with the reason. Unless
         `is_infinite`, only the finite path is checked."""
-        prefix = self.decode_states(lasso.prefix)
-        steps = self._loop_transitions(lasso, prefix[-1])
-        states = [*prefix, *(step.state for step in steps if step.state is not None)]
-        loop = len(prefix) - 1 if is_infinite else None
+        states, entry, steps = self._unroll(lasso)
+        loop = entry if is_infinite else None
         reason = find_refinement_violation(prop, self.model, states, loop)
         if reason is None:
             raise self.replay.mismatch(f"native Python finds that {prop.name} is true of a run that violates it")
-        trace = self.replay.participants.trace(
-            prop.kind, prop.name, self.replay.replay_path(prefix).extended(*steps), loop=loop
-        )
+        run = self.replay.replay_path(states[: entry + 1]).extended(*steps)
+        trace = self.replay.participants.trace(prop.kind, prop.name, run, loop=loop)
         return with_explanation(trace, None, describe_note(reason))
 
     def decode_states(self, ids: tuple[int, ...]) -> list[State]:
         return self.replay.restore_versions([self.replay.decode(self.search.store.state(state_id)) for state_id in ids])
 
-    def _replay_loop(self, lasso: Lasso) -> tuple[list[State], list[Transition]]:
-        """Return the native states of the cycle, without repeating its entry, and its transitions."""
-        start = self.decode_states(lasso.prefix)[-1]
-        steps = self._loop_transitions(lasso, start)
-        return [start, *(step.state for step in steps[:-1] if step.state is not None)], steps
-
-    def _loop_transitions(self, lasso: Lasso, start: State) -> list[Transition]:
-        steps: list[Transition] = []
+    def _unroll(self, lasso: Lasso) -> tuple[list[State], int, list[Transition]]:
+        """Return the states of the prefix and one pass of the loop, the index of the loop's entry, and its steps."""
+        states, steps = self.decode_states(lasso.prefix), list[Transition]()
         for label, target in lasso.loop:
             action, arguments = self.groups.decode_label(label)
-            new, old = self.replay.decode(self.search.store.state(target)), steps[-1].state if steps else start
-            assert old is not None
-            candidates = (step for step in self.model.transitions(old, only=action) if step.state == new)
+            new = self.replay.decode(self.search.store.state(target))
+            candidates = (step for step in self.model.transitions(states[-1], only=action) if step.state == new)
             step = next((step for step in candidates if arguments.items() <= step.arguments.items()), None)
-            if step is None:
+            if step is None or step.state is None:
                 raise self.replay.mismatch("the kernel takes a step in a loop that native Python does not")
             steps.append(step)
-        return steps
-
-    def _check_fairness(self, steps: list[Transition], states: list[State]) -> None:
-        """Raise an error if native Python finds that the cycle violates the declared fairness."""
-        action = find_starved_action(self.model, states, [[(step.action, step.arguments)] for step in steps])
-        if action is not None:
-            raise self.replay.mismatch(f"a loop that was found to be fair puts {action} off for ever")
+            states.append(step.state)
+        return states, len(lasso.prefix) - 1, steps
 
     # -- explanation
 
     def describe_starvation(self, lasso: Lasso) -> RunIsStuck | StarvedSteps | None:
         """Return a note on the steps that the cycle enables but never takes, or on a deadlock; otherwise None."""
-        states, steps = self._replay_loop(lasso)
+        states, loop, steps = self._unroll(lasso)
         taken = {self._format_call(step): step.action for step in steps}
-        enabled: list[dict[str, Any]] = []
-        for state in states:
-            enabled.append(
-                {
-                    self._format_call(step): step.action
-                    for step in self.model.transitions(state)
-                    if may_change_state(step, state)
-                }
-            )
+        enabled = [
+            {self._format_call(step): step.action for step in changing_steps(self.model, state)}
+            for state in loop_states(states, loop)
+        ]
         calls = {call: action for choices in enabled for call, action in choices.items() if call not in taken}
         # Actions that are never taken at all are more informative than individual calls.
         idle = dict.fromkeys(action for action in calls.values() if action not in taken.values())

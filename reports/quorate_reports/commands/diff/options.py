@@ -20,12 +20,9 @@ from quorate_reports.cli.options import (
     option,
     parameters_option,
     report_format,
-    shell_command,
 )
 from quorate_reports.cli.parameter_sweeps import parse_parameters
 from quorate_reports.cli.quantities import parse_count, parse_seconds
-from quorate_reports.commands.diff.report import DiffReportWriter
-from quorate_reports.text.console import TextPage
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -66,11 +63,6 @@ class DiffOptions:
             "max_states": parse_count(self.max_states, "--max-states") if self.max_states else None,
             "max_time": parse_seconds(self.max_time, "--max-time") if self.max_time else None,
         }
-
-    def make_report(self, page: TextPage, errors: TextPage) -> DiffReportWriter:
-        """Create the report writer, which saves traces in `folder_option` or `quorate-out/diff`."""
-        directory = self.folder or Path("quorate-out") / "diff"
-        return DiffReportWriter(page, errors, directory, shell_command("diff", self))
 
 
 def instantiate(models: Sequence[type[Model]], options: DiffOptions) -> list[Model]:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import NOTHING_CHECKED
-from quorate.data.trace import Source
+from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import try_save_traces
+from quorate_reports.cli.trace_model_lookup import trace_source
+from quorate_reports.commands.diff.options import DiffOptions
 from quorate_reports.formats.trace_file import trace_to_data
 from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment
@@ -21,17 +25,41 @@ if TYPE_CHECKING:
 
 
 class DiffReportWriter:
-    """A writer of diff reports that also saves example traces to `folder`. `reproduce` is the command line to show."""
+    """A writer of diff reports. The text report also saves its example traces."""
 
-    def __init__(self, page: TextPage, errors: TextPage, folder: Path, reproduce: str) -> None:
-        self.page, self.errors, self.folder, self.reproduce = page, errors, folder, reproduce
+    def __init__(self, options: DiffOptions, page: TextPage, errors: TextPage) -> None:
+        self.options, self.page, self.errors = options, page, errors
+        self.reproduce = shell_command("diff", options)
 
-    def write_header(self, old: str, new: str) -> None:
-        self.page.line(("old ", DIM), printable(old))
-        self.page.line(("new ", DIM), printable(new))
+    def write_json(self, diff: Difference, details: dict[str, Any], code: int) -> None:
+        data = {
+            "old": self.options.old,
+            "new": self.options.new,
+            "same": diff.same,
+            "refines": diff.refines,
+            "common": diff.common,
+            "gained": _side_to_data(diff.gained),
+            "lost": _side_to_data(diff.lost),
+            "bounded": list(diff.bounded),
+            **details,
+            "exit_code": int(code),
+            "reproduce": self.reproduce,
+        }
+        self.page.verbatim(json.dumps(data, indent=2))
+
+    def write_text(self, diff: Difference, write_details: Callable[[], None], old: Model | None, new: Model) -> None:
+        """Write the text report, calling `write_details` after the header. `old` is None for a TLA+ specification."""
+        self.page.line(("old ", DIM), printable(self.options.old))
+        self.page.line(("new ", DIM), printable(self.options.new))
         self.page.blank()
+        write_details()
+        self._write_summary(diff)
+        self._write_example("gained", diff.gained, self.options.new, new)
+        self._write_example("lost", diff.lost, self.options.old, old)
+        self.page.blank()
+        self.page.verbatim(f"reproduce: {self.reproduce}")
 
-    def write_summary(self, diff: Difference) -> None:
+    def _write_summary(self, diff: Difference) -> None:
         """Write whether the new version refines the old one, with counts of shared, gained and lost states."""
         page = self.page
         if diff.gained.trace is None and not diff.refines:
@@ -55,34 +83,21 @@ class DiffReportWriter:
                 note = "from states that both reach"
                 self.page.line(f"{title}: ", (printable(action), BAD), f", {pluralize(steps, 'step')} {note}", indent=2)
 
-    def write_example(self, title: str, side: Side, source: Source | None, model: type[Model] | None) -> None:
-        """Write and save the trace that only one version has, if any. `source` and `model` describe that version."""
+    def _write_example(self, title: str, side: Side, spec: str, model: Model | None) -> None:
+        """Write and save the trace that only one version has, if any. `spec` and `model` identify that version."""
         if side.trace is None:
             return
         page = self.page
         page.blank()
         page.line((f"the first {'behaviour' if len(side.trace.steps) > 1 else 'state'} {title}", BAD))
         write_trace(page, side.trace)
-        paths, failure = try_save_traces([side.trace], self.folder / title, self.reproduce, source, model)
+        folder = (self.options.folder or Path("quorate-out") / "diff") / title
+        source, model_class = (None, None) if model is None else (trace_source(spec, self.options.faults), type(model))
+        paths, failure = try_save_traces([side.trace], folder, self.reproduce, source, model_class)
         for path in paths:
             page.verbatim(f"saved {path}")
         if failure is not None:
             self.errors.line(("error: ", BAD), failure, wraps=False)
-
-    def write_footer(self) -> None:
-        self.page.blank()
-        self.page.verbatim(f"reproduce: {self.reproduce}")
-
-
-def difference_to_data(diff: Difference) -> dict[str, Any]:
-    return {
-        "same": diff.same,
-        "refines": diff.refines,
-        "common": diff.common,
-        "gained": _side_to_data(diff.gained),
-        "lost": _side_to_data(diff.lost),
-        "bounded": list(diff.bounded),
-    }
 
 
 def _side_to_data(side: Side) -> dict[str, Any]:

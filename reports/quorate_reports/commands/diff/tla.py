@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
-from contextlib import ExitStack
 from pathlib import Path
 
 from quorate.analyses.diff.tla.dump_parser import SpecificationGraph
@@ -15,10 +13,8 @@ from quorate.analyses.diff.tla.variable_matching import SpecCorrespondence
 from quorate.data.errors import Exit, join_names
 from quorate.language.loading.finder import find_function
 from quorate_reports.cli.git_revisions import open_model
-from quorate_reports.cli.options import shell_command
-from quorate_reports.cli.trace_model_lookup import trace_source
 from quorate_reports.commands.diff.options import DiffOptions, instantiate
-from quorate_reports.commands.diff.report import difference_to_data
+from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import pluralize
@@ -30,8 +26,8 @@ def compare_specification(
     """Compare a model with a TLA+ specification. Return exit code 0 if they behave the same, otherwise 10."""
     limits = options.limits
     mapping = find_function(options.mapping) if options.mapping else None
-    with ExitStack() as stack:
-        (model,) = instantiate([stack.enter_context(open_model(options.new, options.faults))], options)
+    with open_model(options.new, options.faults) as model_class:
+        (model,) = instantiate([model_class], options)
 
         def explore_spec(model_states: int) -> SpecificationGraph:
             return dump_state_graph(
@@ -43,29 +39,19 @@ def compare_specification(
                 interrupted=interrupted,
             )
 
-        diff, counterparts = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)
+        diff, matching = compare_with(explore_spec, model, mapping=mapping, interrupted=interrupted, **limits)
     code = Exit.HOLDS if diff.same and diff.refines else Exit.VACUOUS
+    report = DiffReportWriter(options, page, errors)
     if options.is_json:
-        data = {
-            "old": options.old,
-            "new": options.new,
-            **difference_to_data(diff),
+        details = {
             "verdicts": [],
-            "variables": dict(counterparts.variables),
-            "names": dict(counterparts.names),
-            "left_out": [*counterparts.spec_only, *counterparts.model_only],
-            "exit_code": int(code),
-            "reproduce": shell_command("diff", options),
+            "variables": dict(matching.variables),
+            "names": dict(matching.names),
+            "left_out": [*matching.spec_only, *matching.model_only],
         }
-        page.verbatim(json.dumps(data, indent=2))
-        return int(code)
-    report = options.make_report(page, errors)
-    report.write_header(options.old, options.new)
-    _write_name_matching(page, counterparts)
-    report.write_summary(diff)
-    report.write_example("gained", diff.gained, trace_source(options.new, options.faults), type(model))
-    report.write_example("lost", diff.lost, None, None)
-    report.write_footer()
+        report.write_json(diff, details, code)
+    else:
+        report.write_text(diff, lambda: _write_name_matching(page, matching), None, model)
     return int(code)
 
 

@@ -96,8 +96,7 @@ class ValueShape:
                 return self._convert_function(value)
 
     def _wrap_scalar(self, value: TlaValue) -> TlaRecord | None:
-        """Wrap a number or name in a one-field record if the model does, as with `At | Inside` for `Floor \\cup
-        Lift`."""
+        """Wrap a number or name in a one-field record if the model does, as in a union such as `At | Inside`."""
         if self.term_types - {type(None)} != {TlaRecord} or not isinstance(value, int | str):
             return None
         fields = {(tag, names[0]): self._child((tag, names[0])) for tag, names in self.records if len(names) == 1}
