@@ -82,7 +82,7 @@ def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
     model = as_model_instance(model)
     steps = parse_step_patterns(step)
     if len(steps) != 1:
-        raise ParameterError(f"{step} is not one step", hint="write it as it is printed: take(c=c1)")
+        raise ParameterError(f"{step} is not a single step", hint="write one step as traces print it: take(c=c1)")
     action, pattern = resolve_step(model, steps[0])
     attempts, seen = [], []
     for arguments, before in model.choices(action, state):
@@ -91,8 +91,8 @@ def why(model: Model | type[Model], state: State, step: str) -> list[Attempt]:
             attempts.append(attempt_step(model, action, arguments, before))
     if not attempts:
         no_message = action.message is not None and not seen
-        hint = "no such message is on its way" if no_message else f"there is, for example, {seen[0]}" if seen else None
-        raise ParameterError(f"in this state there is no choice of arguments like {step}", hint=hint)
+        hint = "no such message is in flight" if no_message else f"try, for example, {seen[0]}" if seen else None
+        raise ParameterError(f"no choice of arguments matches {step} in this state", hint=hint)
     return attempts
 
 

@@ -14,13 +14,13 @@ from quorate.language.types.networks import NETWORK_FULL
 
 GUARD_HINTS = {
     "range": "write {condition} above it, or within(...) if the range only limits the search",
-    "capacity": "write {condition} above it, or declare more room",
+    "capacity": "write {condition} above it, or declare a larger capacity",
     "index": "write require(len(...) > ...) above it",
     "empty": "write require(...) above it, or give min and max a default=",
     "none": "write require(... is not None) above it",
     "division": "write require(... != 0) above it",
     "shift": "write require(... >= 0) above it",
-    "key": "write require(...) above it, for the keys that there are",
+    "key": "write require(...) above it to check that the key exists",
 }
 """The hint for each kind of fault that a guard can prevent."""
 

@@ -86,7 +86,7 @@ class GeneratorReplay:
         self._load_state(before, None)
         generator: Generator[Any, Any, None] = process.body(self.view, *([] if node is None else [node]))
         if _yield_label(next(generator)) != process.init:
-            raise self._mismatch_error(name, "begins elsewhere")
+            raise self._mismatch_error(name, "starts at a different label")
         return generator
 
     def _load_state(self, state: State, step: Transition | None) -> None:
@@ -103,14 +103,14 @@ class GeneratorReplay:
         self.processes[name].steps[step.action](working, **step.arguments)
         state = self.model._make_state(working._working)
         if self._pc(name, node, state) != label:
-            raise self._mismatch_error(name, f"waits at {label} after {step.action}")
+            raise self._mismatch_error(name, f"yields at {label} after {step.action}")
         # Only the derived step updates the program counter.
         if self.model._make_state(self.view._working | {name: state[name]}) != state:
-            raise self._mismatch_error(name, f"changes something else in {step.action}")
+            raise self._mismatch_error(name, f"has a different effect in {step.action}")
 
     @staticmethod
     def _mismatch_error(name: str, detail: str) -> InternalError:
-        return InternalError(f"the generator {name} and the steps made of it differ: it {detail}", hint=BUG_REPORT_HINT)
+        return InternalError(f"process {name} disagrees with its derived steps: it {detail}", hint=BUG_REPORT_HINT)
 
 
 def _yield_label(yielded: Any) -> str:

@@ -169,7 +169,7 @@ class _Rerunner:
                 return Still(self.trace(run, "fault", None, fault=result.fault))
         # Prefer an attempt that only a bound or a constraint blocks.
         for run, result in sorted(attempts, key=lambda pair: not (pair[1].cut or pair[1].state is not None)):
-            condition = "a condition is false" if result.blocked is None else result.blocked.line()
+            condition = "a guard is false" if result.blocked is None else result.blocked.line()
             reason: reasons.BlockedReason = StepBlocked(condition)
             cut, span = result.cut, result.span
             constraint = None if result.state is None else violated_constraint(self.model, result.state)
@@ -229,7 +229,8 @@ class _Rerunner:
             case "difference":
                 return Still(self.trace(run, kind, self.recorded.property))
             case "invariant" | "step_invariant":
-                return self._not_reproduced(run, reasons.PropertyHoldsNow(self.recorded.property or "", "all along"))
+                name = self.recorded.property or ""
+                return self._not_reproduced(run, reasons.PropertyHoldsNow(name, "throughout the trace"))
         raise _UndecidedError(reasons.UnknownTraceKind(kind))
 
     def _not_reproduced(self, run: Execution, reason: reasons.ResolvedReason) -> Gone:
@@ -257,7 +258,7 @@ class _Rerunner:
             return self._not_reproduced(run, reasons.NoLongerFails(fault.action))
         conditions = list(self._named_conditions(fault.action, run))
         if not conditions:
-            raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action and no property", fault.action))
+            raise _UndecidedError(reasons.MissingFromModel(self.model_name, "action or property", fault.action))
         for condition, views in conditions:
             self._holds(run, condition, *views)
         return self._not_reproduced(run, reasons.NoLongerFails(fault.action, is_property=True))
@@ -317,7 +318,7 @@ class _Rerunner:
     def _check_refinement(self, prop: Refinement, run: Execution) -> RerunOutcome:
         violation = find_refinement_violation(prop, self.model, run.states, self.recorded.loop)
         if violation is None:
-            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "of it"))
+            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "for this execution"))
         loop = self.recorded.loop
         if loop is not None and (action := self._starved_action(run, loop)) is not None:
             return self._not_reproduced(run, reasons.LoopIsUnfair(action))
@@ -340,7 +341,7 @@ class _Rerunner:
                 self._holds(run, condition, self.model.at(state))
         lasso = LassoVerdict(prop, self.model, run.states, loop)
         if not lasso.is_violated:
-            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "of it"))
+            return self._not_reproduced(run, reasons.PropertyHoldsNow(prop.name, "for this execution"))
         if (action := self._starved_action(run, loop)) is not None:
             return self._not_reproduced(run, reasons.LoopIsUnfair(action))
         return Still(self.trace(run, prop.kind, prop.name, reason=lasso.explain(), loop=loop))

@@ -47,7 +47,7 @@ def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) ->
     """Translate an execution into SQL sessions. Raises UsageError if the model has no database."""
     tables = _ordered_tables(type(model))
     if not tables:
-        raise UsageError(f"{type(model).__name__} has no database", hint="SQL is for a model with tables")
+        raise UsageError(f"{type(model).__name__} has no database", hint="use SQL output only for a model with tables")
     setup = [line for table in tables for line in _setup_statements(model, table, initial)]
     db = DeclaredDatabase(type(model)).db
     lines = _session_lines(steps, db.outside.replace("LEVEL", db.isolation).upper())
@@ -112,7 +112,7 @@ def _session_lines(steps: Sequence[Transition], session_setup: str) -> Iterator[
         client = repr(next(iter(step.arguments.values()), ""))
         statements = [(begin, format_sql(parts)) for begin, parts in step.sql]
         if client in waiting:
-            yield SessionLine(client, "", f"goes on: {_result_note(step.title)}".removesuffix(": "))
+            yield SessionLine(client, "", f"resumes: {_result_note(step.title)}".removesuffix(": "))
             statements = [pair for pair in statements if not pair[1].startswith("INSERT")]
         elif not statements:
             yield SessionLine(client, "", step.title or step.action)

@@ -68,4 +68,4 @@ class EstimateLimit:
         if self.interrupted():
             raise KeyboardInterrupt
         if count > MAX_POSSIBLE_STATES:
-            raise UsageError(f"the model may be in more than {MAX_POSSIBLE_STATES:,} states", hint=self.hint)
+            raise UsageError(f"more than {MAX_POSSIBLE_STATES:,} model states match the observations", hint=self.hint)

@@ -82,7 +82,7 @@ class StateExpression:
             with warnings.catch_warnings(action="ignore"):
                 compiled = compile(source, filename, "exec")
         except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
-            reason = error.msg if isinstance(error, SyntaxError) else "it is too deep"
+            reason = error.msg if isinstance(error, SyntaxError) else "it is nested too deeply"
             raise self._usage_error(f"Python cannot compile it: {reason}", None) from None
         [code] = [constant for constant in compiled.co_consts if isinstance(constant, types.CodeType)]
         module = sys.modules.get(type(self.model).__module__)
@@ -95,14 +95,14 @@ class StateExpression:
             with warnings.catch_warnings(action="ignore"):
                 tree = ast.parse(self.text, mode="eval").body
         except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
-            reason = error.msg if isinstance(error, SyntaxError) else "it is too deep, or holds what is no text"
-            raise self._usage_error(
-                f"Python cannot read it: {reason}", "write it as in a property: m.term[s1] > 1"
-            ) from None
+            reason = (
+                error.msg if isinstance(error, SyntaxError) else "it is nested too deeply or has invalid characters"
+            )
+            raise self._usage_error(f"invalid Python: {reason}", "write it as in a property: m.term[s1] > 1") from None
         for node in ast.walk(tree):
             name = node.attr if isinstance(node, ast.Attribute) else node.id if isinstance(node, ast.Name) else ""
             if name.startswith("_"):
-                raise self._usage_error(f"{name} is no part of a model", None)
+                raise self._usage_error(f"names that start with an underscore, such as {name}, are not allowed", None)
         return tree
 
     def _unparse(self, tree: ast.expr) -> str:
@@ -110,7 +110,7 @@ class StateExpression:
         try:
             return ast.unparse(tree)
         except RecursionError:
-            raise self._usage_error("it is too deep", None) from None
+            raise self._usage_error("it is nested too deeply", None) from None
 
     def _validate(self) -> None:
         """Lower the expression with the compiler, and raise UsageError for the first diagnostic."""
@@ -128,13 +128,13 @@ class StateExpression:
                 scope.names[name] = ir.Local(kind, lowerer.new_slot(kind))
             expression = lowerer.lower_value(body.value)
             if any(_is_oversized_shift(part) for part in walk_ir(expression)):
-                raise lowerer.error("Q305", f"it shifts a number by more than {MAX_SHIFT} places", body.value)
+                raise lowerer.error("Q305", f"it shifts a number by more than {MAX_SHIFT} bits", body.value)
             return expression
 
         try:
             lowerer.lower_to_fixpoint(self.function, build)
         except (LoadError, RecursionError) as error:
-            reason = error.message if isinstance(error, LoadError) else "it is too deep"
+            reason = error.message if isinstance(error, LoadError) else "it is nested too deeply"
             raise self._usage_error(reason, None) from None
         for diagnostic in shared.diagnostics:
             hint = diagnostic.hint
@@ -170,7 +170,7 @@ def _to_data(value: Any) -> Data:
     """Convert a value to data form, including Python collections that a state cannot hold."""
     match value:
         case int() if abs(value) > MAX_MAGNITUDE:
-            raise ModelFault("overflow", "it is beyond 2**61")
+            raise ModelFault("overflow", "the value exceeds 2**61")
         case SetValue(_type=UntypedSetType()) | set() | frozenset():
             # Use the element order of the modeling language's sets.
             return {

@@ -25,7 +25,7 @@ def parse_step_patterns(text: str) -> list[Any]:
         steps = []
     if steps and any(step is not ... for step in steps):
         return steps
-    raise ParameterError(f"{text!r} is no sequence of steps", hint="write time_out(s1), vote(s2, s1), ...")
+    raise ParameterError(f"{text!r} is not a sequence of steps", hint="write time_out(s1), vote(s2, s1), ...")
 
 
 def resolve_step(model: Model, step: ParsedCall) -> tuple[Action, dict[str, Data]]:
@@ -60,7 +60,7 @@ def resolve_value(kind: Type, raw: Any) -> Data:
     try:
         return coerce_value(kind, raw)
     except CoercionError as error:
-        hint = "write a value as it is printed, or leave it out"
+        hint = "write the value as traces print it, or omit it"
         if kind.cardinality <= MAX_LISTED_VALUES:
-            hint = f"it is one of {', '.join(map(show_value, kind.values()))}, or left out"
+            hint = f"use one of {', '.join(map(show_value, kind.values()))}, or omit it"
         raise ParameterError(str(error), hint=hint) from None

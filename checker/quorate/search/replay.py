@@ -55,7 +55,7 @@ class TraceReplayer:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
         prop, path = self.properties[index], self.path_to(state_id)
         if not prop(self.model.at(path[-1])):
-            raise self.mismatch(f"{prop.name} is false natively in the witness the kernel found")
+            raise self.mismatch(f"the witness of {prop.name} satisfies it in the kernel, but not in Python")
         return self.build_trace("reachable", prop.name, path)
 
     def counterexample(self, violation: Violation) -> Trace:
@@ -66,7 +66,7 @@ class TraceReplayer:
                 return self._invariant_trace(violation, path)
             case "deadlock":
                 if any(True for _ in self.model.transitions(path[-1])):
-                    raise self.mismatch("native Python can leave a state the kernel found terminal")
+                    raise self.mismatch("a state is a deadlock in the kernel, but has a successor in Python")
                 return self.build_trace("deadlock", None, path)
             case _:
                 return self._fault_trace(violation, path)
@@ -92,7 +92,7 @@ class TraceReplayer:
                 continue
             if not prop(self.model.at(old), self.model.at(new)):
                 return new
-        raise self.mismatch(f"{prop.name} is true natively of each step from a state the kernel found it false in")
+        raise self.mismatch(f"a step violates {prop.name} in the kernel, but no step from that state does in Python")
 
     def _fault_trace(self, violation: Violation, path: list[State]) -> Trace:
         if violation.action is None:
@@ -103,10 +103,10 @@ class TraceReplayer:
             fault = find_step_fault(self.model, name, path[-1], self.properties)
         site = self.kernel.system.sites[violation.site or 0]
         if fault is None and site.kind == "overflow":
-            message = "a number here goes beyond 2**61, which Quorate's kernel cannot hold"
+            message = "integer overflow: a value here exceeds 2**61, the limit of Quorate's compiled kernel"
             fault = Fault("overflow", message, name, {}, site.span)
         if fault is None:
-            raise self.mismatch("native Python takes the step at which the kernel found a fault")
+            raise self.mismatch("a runtime error occurs in the kernel, but not in Python")
         return self.build_trace("fault", None, path, fault)
 
     def _property_of(self, violation: Violation) -> Property:
@@ -142,7 +142,7 @@ class TraceReplayer:
         """Return the execution through the states of `path`, matching each step to a transition in CPython."""
         # Use the search's initial states, since there may be too many to enumerate again.
         if self.kernel.codec.encode(path[0]) not in self.search.initial:
-            raise self.mismatch("the trace starts in a state that is not initial natively")
+            raise self.mismatch("the trace does not start in an initial state")
         return Execution(path[0], [self._replay_step(old, new) for old, new in pairwise(path)])
 
     def _replay_step(self, old: State, new: State) -> Transition:
@@ -152,8 +152,8 @@ class TraceReplayer:
         name = None if index is None else self.kernel.system.actions[index].name
         if name is not None and (step := find_step_between(self.model, old, new, name)) is not None:
             return step
-        raise self.mismatch("the kernel takes a step that native Python does not")
+        raise self.mismatch("the kernel takes a step that is not possible in Python")
 
     @staticmethod
     def mismatch(detail: str) -> InternalError:
-        return InternalError(f"two engines of Quorate disagree: {detail}", hint=BUG_REPORT_HINT)
+        return InternalError(f"Quorate's compiled kernel and Python disagree: {detail}", hint=BUG_REPORT_HINT)

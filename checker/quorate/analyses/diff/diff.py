@@ -90,16 +90,16 @@ def _require_same_variables(old: ExploredModel, new: ExploredModel) -> None:
     differing = [name for name in dict.fromkeys((*before, *after)) if before.get(name) != after.get(name)]
     declared = {**old.model._declared, **new.model._declared}
     if differing and all(isinstance(declared.get(name), Process) for name in differing):
-        message = f"{join_names(differing)} wait{'s' if len(differing) == 1 else ''} at other places in the new version"
-        raise UsageError(message, hint="run `quorate check` on each version: diff compares step by step")
+        message = f"the yield points of {join_names(differing)} differ between the two versions"
+        raise UsageError(message, hint="run `quorate check` on each version: diff needs the same atomic steps")
     hidden = {*hidden_variables(old.model), *hidden_variables(new.model)}
     if differing and hidden.issuperset(differing):
         # Hidden variables hold each client's program counter and local variables.
-        message = f"the transactions of {old.name} and {new.name} have other statements"
-        raise UsageError(message, hint="run `quorate check` on each version: diff compares step by step")
-    message = f"{old.name} and {new.name} differ in what {', '.join(differing) or 'their order'} is"
-    hint = "--map FILE.py:FUNCTION names a function from a state of the new one to the variables of the old one"
-    raise UsageError(message, hint=hint)
+        message = f"the transactions of {old.name} and {new.name} have different statements"
+        raise UsageError(message, hint="run `quorate check` on each version: diff needs the same atomic steps")
+    difference = f"the declaration of {join_names(differing)}" if differing else "the order of their variables"
+    hint = "use --map FILE.py:FUNCTION to map each state of the new version to the variables of the old one"
+    raise UsageError(f"{old.name} and {new.name} differ in {difference}", hint=hint)
 
 
 def _map_states(
@@ -114,15 +114,17 @@ def _map_states(
         return _map_natively(old, new, mapping, deadline)
     except MappingFailure as failing:
         map_state(mapping, new.view(failing.state), old.model)
-        raise InternalError("native Python maps a state that the kernel does not", hint=BUG_REPORT_HINT) from None
+        raise InternalError(
+            "the mapping fails in the compiled kernel, but not in Python", hint=BUG_REPORT_HINT
+        ) from None
 
 
 def _map_natively(
     old: ExploredModel, new: ExploredModel, mapping: Callable[[Any], Mapping[str, Any]], deadline: Deadline
 ) -> PackedStates:
     if new.count > MAX_NATIVE_STATES:
-        message = f"{new.count:,} states are too many to be mapped by Python: the limit is {MAX_NATIVE_STATES:,}"
-        raise UsageError(message, hint="write the mapping in the modelling language: then it is compiled")
+        message = f"{new.count:,} states are too many to map in Python: the limit is {MAX_NATIVE_STATES:,}"
+        raise UsageError(message, hint="write the mapping in the modeling language, so that it can be compiled")
     words: list[int] = []
     for index in range(new.count):
         deadline.check()

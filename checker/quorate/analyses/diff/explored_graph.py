@@ -52,10 +52,10 @@ class ExploredModel:
     def _require_complete(self, stopped: Inconclusive | None) -> None:
         if stopped is None and self.search.finished:
             return
-        reason = "a step fails" if self.search.stats.violations else "not all states were reached"
+        reason = "a step raises a runtime error" if self.search.stats.violations else "not all states were reached"
         if stopped is not None:
             reason = stopped.reason
-        hint = "`quorate check` tells more; smaller parameters or larger limits may let it end"
+        hint = "run `quorate check` for details, or try smaller parameters or larger limits"
         raise UsageError(f"exploring {self.name} stopped early: {reason}", hint=hint)
 
     @property

@@ -27,5 +27,5 @@ def assign_row_ids(rows: PackedStates) -> IdArray:
 def pack_edges(sources: IdArray, targets: IdArray) -> NDArray[np.uint64]:
     """Pack each (source, target) pair of 32-bit state IDs into one 64-bit integer."""
     if len(sources) and max(int(sources.max()), int(targets.max())) >= 2**32:
-        raise InternalError("more states than can be compared")
+        raise InternalError("too many states to compare: their IDs exceed 32 bits")
     return sources.astype(np.uint64) << np.uint64(32) | targets.astype(np.uint64)

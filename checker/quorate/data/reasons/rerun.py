@@ -32,9 +32,9 @@ BlockedReason: TypeAlias = (
 def describe_blocked(reason: BlockedReason) -> str:
     match reason:
         case NoMatchingStep():
-            return "no step leads to the state that was recorded"
+            return "no step leads to the recorded state"
         case DroppedByConstraint(constraint):
-            return f"the constraint {constraint} drops the state it leads to"
+            return f"its successor state violates the state constraint {constraint}"
         case _:
             return conformance.describe_rejection(reason)
 
@@ -47,7 +47,7 @@ class PropertyHoldsNow:
     """A formerly violated property that holds after the last step, throughout the trace, or on the lasso."""
 
     property: str
-    where: Literal["after the step", "all along", "of it"]
+    where: Literal["after the step", "throughout the trace", "for this execution"]
 
 
 @dataclass(frozen=True)
@@ -117,23 +117,23 @@ ResolvedReason: TypeAlias = (
 def describe_resolved(reason: ResolvedReason) -> str:
     match reason:
         case PropertyHoldsNow(name, where):
-            return f"{name} is true {where}"
+            return f"{name} holds {where}"
         case FalseBeforeStep(name):
-            return f"{name} is false before the step already"
+            return f"{name} is already false before the step"
         case ReachableNow(name):
-            return f"{name} can be reached from its last state"
+            return f"{name} is reachable from the last state"
         case NoLongerWitness(name):
-            return f"its last state is not what {name} asks for"
+            return f"the last state no longer satisfies {name}"
         case NoDeadlock(action):
-            return f"its last state is no deadlock: {action} can be taken there"
+            return f"the last state is not a deadlock: {action} is enabled"
         case NoLongerFails(name, is_property):
-            return f"{name} can be evaluated now" if is_property else f"{name} does not fail any more"
+            return f"{name} now evaluates without an error" if is_property else f"{name} no longer fails"
         case ViolatesNothing():
-            return "it violates no property"
+            return "the trace violates no property"
         case LoopIsOpen(state, variables):
-            return f"it does not come back to state {state}: {', '.join(variables)} differ"
+            return f"the loop no longer returns to state {state}: the last state differs in {', '.join(variables)}"
         case LoopIsUnfair(action):
-            return f"it is not fair: {action} is put off for ever"
+            return f"the loop violates the fairness of {action}"
         case _:
             assert_never(reason)
 
@@ -150,7 +150,7 @@ class MissingFromModel:
     """An action or property of the trace that the model lacks. `hint` suggests a similar name."""
 
     model: str
-    what: Literal["property", "action", "action and no property"]
+    what: Literal["property", "action", "action or property"]
     name: str
     hint: str | None = None
 
@@ -226,26 +226,26 @@ UndecidedReason: TypeAlias = (
 def describe_undecided(reason: UndecidedReason) -> str:
     match reason:
         case UnrelatedModel():
-            return "it is the trace of another model, whose variables are all others"
+            return "the trace belongs to a different model: the two have no variable in common"
         case MissingFromModel(model, category, name, hint):
             return f"{model} has no {category} {name}{f'; {hint}' if hint else ''}"
         case PropertyKindChanged(name, now, recorded):
-            return f"{name} is of the kind {now} now, and the trace is of the kind {recorded}"
+            return f"the kind of {name} has changed from {recorded} to {now}"
         case ModelCannotStart(model):
             return f"{model} has no initial state"
         case InvalidStartState(message):
             return message
         case UnknownTraceKind(kind):
-            return f"the trace is of the kind {kind}, which this Quorate does not know"
+            return f"this version of Quorate does not support traces of kind {kind}"
         case OnlyPrunedStep(action):
-            return f"its last state is left by {action} only, which a bound cuts"
+            return f"every step from the last state, such as {action}, is pruned by a bound"
         case NoFaultRecorded():
-            return "the trace does not say which step failed"
+            return "the trace does not record which step failed"
         case OverflowNotReplayable():
-            return "numbers beyond 2**61 fail in a check only: run `quorate check` again"
+            return "an overflow beyond 2**61 cannot be replayed in Python: run `quorate check` again"
         case ReachabilityUndecided(name, limit):
-            return f"bounds, or {limit:,} states, leave open whether {name} can be reached"
+            return f"the search for {name} hit a bound of the model or the limit of {limit:,} states"
         case NotALasso():
-            return "the trace has no loop, so it says nothing about runs that never end"
+            return "the trace has no loop, so it cannot decide a property of infinite executions"
         case _:
             assert_never(reason)

@@ -108,9 +108,9 @@ def describe_note(note: TraceNote) -> str:
     match note:
         case HoldsBeforeCutoff(conditions, reason):
             cutoffs = [*conditions, *([] if reason is None else [inconclusive.describe_reason(reason)])]
-            return f"every run makes it true before it comes to the end of what was searched ({', '.join(cutoffs)})"
+            return f"every execution satisfies it before leaving the explored state space ({', '.join(cutoffs)})"
         case RunIsStuck():
-            return "nothing can change there any more"
+            return "no step can change the last state"
         case StarvedSteps(names, where):
             return _describe_starved(names, where)
         case FairnessHelps(changes, verdict):
@@ -118,37 +118,37 @@ def describe_note(note: TraceNote) -> str:
                 f"{change} on {join_names(names)}" if names else change for change, names in changes
             )
             if verdict == "inconclusive":
-                return f"with {fairness} the check would be inconclusive, because runs leave the explored states"
+                return f"with {fairness} the check would be inconclusive, as executions leave the explored states"
             return f"with {fairness} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
         case NoFairnessHelps():
-            return "no fairness of actions would rule out such runs"
+            return "no fairness assumption on the actions would rule out all such counterexamples"
         case UnrecoverableStates(states):
-            subject = "this state" if states == 1 else f"this and {states - 1:,} other states"
-            return f"{subject} can never get there any more"
+            others = "" if states == 1 else f" and from {states - 1:,} other{'s' if states > 2 else ''}"
+            return f"the goal is unreachable from this state{others}"
         case ScenarioCanContinue():
-            return "the rest of the sequence can follow"
+            return "the remaining steps of the scenario can follow"
         case CtiExcludedBy(by):
-            return f"{', '.join(by)} would exclude it, proved along"
+            return f"adding {join_names(by)} to the proof would exclude this counterexample to induction"
         case InitialStateMismatch(model, values):
-            return f"{model} does not begin with {', '.join(f'{name} = {value}' for name, value in values)}"
+            return f"{model} has no initial state with {', '.join(f'{name} = {value}' for name, value in values)}"
         case TransitionMismatch(model, changes):
             steps = ", and ".join(f"{name} goes from {old} to {new}" for name, old, new in changes)
             return f"{model} has no step in which {steps}"
         case FairnessMismatch(model, action):
-            return f"in {model}, {action} is fair, and would happen"
+            return f"the execution violates the fairness of {action} in {model}"
         case _:
             assert_never(note)
 
 
 def _describe_starved(names: tuple[str, ...], where: Literal["at the end", "always", "again and again"]) -> str:
     overflow = f" and {len(names) - MAX_LISTED_NAMES} more" if len(names) > MAX_LISTED_NAMES else ""
-    possible = f"{', '.join(names[:MAX_LISTED_NAMES])}{overflow} {'are' if len(names) > 1 else 'is'} possible"
+    enabled = f"{', '.join(names[:MAX_LISTED_NAMES])}{overflow} {'are' if len(names) > 1 else 'is'} enabled"
     match where:
         case "at the end":
-            return f"{possible} there, but nothing makes {'them' if len(names) > 1 else 'it'} happen"
+            return f"{enabled} in the last state, but no declared fairness forces a step"
         case "always":
-            return f"{possible} in every state of the loop and never taken"
+            return f"{enabled} in every state of the loop but never taken"
         case "again and again":
-            return f"{possible} again and again in the loop and never taken"
+            return f"{enabled} in some states of the loop but never taken"
         case _:
             assert_never(where)

@@ -38,7 +38,7 @@ def find_model(spec: str) -> type[Model]:
     """
     target, name = split_spec(spec)
     if not target.strip():
-        raise LoadError("no model is named", hint="`quorate examples` lists those that there are")
+        raise LoadError("the model name is empty", hint="run `quorate examples` to list the models")
     file = resolve_model_file(target)
     if file is not None:
         return _select_model(_load_file(file), name, str(file))
@@ -47,7 +47,7 @@ def find_model(spec: str) -> type[Model]:
         with SourceImporter():
             return _load_entry_point(installed[target], name)
     if Path(spec).is_file():
-        raise LoadError(f"{spec} is no Python file", hint="a model stands in a file that ends in .py")
+        raise LoadError(f"{spec} is not a Python file", hint="put the model in a file that ends in .py")
     if "." in target or name:
         # Search the current directory first, as `python -m` does.
         with SourceImporter(""):
@@ -55,7 +55,7 @@ def find_model(spec: str) -> type[Model]:
         if model is not None:
             return model
     suggestion = did_you_mean(target, [*installed, *(file.stem for file in Path().glob("*.py"))])
-    raise LoadError(f"there is no model {spec!r}", hint=suggestion or "`quorate examples` lists the models")
+    raise LoadError(f"there is no model {spec!r}", hint=suggestion or "run `quorate examples` to list the models")
 
 
 def find_models(spec: str) -> list[type[Model]]:
@@ -95,13 +95,13 @@ def find_function(spec: str) -> Callable[..., Any]:
     """
     target, name = split_spec(spec)
     if not name:
-        raise ParameterError(f"{spec} names no function", hint="write FILE.py:NAME, or pkg.mod:NAME")
+        raise ParameterError(f"{spec} does not name a function", hint="write FILE.py:NAME, or pkg.mod:NAME")
     module = find_module(target)
     member = getattr(module, name, None)
     if isinstance(member, FunctionType):
         return member
     names = [key for key, value in vars(module).items() if isinstance(value, FunctionType)]
-    raise ParameterError(f"{target} has no function {name}", hint=did_you_mean(name, names) or "it is written with def")
+    raise ParameterError(f"{target} has no function {name}", hint=did_you_mean(name, names) or "define it with def")
 
 
 def find_module(target: str) -> ModuleType:
@@ -211,7 +211,7 @@ def _find_dotted(dotted: str, name: str) -> type[Model] | None:
     parent, _, last = dotted.rpartition(".")
     if parent and not name and _module_exists(parent):
         return _select_model(_import(parent), last, parent)
-    raise LoadError(f"there is no module {dotted}", hint="a dotted path is pkg.mod:Class or pkg.mod.Class")
+    raise LoadError(f"there is no module {dotted}", hint="write a dotted path as pkg.mod:Class or pkg.mod.Class")
 
 
 def _module_exists(module: str) -> bool:
@@ -314,7 +314,7 @@ def _require_readable(path: Path) -> None:
     except UsageError as error:
         folder, hint = path.parent, error.hint
         if path.is_dir():
-            hint = "name the file in it that holds the model"
+            hint = "give the path of the model's file in that directory"
         elif folder.is_dir() and not path.exists():
             hint = did_you_mean(path.name, [entry.name for entry in folder.glob("*.py")])
         raise LoadError(error.message, hint=hint) from None
@@ -336,11 +336,11 @@ def _to_load_error(error: BaseException, target: str) -> LoadError:
         column, end_column = (len(source[:offset].encode()) for offset in (start, max(end, start + 1)))
         span = Span(error.filename, line, column, line, max(end_column, column + 1))
         hint = ascii_hint(source[start : start + 1]) or _encoding_hint(error.msg)
-        diagnostic = Diagnostic("Q001", f"Python cannot read this: {error.msg}", span, hint)
+        diagnostic = Diagnostic("Q001", f"invalid Python: {error.msg}", span, hint)
     elif isinstance(error, SyntaxError | ValueError) and _is_encoding_error(error):
         return LoadError(f"{target} is not Python source: {error}", hint=_encoding_hint(str(error)))
     elif isinstance(error, MemoryError | RecursionError) and _user_code_span(error) is None:
-        return LoadError(f"{target} is nested too deeply for Python", hint="give the parts of long expressions names")
+        return LoadError(f"{target} is nested too deeply for Python", hint="split long expressions into named parts")
     else:
         text = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
         diagnostic = Diagnostic("Q002", text, _user_code_span(error), _import_error_hint(error))
@@ -353,7 +353,7 @@ def _to_load_error(error: BaseException, target: str) -> LoadError:
 def _encoding_hint(reason: str) -> str | None:
     """Return a hint to save the file as UTF-8 if the error message indicates an encoding problem."""
     is_encoding = "codec can't decode" in reason or "null byte" in reason
-    return "save it as UTF-8; a model is a text file of Python" if is_encoding else None
+    return "save the model as Python source in UTF-8" if is_encoding else None
 
 
 def _is_encoding_error(error: BaseException) -> bool:
@@ -381,9 +381,9 @@ def _import_error_hint(error: BaseException) -> str | None:
     if isinstance(error, NameError):
         return hint_for_name_error(error)
     if isinstance(error, ModuleNotFoundError):
-        return f"install the package that has {error.name}, or put {error.name}.py beside the model"
+        return f"install the package that provides {error.name}, or put {error.name}.py next to the model"
     if isinstance(error, ImportError) and "relative import" in str(error):
-        return "a folder is a package if it has a file __init__.py; or import its neighbours by their plain names"
+        return "add an __init__.py to make the directory a package, or use absolute imports"
     if isinstance(error, SystemExit):
-        return 'keep what only a script does under `if __name__ == "__main__":`'
+        return 'move script-only code under `if __name__ == "__main__":`'
     return None

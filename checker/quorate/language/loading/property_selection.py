@@ -31,5 +31,5 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
             hint = did_you_mean(name, declared) or listing
             raise ParameterError(f"{type(model).__name__} has no property {name}", hint=hint)
         if declared[name].is_temporal and not temporal:
-            raise ParameterError(f"{name} is a property of whole runs, which only `check` decides")
+            raise ParameterError(f"{name} is a temporal property, which only `quorate check` can verify")
     return tuple(prop for name, prop in declared.items() if name in names)

@@ -37,7 +37,7 @@ def parse_printed_value(text: str) -> Any:
     and everything else is in data form (see `quorate.data.trace`)."""
     values = _ValueParser(text).parse_list()
     if len(values) != 1:
-        raise ValueError(f"{text!r} is no value")
+        raise ValueError(f"{text!r} is not a single value")
     return values[0]
 
 
@@ -45,7 +45,7 @@ def parse_printed_steps(text: str) -> list[Any]:
     """Parse a comma-separated list of steps into a `ParsedCall` or `...` for each, or raise ValueError."""
     steps = [ParsedCall(step, text=step) if isinstance(step, str) else step for step in _ValueParser(text).parse_list()]
     if not all(step is ... or (isinstance(step, ParsedCall) and step.name.isidentifier()) for step in steps):
-        raise ValueError(f"{text!r} is no list of steps")
+        raise ValueError(f"{text!r} is not a list of steps")
     return steps
 
 
@@ -66,7 +66,7 @@ class _ValueParser:
         """Return the next token and advance. Raises ValueError at the end, or if it is not among any `expected`."""
         token = self.peek()
         if not token or (expected and token not in expected):
-            raise ValueError(f"{token or 'the end'} is in the wrong place")
+            raise ValueError(f"unexpected {token or 'end of input'}")
         self.position += 1
         return token
 
@@ -96,7 +96,7 @@ class _ValueParser:
             named = tuple((key, item) for key, item in parts if key is not None)
             return ParsedCall(name, positional, named, self.text_since(start))
         if token in (*CLOSING_BRACKETS.values(), ",", ":", "="):
-            raise ValueError(f"{token} is in the wrong place")
+            raise ValueError(f"unexpected {token}")
         number = parse_int(token)
         return KEYWORDS.get(token, token.strip("'\"")) if number is None else number
 

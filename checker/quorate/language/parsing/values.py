@@ -38,7 +38,7 @@ class CoercionError(ValueError):
     """An input cannot be interpreted as a value of the expected type."""
 
     def __init__(self, raw: Any, kind: Type) -> None:
-        super().__init__(f"{raw} is no {kind.describe()}")
+        super().__init__(f"{raw} is not a value of {kind.describe()}")
 
 
 def resolve_node_name(kind: NodeType, raw: Any) -> str | None:

@@ -41,14 +41,16 @@ class LassoReplay:
         states = self.decode_states(path)
         fault = find_condition_fault(condition.__name__, condition, self.model.at(states[-1]))
         if fault is None:
-            raise self.replay.mismatch(f"{condition.__name__} can be evaluated natively where the kernel fails")
+            raise self.replay.mismatch(f"{condition.__name__} raises an error in the kernel, but not in Python")
         return self.replay.build_trace("fault", None, states, fault)
 
     def unrecoverable_trace(self, prop: Property, path: tuple[int, ...], count: int) -> Trace:
         """Return the trace to one of the `count` states from which the property's condition is unreachable."""
         states = self.decode_states(path)
         if prop(self.model.at(states[-1])):
-            raise self.replay.mismatch(f"{prop.name} is true natively in a state from which it is out of reach")
+            raise self.replay.mismatch(
+                f"{prop.name} is unreachable in the kernel from a state where it holds in Python"
+            )
         reason = explain_property(prop, self.model.at(states[-1])) or Reason(prop.name)
         trace = self.replay.build_trace("recoverable", prop.name, states)
         return with_explanation(trace, reason, describe_note(UnrecoverableStates(count)))
@@ -58,9 +60,9 @@ class LassoReplay:
         states, loop, steps = self._unroll(lasso)
         verdict = LassoVerdict(prop, self.model, states, loop)
         if not verdict.is_violated:
-            raise self.replay.mismatch(f"{prop.name} is true natively of the run that was found to violate it")
+            raise self.replay.mismatch(f"a lasso violates {prop.name} in the kernel, but not in Python")
         if (action := find_starved_action(self.model, states, loop, steps)) is not None:
-            raise self.replay.mismatch(f"a loop that was found to be fair puts {action} off for ever")
+            raise self.replay.mismatch(f"a loop is fair in the kernel, but starves {action} in Python")
         run = self.replay.replay_path(states[: loop + 1]).extended(*steps)
         trace = self.replay.participants.trace(prop.kind, prop.name, run, None, verdict.explain(), loop)
         is_stuck = not steps and not any(True for _ in self.model.transitions(states[-1]))
@@ -71,7 +73,7 @@ class LassoReplay:
         states = self.decode_states(path)
         verdict = LassoVerdict(prop, self.model, states)
         if not verdict.is_bad_prefix:
-            raise self.replay.mismatch(f"{prop.name} may still come true natively, and was found to be false")
+            raise self.replay.mismatch(f"a finite prefix violates {prop.name} in the kernel, but not in Python")
         return self.replay.build_trace(prop.kind, prop.name, states, reason=verdict.explain())
 
     def refinement_trace(self, prop: Refinement, lasso: Lasso, *, is_infinite: bool) -> Trace:
@@ -81,7 +83,7 @@ class LassoReplay:
         loop = entry if is_infinite else None
         reason = find_refinement_violation(prop, self.model, states, loop)
         if reason is None:
-            raise self.replay.mismatch(f"native Python finds that {prop.name} is true of a run that violates it")
+            raise self.replay.mismatch(f"an execution violates {prop.name} in the kernel, but not in Python")
         run = self.replay.replay_path(states[: entry + 1]).extended(*steps)
         trace = self.replay.participants.trace(prop.kind, prop.name, run, loop=loop)
         return with_explanation(trace, None, describe_note(reason))
@@ -98,7 +100,7 @@ class LassoReplay:
             candidates = (step for step in self.model.transitions(states[-1], only=action) if step.state == new)
             step = next((step for step in candidates if arguments.items() <= step.arguments.items()), None)
             if step is None or step.state is None:
-                raise self.replay.mismatch("the kernel takes a step in a loop that native Python does not")
+                raise self.replay.mismatch("the kernel takes a step in a loop that is not possible in Python")
             steps.append(step)
             states.append(step.state)
         return states, len(lasso.prefix) - 1, steps

@@ -53,7 +53,7 @@ def compare_models(options: DiffOptions, page: TextPage, errors: TextPage, inter
 def _write_verdicts(page: TextPage, verdicts: VerdictChanges, check: CheckResult) -> None:
     for name, (before, after) in verdicts.items():
         verdict = next((item.verdict for item in check.properties if item.name == name), check.verdict)
-        page.line(f"{printable(name)} was {before}, and is ", (after, verdict_style(verdict)))
+        page.line(f"{printable(name)}: the verdict changed from {before} to ", (after, verdict_style(verdict)))
 
 
 def changed_verdicts(old: CheckResult, new: CheckResult) -> VerdictChanges:
@@ -68,7 +68,7 @@ def run(options: DiffOptions, page: TextPage, errors: TextPage, interrupted: Cal
     """Run `quorate diff` and return the exit code."""
     if Path(options.new).suffix == ".tla":
         raise UsageError(
-            "the specification comes first",
+            "the TLA+ specification must be the first argument",
             hint=shell.join_command(["quorate", "diff", str(options.new), str(options.old)]),
         )
     if {".tla", ".dot"}.intersection(Path(options.old).suffixes):

@@ -35,18 +35,18 @@ class DiffOptions:
     """Compare two versions of a model and show a shortest behavior that each has and the other lacks.
 
     Exit code: 0 same behavior, 10 they differ; 11, 12, 13 a property no longer holds, 2 they cannot be compared,
-    150 one does not load, 151 bad parameter, 255 internal.
+    150 a model does not load, 151 bad parameter, 255 internal error.
     """
 
-    old: str = argument("OLD", "A model, REVISION:FILE.py[:CLASS] of git, or a TLA+ specification: SPEC.tla.")
-    new: str = argument("NEW", "Another version of it.")
+    old: str = argument("OLD", "A model, a git REVISION:FILE.py[:CLASS], or a TLA+ specification (SPEC.tla).")
+    new: str = argument("NEW", "The model to compare with OLD.")
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
-    mapping: str | None = option("--map", "FILE.py:NAME: turns a state of NEW into one of OLD.", metavar="FUNCTION")
+    mapping: str | None = option("--map", "Refinement mapping from NEW to OLD, as FILE.py:NAME.", metavar="FUNCTION")
     configuration: Path | None = option(
-        "--config", "TLC's configuration, if it is not SPEC.cfg.", metavar="FILE", type=Path, group=TLA_GROUP
+        "--config", "TLC configuration file (default: SPEC.cfg).", metavar="FILE", type=Path, group=TLA_GROUP
     )
-    tlc: Path | None = option("--tlc", "Your tla2tools.jar.", metavar="FILE", type=Path, group=TLA_GROUP)
+    tlc: Path | None = option("--tlc", "Path to tla2tools.jar.", metavar="FILE", type=Path, group=TLA_GROUP)
     max_states: str | None = option("--max-states", "Give up at N distinct states.", metavar="N", group=LIMITS)
     max_time: str | None = max_time_option()
     folder: Path | None = folder_option()
@@ -74,6 +74,6 @@ def instantiate(models: Sequence[type[Model]], options: DiffOptions) -> list[Mod
         accepted = [text for text, name in names.items() if name in model.parameters()]
         points = parse_parameters(model, [*accepted, *unknown])
         if points.swept:
-            raise UsageError("diff compares at one point, not along a sweep", hint="give each parameter one value")
+            raise UsageError("diff does not support parameter sweeps", hint="give each parameter one value")
         instances.append(model(**points.points[0]))
     return instances

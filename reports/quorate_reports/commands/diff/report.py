@@ -63,16 +63,16 @@ class DiffReportWriter:
         """Write whether the new version refines the old one, with counts of shared, gained and lost states."""
         page = self.page
         if diff.gained.trace is None and not diff.refines:
-            page.line((NOTHING_CHECKED, WARN), ": the new one takes no step that changes anything of the old one")
+            page.line((NOTHING_CHECKED, WARN), ": no step of the new version changes a variable of the old one")
             self._write_counts(diff)
         elif diff.same:
-            page.line(("the same behaviour", GOOD), f": {pluralize(diff.common, 'state')}, with the same steps")
+            page.line(("the same behavior", GOOD), f": {pluralize(diff.common, 'state')}, with the same steps")
         else:
             verb, style = ("refines", GOOD) if diff.refines else ("does not refine", WARN)
             page.line(f"{pluralize(diff.common, 'state')} in common; ", (f"the new version {verb} the old one", style))
             self._write_counts(diff)
         for bound in dict.fromkeys(diff.bounded):
-            page.line(("note: ", WARN), f"steps outside a bound were not compared: {printable(bound)}")
+            page.line(("note: ", WARN), f"steps pruned by a bound were not compared: {printable(bound)}")
 
     def _write_counts(self, diff: Difference) -> None:
         sides = (("gained", diff.gained), ("lost", diff.lost))
@@ -89,7 +89,7 @@ class DiffReportWriter:
             return
         page = self.page
         page.blank()
-        page.line((f"the first {'behaviour' if len(side.trace.steps) > 1 else 'state'} {title}", BAD))
+        page.line((f"{'a shortest behavior' if len(side.trace.steps) > 1 else 'an initial state'} {title}", BAD))
         write_trace(page, side.trace)
         folder = (self.options.folder or Path("quorate-out") / "diff") / title
         source, model_class = (None, None) if model is None else (trace_source(spec, self.options.faults), type(model))

@@ -58,17 +58,17 @@ def compare_specification(
 def _write_name_matching(page: TextPage, matching: SpecCorrespondence) -> None:
     """Write the variables and values that were matched under different names, and those that were not compared."""
     pairs = [*matching.variables.items(), *matching.names.items()]
-    renamed = [f"{tla} is {ours}" for tla, ours in pairs if fold_name(tla) != fold_name(str(ours))]
+    renamed = [f"{tla} with {ours}" for tla, ours in pairs if fold_name(tla) != fold_name(str(ours))]
     if renamed:
-        page.line((printable(join_names(renamed)), DIM))
+        page.line((f"matched {printable(', '.join(renamed))}", DIM))
         page.blank()
     for names, owner in ((matching.spec_only, "the specification"), (matching.model_only, "the model")):
         if names:
             page.line(("note: ", WARN), f"only {owner} has {printable(join_names(names))}, which was not compared")
     if matching.constant:
         first, *others = matching.constant
-        rest = f" and {pluralize(len(others), 'place')} like it" if others else ""
-        page.line(("note: ", WARN), f"only the model has {printable(first)}{rest}, where nothing ever changes")
+        rest = f" and {pluralize(len(others), 'other location')}" if others else ""
+        page.line(("note: ", WARN), f"only the model has {printable(first)}{rest}, where the value is constant")
     if matching.unknown:
-        hint = "choose as many nodes as there, call things as they are called there, or use --map"
-        page.line(("note: ", WARN), f"the model has nothing for {printable(join_names(matching.unknown))}: {hint}")
+        hint = "use the specification's names and number of nodes, or use --map"
+        page.line(("note: ", WARN), f"no model value matches {printable(join_names(matching.unknown))}: {hint}")

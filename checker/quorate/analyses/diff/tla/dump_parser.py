@@ -51,8 +51,8 @@ def read_tlc_dump(path: Path, name: str) -> SpecificationGraph:
             if "style = filled" in match[3]:
                 initial.append(match[1])
     if not initial or any(end not in states for pair in edges for end in pair):
-        hint = "TLC writes one with `-dump dot,actionlabels FILE.dot`; it is whole once TLC has ended"
-        raise LoadError(f"{path} is no whole graph of states by TLC", hint=hint)
+        hint = "run TLC with `-dump dot,actionlabels FILE.dot`, and let it finish"
+        raise LoadError(f"{path} is not a complete TLC state graph", hint=hint)
     return _build_bfs_graph(name, states, initial, edges)
 
 

@@ -38,7 +38,7 @@ def compare_with(
     interrupted: Callable[[], bool] = lambda: False,
     cache_dir: Path | None = None,
 ) -> tuple[Difference, SpecCorrespondence]:
-    """Explore a model and compare its states and transitions with those of a TLA+ specification.
+    """Explore a model and compare its states and transitions with a TLA+ specification's.
 
     `specification` is a graph, or a function that receives the model's state count and computes the graph; it is only
     called if the model is small enough to compare. Variables and symbolic values are matched by name, unless `mapping`
@@ -50,7 +50,7 @@ def compare_with(
     with exploration_of(as_build(model, cache_dir), limits, interrupted) as run:
         new = ExploredModel(run)
         if new.count > MAX_NATIVE_STATES:
-            message = f"{new.count:,} states are too many to be compared with a specification"
+            message = f"{new.count:,} states are too many to compare with a specification"
             raise UsageError(message, hint=f"the limit is {MAX_NATIVE_STATES:,}: choose smaller parameters")
         graph = specification if isinstance(specification, SpecificationGraph) else specification(new.count)
         old, deadline = _SpecificationAdapter(graph), Deadline(max_time, interrupted)

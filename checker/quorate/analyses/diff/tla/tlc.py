@@ -78,11 +78,11 @@ def dump_state_graph(
     if not specification.exists():
         raise LoadError(f"there is no file {specification}")
     if not config.exists():
-        hint = "TLC reads there what the constants are; --config names another file"
-        raise UsageError(f"{specification} has no configuration {config.name} beside it", hint=hint)
+        hint = "create it to give TLC the constants, or name another file with --config"
+        raise UsageError(f"the TLC configuration {config} for {specification} does not exist", hint=hint)
     command = [*_java_command(jar), "-DTLA-Library=" + str(specification.resolve().parent), "tlc2.TLC"]
     with TemporaryDirectory(prefix="quorate-") as folder:
-        stripped, graph = Path(folder) / "behaviour.cfg", Path(folder) / "states.dot"
+        stripped, graph = Path(folder) / "behavior.cfg", Path(folder) / "states.dot"
         stripped.write_text(strip_config(read_input_text(config)), encoding="utf-8")
         command += ["-deadlock", "-metadir", folder, "-config", str(stripped), "-dump", "dot,actionlabels", str(graph)]
         progress = _DumpProgress(graph, specification.name, model_states)
@@ -116,9 +116,9 @@ def _java_command(jar: Path | None) -> Iterator[str]:
     if java is None or tools is None or not tools.is_file():
         missing = "Java" if java is None else f"{tools or JAR_NAME}"
         raise UsageError(
-            f"TLC finds the states of a specification, and there is no {missing}",
-            hint=f"--tlc names {JAR_NAME}; or have TLC write a file elsewhere, with `-deadlock -dump dot,actionlabels "
-            "Spec.dot`, and compare with that",
+            f"TLC is needed to explore the specification, but {missing} was not found",
+            hint=f"install Java and pass {JAR_NAME} with --tlc, or run TLC elsewhere with "
+            "`-deadlock -dump dot,actionlabels Spec.dot` and compare with that file",
         )
     jars = [tools, *sorted(tools.parent.glob("CommunityModules*.jar"))]
     yield from (java, "-XX:+UseParallelGC", "-cp", os.pathsep.join(str(path.resolve()) for path in jars))
@@ -144,9 +144,7 @@ class _DumpProgress:
     def limit_error(self, reason: str) -> UsageError:
         """Return an error that reports how many states TLC had found."""
         model = "" if self.model_states is None else f"; the model has {self.model_states:,}"
-        hint = (
-            "are the constants those of the model? --config names a smaller configuration, and --max-time waits longer"
-        )
+        hint = "check that the constants match the model; pass a smaller --config, or a larger --max-time"
         return UsageError(f"{reason}: TLC has found {self.count:,} states of {self.name}{model}", hint=hint)
 
     def check(self) -> None:
@@ -160,7 +158,7 @@ class _DumpProgress:
         self.offset += chunk.rfind(b"\n") + 1
         self.count += len(STATE_LINE.findall(chunk[: chunk.rfind(b"\n") + 1]))
         if self.count > MAX_NATIVE_STATES:
-            raise self.limit_error(f"more than {MAX_NATIVE_STATES:,} states are not compared")
+            raise self.limit_error(f"diff compares at most {MAX_NATIVE_STATES:,} states")
 
 
 @contextmanager
@@ -196,12 +194,12 @@ def _run(command: list[str], folder: Path, deadline: Deadline, progress: _DumpPr
                     continue
         except DeadlineExceeded:
             process.kill()
-            raise progress.limit_error("TLC did not find all states in time") from None
+            raise progress.limit_error("the time limit was reached") from None
         except BaseException:
             process.kill()
             raise
     if process.returncode != 0:
-        raise LoadError(f"TLC refuses {command[-1]}: {_extract_error(output.decode(errors='replace'))}")
+        raise LoadError(f"TLC rejects {command[-1]}: {_extract_error(output.decode(errors='replace'))}")
 
 
 def _extract_error(output: str) -> str:

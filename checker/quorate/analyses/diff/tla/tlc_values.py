@@ -52,8 +52,8 @@ class _TlaValueParser:
 
     def error(self) -> LoadError:
         return LoadError(
-            f"TLC prints a value that is not written out: {self.text[:200]}",
-            hint="--map FILE.py:FUNCTION leaves the variable out, if the function does not name it",
+            f"cannot parse a value that TLC did not enumerate: {self.text[:200]}",
+            hint="use --map FILE.py:FUNCTION with a function that omits this variable",
         )
 
     def _expect(self, expected: str) -> None:

@@ -47,8 +47,8 @@ def to_term(value: Any) -> Term:
             return TlaRecord(None, tuple((key, to_term(item)) for key, item in sorted(value.items())))
         case Mapping():
             return TlaFunction(frozenset((to_term(key), to_term(item)) for key, item in value.items()))
-    hint = "numbers, texts, sets, tuples, dicts, and values of the model can be compared with a specification"
-    raise UsageError(f"the mapping gives {value!r}", hint=hint)
+    hint = "return only integers, strings, sets, tuples, dicts and values of the model"
+    raise UsageError(f"the mapping returns {value!r}, which has no TLA+ equivalent", hint=hint)
 
 
 def data_to_term(data: Any) -> Term:

@@ -1,4 +1,4 @@
-"""Heuristic matching of a TLA+ specification's variables and symbolic values to those of a model."""
+"""Heuristic matching of a TLA+ specification's variables and symbolic values to a model's."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from quorate.data.errors import UsageError, join_names
 
 @dataclass(frozen=True)
 class SpecCorrespondence:
-    """The correspondence between the variables and symbolic names of a specification and those of a model.
+    """The correspondence between the variables and symbolic names of a specification and a model.
 
     `variables` and `names` map from the specification to the model; a name that maps to None means an absent value.
     `spec_only` and `model_only` are unmatched variables, which the comparison ignores. `unknown` lists unmatched names
@@ -45,9 +45,9 @@ def match_states(
     unmatched = [name for name in model[0] if name not in variables.values()]
     processes = {} if PC in variables else split_pc(spec, model, unmatched)
     if not variables and not processes:
-        listing = f"the specification has {join_names([*spec[0]])}, and the model {join_names([*model[0]])}"
-        hint = "--map FILE.py:FUNCTION names a function from a state of the model to the specification's variables"
-        raise UsageError(f"{listing}: no two have the same name", hint=hint)
+        listing = f"the specification has {join_names([*spec[0]])}, and the model has {join_names([*model[0]])}"
+        hint = "use --map FILE.py:FUNCTION to map each state of the model to the specification's variables"
+        raise UsageError(f"no variable names match: {listing}", hint=hint)
     pairs = [_MatchedVariable(name, [state[key] for state in spec], model) for key, name in variables.items()]
     pairs += [_MatchedVariable(name, values, model) for name, values in processes.items()]
     names, unknown = dict[str, str | None](), list[str]()
