@@ -89,11 +89,24 @@ def _match_unordered(items: list[Data], observed: list[Any]) -> bool:
     """Return True if the items can be matched one-to-one with the observations."""
     if len(items) != len(observed):
         return False
-    if not observed:
-        return True
-    first, *others = observed
-    candidates = ((item, items[:i] + items[i + 1 :]) for i, item in enumerate(items))
-    return any(partially_matches(item, first) and _match_unordered(rest, others) for item, rest in candidates)
+    free, owners = list(range(len(items))), dict[int, Any]()
+
+    def assign(observation: Any, visited: set[int]) -> bool:
+        """Find an augmenting path: take a free item, or else one whose owner can move to another item."""
+        index = next((index for index in free if partially_matches(items[index], observation)), None)
+        if index is not None:
+            free.remove(index)
+            owners[index] = observation
+            return True
+        for index in list(owners):
+            if index not in visited and partially_matches(items[index], observation):
+                visited.add(index)
+                if assign(owners[index], visited):
+                    owners[index] = observation
+                    return True
+        return False
+
+    return all(assign(observation, set()) for observation in observed)
 
 
 def observation_key(observed: Any) -> bytes | str:

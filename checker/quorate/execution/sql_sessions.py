@@ -45,7 +45,7 @@ class SqlSessions:
 
 def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) -> SqlSessions:
     """Translate an execution into SQL sessions. Raises UsageError if the model has no database."""
-    tables = _ordered_tables(type(model))
+    tables = _ordered_tables(model)
     if not tables:
         raise UsageError(f"{type(model).__name__} has no database", hint="use SQL output only for a model with tables")
     setup = [line for table in tables for line in _setup_statements(model, table, initial)]
@@ -54,11 +54,27 @@ def build_sessions(model: Model, initial: State, steps: Sequence[Transition]) ->
     return SqlSessions(tuple(setup), tuple(lines), tuple(table.name for table in tables), db.shell)
 
 
-def _ordered_tables(model: type) -> list[DatabaseTable]:
-    """Return a model's tables, with those that have no foreign keys first."""
-    by_name = {name: t for base in reversed(model.__mro__) for name, t in vars(base).get("_database", {}).items()}
-    tables = [t for name, t in by_name.items() if name != ADVISORY_TABLE]
-    return sorted(tables, key=lambda t: any(column is other.id for column in t.columns.values() for other in tables))
+def _ordered_tables(model: Model) -> list[DatabaseTable]:
+    """Return a model's tables in declaration order, except that a table follows those that it references."""
+    bases = reversed(type(model).__mro__)
+    pending = {name: table for base in bases for name, table in vars(base).get("_database", {}).items()}
+    pending.pop(ADVISORY_TABLE, None)
+
+    def visit(name: str) -> Iterator[DatabaseTable]:
+        if (table := pending.pop(name, None)) is not None:
+            yield from (earlier for _, target in _foreign_keys(model, table) for earlier in visit(target))
+            yield table
+
+    return [table for name in list(pending) for table in visit(name)]
+
+
+def _foreign_keys(model: Model, table: DatabaseTable) -> Iterator[tuple[str, str]]:
+    """Yield (column, referenced table) for each foreign key of a table."""
+    rows: Any = model.variables[table.name]
+    for name, kind in rows.value_type.of.fields.items():
+        inner = kind.of if isinstance(kind, OptionType) else kind
+        if isinstance(inner, NodeType) and _is_row_id(inner):
+            yield name, str(inner.name).removesuffix("_id")
 
 
 # -- table setup
@@ -66,13 +82,11 @@ def _ordered_tables(model: type) -> list[DatabaseTable]:
 
 def _setup_statements(model: Model, table: DatabaseTable, initial: State) -> Iterator[str]:
     rows: Any = model.variables[table.name]
-    references = []
+    references = [f"FOREIGN KEY ({name}) REFERENCES {target} (id)" for name, target in _foreign_keys(model, table)]
     columns = [f"id {_column_type(rows.key_type)} PRIMARY KEY"]
     for name, kind in rows.value_type.of.fields.items():
         inner = kind.of if isinstance(kind, OptionType) else kind
         columns.append(f"{name} {_column_type(inner)}{'' if isinstance(kind, OptionType) else ' NOT NULL'}")
-        if isinstance(inner, NodeType) and _is_row_id(inner):
-            references.append(f"FOREIGN KEY ({name}) REFERENCES {str(inner.name).removesuffix('_id')} (id)")
     columns += [*(f"UNIQUE ({', '.join(key)})" for key in table.unique), *references]
     yield f"CREATE TABLE {table.name} ({', '.join(columns)})"
     values = [
