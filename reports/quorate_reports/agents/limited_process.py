@@ -34,7 +34,7 @@ class CommandOutcome:
     output: str
 
 
-async def run(arguments: Sequence[str], folder: Path, limits: ToolLimits) -> CommandOutcome:
+async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits) -> CommandOutcome:
     """Run `quorate ARGUMENTS` in `folder`. However the command ends, its whole process tree is killed."""
     program = [sys.executable, "-m", "quorate", *arguments]
     environment = {**os.environ, "NO_COLOR": "1", "COLUMNS": "100", "PYTHONIOENCODING": "utf-8"}

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Awaitable, Callable
 from importlib.metadata import version
 from pathlib import Path
-from typing import Literal, TypeAlias, get_args
+from typing import Any, Literal, TypeAlias, get_args
 
 from mcp.server.mcpserver import MCPServer
 
 from quorate.data.errors import QuorateError
 from quorate_reports import cli
-from quorate_reports.agents.limited_process import ToolLimits, run
+from quorate_reports.agents.limited_process import ToolLimits, run_limited
 from quorate_reports.agents.project_root import ProjectRoot
 from quorate_reports.agents.tool_results import ToolAnswer, make_tool_answer
 
@@ -21,14 +22,15 @@ promise. Begin with new_model and check. Mend what fails, ask with receipt wheth
 show the receipt to whoever reads your change. Each answer names the next step."""
 HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
 """The sections of `language.md`, in order."""
+Tool: TypeAlias = Callable[..., Awaitable[ToolAnswer]]
 REPAIR_HINT = "fix the model, by hand or with the tool mend if check suggests it, and check again"
 
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:
     """Create the MCP server whose tools operate on the project folder `root`."""
     mcp_server = MCPServer("quorate", instructions=INSTRUCTIONS, version=version("quorate-checker"), log_level="ERROR")
-    for tool in McpTools(ProjectRoot(root.resolve()), limits).all():
-        mcp_server.add_tool(tool, structured_output=True)
+    for tool in McpTools(ProjectRoot(root.resolve()), limits).tools():
+        mcp_server.add_tool(_report_errors(tool), structured_output=True)
     return mcp_server
 
 
@@ -38,7 +40,7 @@ class McpTools:
     def __init__(self, project: ProjectRoot, limits: ToolLimits) -> None:
         self.project, self.limits = project, limits
 
-    def all(self) -> list[Callable[..., Awaitable[ToolAnswer]]]:
+    def tools(self) -> list[Tool]:
         """Return the tools in the order of a typical workflow."""
         return [
             self.language_help, self.new_model, self.check, self.explain, self.mend, self.prove, self.mutate, self.diff,
@@ -46,7 +48,7 @@ class McpTools:
         ]  # fmt: skip
 
     async def _run(self, arguments: list[str], **next_steps: str) -> ToolAnswer:
-        outcome = await run(arguments, self.project.root, self.limits)
+        outcome = await run_limited(arguments, self.project.root, self.limits)
         return make_tool_answer(outcome, {name.replace("_", " "): text for name, text in next_steps.items()})
 
     async def language_help(self, topic: HelpTopic = "example") -> ToolAnswer:
@@ -62,132 +64,110 @@ class McpTools:
     async def new_model(self, file: str, text: str = "", like: str = "queue") -> ToolAnswer:
         """Write text to a new model file such as jobs.py; an existing file is never overwritten. Without text, write a
         small example that contains a bug, chosen by like: queue, messages, cache, lock or worker."""
-        with _CatchToolError() as caught:
-            relative = self.project.resolve_file(file)
-            if not text:
-                return await self._run(["new", relative, f"--like={like}"], good=f"check({file!r}) finds the bug")
-            path = self.project.root / relative
-            path.parent.mkdir(parents=True, exist_ok=True)
-            with path.open("x", encoding="utf-8", newline="\n") as out:
-                out.write(text)
-            return await self._run(["check", relative, "--only-read"], good=f"check({file!r}) tries every order")
-        return caught.answer
+        relative = self.project.resolve_file(file)
+        if not text:
+            return await self._run(["new", relative, f"--like={like}"], good=f"check({file!r}) finds the bug")
+        path = self.project.root / relative
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with path.open("x", encoding="utf-8", newline="\n") as out:
+            out.write(text)
+        return await self._run(["check", relative, "--only-read"], good=f"check({file!r}) tries every order")
 
     async def check(self, model: str, parameters: dict[str, str] | None = None) -> ToolAnswer:
         """Model check a design by exploring every order of events. Returns a shortest counterexample with the changes
         in each step, or the number of states in which all properties hold. model is a file, or file.py:Class."""
-        with _CatchToolError() as caught:
-            limits = [f"--max-time={self.limits.seconds / 2:g}", f"--max-memory={self.limits.memory // 2}"]
-            return await self._run(
-                ["check", self.project.resolve_model(model), *_parameter_flags(parameters), *limits],
-                good="ask receipt whether this answer is worth something",
-                doubtful="nothing was checked: let the actions happen, and say what must be true",
-                fails=f"{REPAIR_HINT}; explain says why a step can or cannot be taken",
-                not_known="make the model smaller: fewer nodes, lower bounds",
-            )
-        return caught.answer
+        limits = [f"--max-time={self.limits.seconds / 2:g}", f"--max-memory={self.limits.memory // 2}"]
+        return await self._run(
+            ["check", self.project.resolve_model(model), *_parameter_flags(parameters), *limits],
+            good="ask receipt whether this answer is worth something",
+            doubtful="nothing was checked: let the actions happen, and say what must be true",
+            fails=f"{REPAIR_HINT}; explain says why a step can or cannot be taken",
+            not_known="make the model smaller: fewer nodes, lower bounds",
+        )
 
     async def explain(self, model: str, step: str = "", at: int = -1) -> ToolAnswer:
         """Show the model's last counterexample as a sequence diagram. Given a step such as take(w1), explain instead
         why that step is or is not enabled after step number `at` of the counterexample."""
-        with _CatchToolError() as caught:
-            flags = [f"--why={step}", *([f"--at={at}"] if at >= 0 else [])] if step else ["--as=sequence"]
-            return await self._run(
-                ["show", f"--model={self.project.resolve_model(model)}", *flags],
-                good=REPAIR_HINT, doubtful="it no longer happens: check again", fails=REPAIR_HINT,
-            )  # fmt: skip
-        return caught.answer
+        flags = [f"--why={step}", *([f"--at={at}"] if at >= 0 else [])] if step else ["--as=sequence"]
+        return await self._run(
+            ["show", f"--model={self.project.resolve_model(model)}", *flags],
+            good=REPAIR_HINT, doubtful="it no longer happens: check again", fails=REPAIR_HINT,
+        )  # fmt: skip
 
     async def mend(self, model: str, apply: int = 0) -> ToolAnswer:
         """Search for the smallest repairs that make the model satisfy all its properties. Set apply to the number of a
         repair to write it into the file."""
-        with _CatchToolError() as caught:
-            flags = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
-            return await self._run(
-                ["mend", self.project.resolve_model(model), *flags],
-                good="check again" if apply else "choose a change that the real system can make, and apply it",
-                doubtful="mend it by hand: which step comes too early?",
-                not_known="mend it by hand: which step comes too early?",
-            )
-        return caught.answer
+        flags = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
+        return await self._run(
+            ["mend", self.project.resolve_model(model), *flags],
+            good="check again" if apply else "choose a change that the real system can make, and apply it",
+            doubtful="mend it by hand: which step comes too early?",
+            not_known="mend it by hand: which step comes too early?",
+        )
 
     async def prove(self, model: str) -> ToolAnswer:
         """Prove with z3 that the properties hold after any number of steps and, if possible, any number of nodes."""
-        with _CatchToolError() as caught:
-            return await self._run(
-                ["prove", self.project.resolve_model(model), f"--max-time={self.limits.seconds / 2:g}"],
-                good="receipt says what else is known",
-                fails=REPAIR_HINT,
-                not_known="a search of all states may be enough: check",
-            )
-        return caught.answer
+        return await self._run(
+            ["prove", self.project.resolve_model(model), f"--max-time={self.limits.seconds / 2:g}"],
+            good="receipt says what else is known",
+            fails=REPAIR_HINT,
+            not_known="a search of all states may be enough: check",
+        )
 
     async def mutate(self, model: str, at_most: int = 20) -> ToolAnswer:
         """Run mutation testing: inject small bugs into the model and report whether its properties detect them."""
-        with _CatchToolError() as caught:
-            return await self._run(
-                ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
-                good="a mistake that survived may do no harm; if it does, say which promise it breaks",
-                doubtful="say what must not happen, in words that a wrong step could break",
-            )
-        return caught.answer
+        return await self._run(
+            ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
+            good="a mistake that survived may do no harm; if it does, say which promise it breaks",
+            doubtful="say what must not happen, in words that a wrong step could break",
+        )
 
     async def diff(self, old: str, new: str) -> ToolAnswer:
         """Show how an edit changes behavior. old and new are models, optionally at a git revision: HEAD:jobs.py."""
-        with _CatchToolError() as caught:
-            return await self._run(
-                ["diff", self.project.resolve_versioned_model(old), self.project.resolve_versioned_model(new)],
-                good="both do the same",
-                doubtful="is what is gained and lost what you meant?",
-                fails=REPAIR_HINT,
-            )
-        return caught.answer
+        return await self._run(
+            ["diff", self.project.resolve_versioned_model(old), self.project.resolve_versioned_model(new)],
+            good="both do the same",
+            doubtful="is what is gained and lost what you meant?",
+            fails=REPAIR_HINT,
+        )
 
     async def check_log(self, adapter: str, log: str) -> ToolAnswer:
         """Check that the log of a program, written in any language, conforms to a model. adapter is a Python file that
         translates each log line into a step of the model."""
-        with _CatchToolError() as caught:
-            return await self._run(
-                ["check-log", self.project.resolve_model(adapter), self.project.resolve_file(log)],
-                good="the program did what the design allows",
-                fails="the line that is shown is one that the design forbids: which of them is wrong?",
-            )
-        return caught.answer
+        return await self._run(
+            ["check-log", self.project.resolve_model(adapter), self.project.resolve_file(log)],
+            good="the program did what the design allows",
+            fails="the line that is shown is one that the design forbids: which of them is wrong?",
+        )
 
     async def receipt(self, model: str, tests: list[str] | None = None) -> ToolAnswer:
         """Report what has and has not been verified about a design, for the description of your change. tests lists the
         test files that check the code against this model."""
-        with _CatchToolError() as caught:
-            code_flags = [f"--code={self.project.resolve_file(test)}" for test in tests or ()]
-            return await self._run(
-                ["receipt", self.project.resolve_model(model), *code_flags, f"--max-time={self.limits.seconds / 3:g}"],
-                good="put this into the description of your change, with what is not said",
-                doubtful="each ✗ is a way in which the answer is empty: do what its help says, and ask again",
-                fails=REPAIR_HINT,
-            )
-        return caught.answer
+        code_flags = [f"--code={self.project.resolve_file(test)}" for test in tests or ()]
+        return await self._run(
+            ["receipt", self.project.resolve_model(model), *code_flags, f"--max-time={self.limits.seconds / 3:g}"],
+            good="put this into the description of your change, with what is not said",
+            doubtful="each ✗ is a way in which the answer is empty: do what its help says, and ask again",
+            fails=REPAIR_HINT,
+        )
 
 
-class _CatchToolError:
-    """A context manager that turns a Quorate or file error into a tool result, with its hint as the next step."""
+def _report_errors(tool: Tool) -> Tool:
+    """Wrap a tool so that a Quorate or file error becomes its result, with the hint as the next step."""
 
-    answer: ToolAnswer
+    @functools.wraps(tool)
+    async def wrapper(**arguments: Any) -> ToolAnswer:
+        try:
+            return await tool(**arguments)
+        except QuorateError as error:
+            message, hint = error.message, error.hint
+        except FileExistsError:
+            message, hint = "the file exists already", "choose another name, or edit it"
+        except OSError as error:
+            message, hint = f"the file cannot be written: {error.strerror}", None
+        return ToolAnswer(verdict="error", exit_code=2, says=[message], next=hint or "name another file")
 
-    def __enter__(self) -> _CatchToolError:
-        return self
-
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: object) -> bool:
-        match error:
-            case QuorateError():
-                message, hint = error.message, error.hint
-            case FileExistsError():
-                message, hint = "the file exists already", "choose another name, or edit it"
-            case OSError():
-                message, hint = f"the file cannot be written: {error.strerror}", None
-            case _:
-                return False
-        self.answer = ToolAnswer(verdict="error", exit_code=2, says=[message], next=hint or "name another file")
-        return True
+    return wrapper
 
 
 def _parameter_flags(parameters: dict[str, str] | None) -> list[str]:

@@ -11,7 +11,7 @@ MAX_LINES = 40
 TAIL_LINES = 15
 """Long output loses its middle, because the verdict is at the start and the failure at the end."""
 MAX_LINE_CHARS = 300
-VERDICT_BY_EXIT_CODE = {
+VERDICT_BY_EXIT_CODE: dict[int, str] = {
     Exit.HOLDS: "good",
     Exit.VACUOUS: "doubtful",
     Exit.DEADLOCK: "fails",
@@ -33,13 +33,12 @@ class ToolAnswer(TypedDict):
     next: str
 
 
-def make_tool_answer(done: CommandOutcome, next_steps: dict[str, str]) -> ToolAnswer:
+def make_tool_answer(outcome: CommandOutcome, next_steps: dict[str, str]) -> ToolAnswer:
     """Build the tool result for a finished command. `next_steps` maps each verdict to the suggested next step."""
-    verdict = VERDICT_BY_EXIT_CODE.get(Exit(done.code), "error") if done.code in [*Exit] else "error"
+    verdict = VERDICT_BY_EXIT_CODE.get(outcome.code, "error")
     hint = "mend what is said, and try again; language_help shows how a model is written"
-    return ToolAnswer(
-        verdict=verdict, exit_code=done.code, says=truncate_output(done.output), next=next_steps.get(verdict, hint)
-    )
+    lines = truncate_output(outcome.output)
+    return ToolAnswer(verdict=verdict, exit_code=outcome.code, says=lines, next=next_steps.get(verdict, hint))
 
 
 def truncate_output(text: str) -> list[str]:

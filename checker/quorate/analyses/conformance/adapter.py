@@ -38,7 +38,7 @@ class Adapter:
     hidden: ClassVar[Sequence[str]] = ()
     logger: ClassVar[str | None] = None
     per: ClassVar[str | None] = None
-    _given: ClassVar[Callable[[Any], Any]] = staticmethod(to_python)
+    _convert_argument: ClassVar[Callable[[Any], Any]] = staticmethod(to_python)
     """The conversion from a value in data form to the argument that an action method receives."""
 
     def __init_subclass__(cls) -> None:
@@ -93,9 +93,8 @@ def find_adapter(spec: str) -> type[Adapter]:
         hint = "write class Jobs(Adapter), and in it model = JobQueue"
         raise ParameterError(f"{path} has no adapter with a model", hint=hint)
     if name and name not in names:
-        raise ParameterError(
-            f"{path} has no adapter {name}", hint=did_you_mean(name, names) or f"there is {join_names(names)}"
-        )
+        hint = did_you_mean(name, names) or f"it defines {join_names(names)}"
+        raise ParameterError(f"{path} has no adapter {name}", hint=hint)
     if not name and len(names) > 1:
         raise ParameterError(f"{path} has {len(names)} adapters", hint=f"name one: {path}:{names[0]}")
     adapter: type[Adapter] = getattr(module, name or names[0])
@@ -121,4 +120,4 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
 
 
 def adapter_arguments(step: Transition, adapter: type[Adapter]) -> dict[str, Any]:
-    return {name: adapter._given(value_to_data(value)) for name, value in step.arguments.items()}
+    return {name: adapter._convert_argument(value_to_data(value)) for name, value in step.arguments.items()}

@@ -75,8 +75,8 @@ class ConformanceFailure:
 
     `samples` holds a few of the `state_count` possible states, and `enabled` the steps enabled in the first of them.
     `closest` is the best-matching step, attempted in the state `before`: it is blocked, fails, or reaches a state whose
-    `mismatched` variables contradict the observation. If there is no such step, `no_step_reason` explains why. `own` is
-    the node's id in a per-node check, and `explanation` holds the inferred steps if they were requested.
+    `mismatched` variables contradict the observation. If there is no such step, `no_step_reason` explains why.
+    `node_id` identifies the slice in a per-node check, and `explanation` holds the inferred steps if requested.
     """
 
     event: Event
@@ -88,7 +88,7 @@ class ConformanceFailure:
     mismatched: tuple[str, ...]
     before: State
     no_step_reason: RejectionReason | None = None
-    own: Hashable = None
+    node_id: Hashable = None
     explanation: LogExplanation | None = None
 
     @property
@@ -143,14 +143,12 @@ class EventInterpreter:
                     raise ParameterError(f"{prefix}{event.action} has no argument {name}", hint=hint)
             if event.action in self.actions:
                 _reject_versions(self.actions[event.action].arg_types, event.arguments, prefix)
+        variables = self.model.variables
         for name in event.state:
-            if name not in self.model.variables:
-                hint = (
-                    did_you_mean(str(name), self.model.variables)
-                    or f"its variables are {', '.join(self.model.variables)}"
-                )
+            if name not in variables:
+                hint = did_you_mean(str(name), variables) or f"its variables are {', '.join(variables)}"
                 raise ParameterError(f"{prefix}{type(self.model).__name__} has no variable {name}", hint=hint)
-        _reject_versions(self.model.variables, event.state, prefix)
+        _reject_versions(variables, event.state, prefix)
 
     def interpret(self, event: Event) -> Event:
         """Return the event with its values converted to the model's types, such as `"1"` to 1.
@@ -222,8 +220,9 @@ class EventInterpreter:
             return state, None, event.mismatches(state)
         candidates: list[tuple[int, State, Attempt, list[str]]] = []
         action = self.actions.get(event.action)
-        for state in possible if action is not None else ():
-            assert action is not None
+        if action is None:
+            return possible[0], None, []
+        for state in possible:
             for arguments, before in self.model.choices(action, state):
                 if not event.matches_args(arguments):
                     continue
@@ -233,10 +232,8 @@ class EventInterpreter:
                 # The step that would produce the observed state is probably the one that the program took.
                 rank = len(mismatched) if after is not None or not event.state else len(event.state) + 1
                 candidates.append((rank, state, outcome, mismatched if outcome.state is not None else []))
-            if (
-                any(outcome.state is not None for _, _, outcome, _ in candidates)
-                or len(candidates) > MAX_POSSIBLE_STATES
-            ):
+            has_enabled_step = any(outcome.state is not None for _, _, outcome, _ in candidates)
+            if has_enabled_step or len(candidates) > MAX_POSSIBLE_STATES:
                 break
         if not candidates:
             return possible[0], None, []

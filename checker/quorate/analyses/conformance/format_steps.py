@@ -28,9 +28,5 @@ def format_failing_run(monitor: RuntimeMonitor) -> str:
     event = monitor.failure.event
     arguments = ", ".join(map(str, event.arguments.values()))
     last = f"   {event.action or 'what is seen'}({arguments})  forbidden: {describe_rejection(monitor.failure.reason)}"
-    return (
-        "\n".join(
-            [f"✗ {event.action} is forbidden after {monitor.event_count:,} steps", "", *recent_steps(monitor), last]
-        )
-        + ids
-    )
+    headline = f"✗ {event.action} is forbidden after {monitor.event_count:,} steps"
+    return "\n".join([headline, "", *recent_steps(monitor), last]) + ids

@@ -68,9 +68,7 @@ def run_tour(tour: Tour, adapter: type[Adapter], dfa: MonitorAutomaton) -> None:
             elif step.state is None:
                 _attempt_forbidden_step(driver, event, monitor)
             else:
-                pytest.skip(
-                    f"the code went another way, which the model allows, and {format_step(step)} is not possible there"
-                )
+                pytest.skip(f"the code took another allowed branch, on which {format_step(step)} is not enabled")
             if monitor.failure is not None:
                 raise NotAsTheModel(str(monitor.trace()))
     finally:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from quorate.analyses.conformance.adapter import Adapter
 from quorate.language.model import Model
 
@@ -11,9 +9,5 @@ from quorate.language.model import Model
 def legacy_adapter(model: Model | type[Model], program: type) -> type[Adapter]:
     """Build an Adapter subclass from an ordinary class that has `state` and a method for each action. The methods
     receive their arguments in data form (see `quorate.data.trace`)."""
-    namespace = {"model": model, "hidden": (), "logger": None, "_given": staticmethod(_identity)}
+    namespace = {"model": model, "hidden": (), "logger": None, "_convert_argument": staticmethod(lambda data: data)}
     return type(program.__name__, (program, Adapter), namespace)
-
-
-def _identity(data: Any) -> Any:
-    return data

@@ -122,7 +122,7 @@ class CompiledEngine:
             reader = _make_mask_reader(self.kernel.arguments[index], self.kernel.argument_types[index])
             self._arguments.setdefault(action.name, []).append((index, reader))
         self._event_cache: dict[bytes | str, EventMasks] = {}
-        self.unpack_args = functools.lru_cache(MAX_CACHED_RESULTS)(self._values)
+        self.unpack_args = functools.lru_cache(MAX_CACHED_RESULTS)(self._decode_arguments)
 
     def pack(self, state: State) -> bytes:
         return b"".join(word.to_bytes(8, "little") for word in self.kernel.codec.encode(state))
@@ -172,7 +172,7 @@ class CompiledEngine:
     def matches_args(self, arguments: bytes, event: Event) -> bool:
         return event.matches_args(self.unpack_args(arguments))
 
-    def _values(self, arguments: bytes) -> dict[str, Any]:
+    def _decode_arguments(self, arguments: bytes) -> dict[str, Any]:
         index, packed = int.from_bytes(arguments[:8], "little"), int.from_bytes(arguments[8:], "little")
         offsets = self.kernel.arguments[index].offsets
         return {name: decode_at(kind, packed, offsets[name]) for name, kind in self.kernel.argument_types[index]}
@@ -201,8 +201,9 @@ def _make_mask_reader(layout: StateLayout, variables: Iterable[tuple[str, Type]]
     return FieldMaskReader({name: (layout.offsets[name], kind) for name, kind in variables})
 
 
-def replay_step(model: Model, before: State, action: str, arguments: dict[str, Any], after: State) -> Transition:
-    """Replay an engine's step in Python and return the transition. Raises InternalError if Python disagrees."""
+def replay_step(model: Model, engine: StepEngine, old: Any, action: str, packed: PackedArgs, new: Any) -> Transition:
+    """Replay an engine's step between two packed states in Python. Raises InternalError if Python disagrees."""
+    before, arguments, after = engine.unpack(old), engine.unpack_args(packed), engine.unpack(new)
     pattern = StepPattern(action, lambda chosen: dict(chosen) == arguments, lambda state: state == after)
     for step in matching_steps(model, before, pattern):
         return step

@@ -252,9 +252,7 @@ class RuntimeMonitor:
         # Convert values only on the slow path, because most programs already report them in the model's form.
         event = dfa.interpreter.interpret(event)
         current = as_config_set(position)
-        configs = drop_subsumed(
-            configs_after(self._closure(current), event, slot, read_only=dfa.is_read_only(event, slot))
-        )
+        configs = drop_subsumed(configs_after(self._closure(current), event, slot, dfa.is_read_only(event, slot)))
         calls = {other: call for other, call in current.calls.items() if other != slot}
         return dfa.intern(configs, calls) if configs else None
 
@@ -281,15 +279,10 @@ class RuntimeMonitor:
         end = next(c for c in closure.parents if target is None or self.engine.unpack(c.state) == target)
         interpret = self.dfa.interpreter.interpret
         history = ((position, interpret(event), slot) for position, event, slot in reversed(self._history))
-        run = WitnessBuilder(model, self.engine, self._closure, self.dfa.is_read_only).build(
-            closure, end, history, max_steps
-        )
-        kind, fault = "run", None
-        if self.failure is not None:
-            event = self.failure.event
-            action = event.action or "what is seen"
-            kind, fault = (
-                "fault",
-                Fault("forbidden", describe_rejection(self.failure.reason), action, dict(event.arguments)),
-            )
-        return Participants(model).trace(kind, None, run, fault)
+        builder = WitnessBuilder(model, self.engine, self._closure, self.dfa.is_read_only)
+        run = builder.build(closure, end, history, max_steps)
+        if self.failure is None:
+            return Participants(model).trace("run", None, run, None)
+        event, reason = self.failure.event, describe_rejection(self.failure.reason)
+        fault = Fault("forbidden", reason, event.action or "what is seen", dict(event.arguments))
+        return Participants(model).trace("fault", None, run, fault)

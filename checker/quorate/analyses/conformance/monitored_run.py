@@ -1,4 +1,4 @@
-"""Runtime attach_monitor of code that runs on its own, on any event loop or thread, and reports its steps."""
+"""Runtime monitoring of code that runs on its own, on any event loop or thread, and reports its steps."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class MonitoredRun(logging.Handler):
         super().__init__()
         self._adapter, self._monitor, self._lock, self._reports = adapter, monitor, lock or nullcontext(), 0
         self._error: Exception | None = None
-        self.told: Callable[[str], None] | None = None
+        self.on_action: Callable[[str], None] | None = None
         """An optional callback that receives the name of each action when the code reports it."""
         self._pending: dict[Hashable, LogEvent] = {}
 
@@ -66,9 +66,9 @@ class MonitoredRun(logging.Handler):
         deferred to this method because the reporting code might catch them."""
         if isinstance(self._error, NotAsTheModel):
             raise NotAsTheModel(format_failing_run(self._monitor)) from None
-        self.stop()
+        self.raise_if_failed()
 
-    def stop(self) -> None:
+    def raise_if_failed(self) -> None:
         """Raise the first error like `check`, but skip the slow reconstruction of the steps."""
         if self._error is not None:
             raise self._error
@@ -119,8 +119,8 @@ class MonitoredRun(logging.Handler):
 
     def _check(self, event: Event, call_id: int | None = None) -> None:
         self._reports += 1
-        if self.told is not None and event.action is not None:
-            self.told(event.action)
+        if self.on_action is not None and event.action is not None:
+            self.on_action(event.action)
         self._monitor.observe(event, call_id)
         if self._monitor.failure is not None:
             raise NotAsTheModel

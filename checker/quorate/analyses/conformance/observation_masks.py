@@ -1,6 +1,6 @@
 """Translation of partially observed values into bit masks over the packed form, for fast compiled matching.
 
-A mask has the semantics of `fits` in `partial_state_match`. If bits cannot express an observation exactly, the mask
+A mask has the semantics of `partially_matches`. If bits cannot express an observation exactly, the mask
 over-approximates it.
 """
 

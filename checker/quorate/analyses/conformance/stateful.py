@@ -38,15 +38,15 @@ def stateful(adapter: type[Adapter] | Model | type[Model], program: type | None 
     The legacy form `stateful(model, program)` accepts a class `program` that does not derive from `Adapter`.
     """
     cls = cast("type[Adapter]", adapter) if program is None else legacy_adapter(cast("Model", adapter), program)
-    allowed, best_failures = EnabledCalls(cls), dict[type, FailingRun]()
+    enabled, best_failures = EnabledCalls(cls), dict[type, FailingRun]()
 
     class BoundMachine(LockstepMachine):
         """The state machine bound to this adapter. Hypothesis creates one instance per run."""
 
         def __init__(self) -> None:
-            super().__init__(cls, allowed, best_failures)
+            super().__init__(cls, enabled, best_failures)
 
-    BoundMachine.__name__ = BoundMachine.__qualname__ = f"{type(allowed.dfa.model).__name__}Machine"
+    BoundMachine.__name__ = BoundMachine.__qualname__ = f"{type(enabled.dfa.model).__name__}Machine"
     defaults = BoundMachine.TestCase.settings
     if defaults.verbosity == Verbosity.normal:
         # Our failure lists the steps. Hypothesis would print a longer list and explain Quorate's own lines.
@@ -74,29 +74,29 @@ class EnabledCalls:
         self.dfa = MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
         self._cache: dict[Position, list[AdapterCall]] = {}
 
-    def calls(self, judge: RuntimeMonitor) -> list[AdapterCall]:
+    def calls(self, monitor: RuntimeMonitor) -> list[AdapterCall]:
         """Return the calls that are enabled at the monitor's current position."""
-        if judge.position not in self._cache:
+        if monitor.position not in self._cache:
             if len(self._cache) >= MAX_CACHED_POSITIONS:
                 self._cache.clear()
             model = self.dfa.model
-            steps = (step for state in judge.possible_states() for step in model.successors(state))
+            steps = (step for state in monitor.possible_states() for step in model.successors(state))
             calls = [
                 AdapterCall(step.action, adapter_arguments(step, self.adapter))
                 for step in steps
                 if step.action in self.implemented
             ]
             # Deduplicate, because several possible states may enable the same call.
-            self._cache[judge.position] = list({repr(call): call for call in calls}.values())
-        return self._cache[judge.position]
+            self._cache[monitor.position] = list({repr(call): call for call in calls}.values())
+        return self._cache[monitor.position]
 
 
 @dataclass(frozen=True)
 class FailingRun:
-    """The calls of a failing run, and the mismatch description or exception (`wrong`) that the last one caused."""
+    """The calls of a failing run, and the mismatch description or exception (`problem`) that the last one caused."""
 
     calls: tuple[AdapterCall, ...]
-    wrong: str | Exception
+    problem: str | Exception
 
     @property
     def rank(self) -> tuple[int, str]:
@@ -107,11 +107,11 @@ class FailingRun:
 class LockstepRun:
     """A fresh instance of the program, and the monitor that follows it."""
 
-    def __init__(self, adapter: type[Adapter], allowed: EnabledCalls) -> None:
-        self.driver, self.monitor = AdapterDriver(adapter), RuntimeMonitor(allowed.dfa)
-        self.seen = copy.deepcopy(self.driver.state())
-        if self.seen:
-            self.monitor.observe(Event(0, None, {}, self.seen))
+    def __init__(self, adapter: type[Adapter], enabled: EnabledCalls) -> None:
+        self.driver, self.monitor = AdapterDriver(adapter), RuntimeMonitor(enabled.dfa)
+        self.initial_state = copy.deepcopy(self.driver.state())
+        if self.initial_state:
+            self.monitor.observe(Event(0, None, {}, self.initial_state))
 
     def take(self, call: AdapterCall) -> str | Exception | None:
         """Take a step in both program and model. Return the mismatch, the program's exception, or None."""
@@ -131,51 +131,51 @@ class LockstepMachine(RuleBasedStateMachine):
     each run, from disabling an action. When the model has no enabled step, a fresh program starts from the beginning.
     """
 
-    def __init__(self, adapter: type[Adapter], allowed: EnabledCalls, best_failures: dict[type, FailingRun]) -> None:
+    def __init__(self, adapter: type[Adapter], enabled: EnabledCalls, best_failures: dict[type, FailingRun]) -> None:
         super().__init__()
-        self.adapter, self.allowed, self.known = adapter, allowed, best_failures
-        self.run = LockstepRun(adapter, allowed)
+        self.adapter, self.enabled, self.best_failures = adapter, enabled, best_failures
+        self.run = LockstepRun(adapter, enabled)
         self.calls: list[AdapterCall] = []
 
     @initialize()
     def begin(self) -> None:
         """Check that the program starts in an initial state of the model and that some call is enabled."""
-        name = type(self.allowed.dfa.model).__name__
-        if not self.run.seen:
+        name = type(self.enabled.dfa.model).__name__
+        if not self.run.initial_state:
             raise UsageError("the adapter's state() tells nothing, so that nothing would be compared")
         if self.run.monitor.failure is not None:
-            raise NotAsTheModel(f"no initial state of {name} is like {self.run.seen}")
-        if not self.possible():
+            raise NotAsTheModel(f"no initial state of {name} is like {self.run.initial_state}")
+        if not self.enabled_calls():
             raise NothingCheckedError(f"{name} begins with no step that the adapter has a method for")
 
-    def possible(self) -> Sequence[AdapterCall]:
-        return self.allowed.calls(self.run.monitor)
+    def enabled_calls(self) -> Sequence[AdapterCall]:
+        return self.enabled.calls(self.run.monitor)
 
-    @rule(call=st.runner().flatmap(lambda machine: st.sampled_from(machine.possible())))
+    @rule(call=st.runner().flatmap(lambda machine: st.sampled_from(machine.enabled_calls())))
     def step(self, call: AdapterCall) -> None:
         """Take a step in both program and model, and raise the shortest known failure if they disagree."""
         __tracebackhide__ = True
         self.calls.append(call)
         problem = self.run.take(call)
         if problem is not None:
-            shortest = self.told_best(FailingRun(tuple(self.calls), problem))
+            shortest = self.shortest_known(FailingRun(tuple(self.calls), problem))
             count = f"{len(shortest.calls)} step{'s' * (len(shortest.calls) > 1)}"
             steps = "".join(f"\n{number:4}  {taken}" for number, taken in enumerate(shortest.calls, start=1))
             if isinstance(problem, Exception):
                 problem.add_note(f"The program fails in the last of {count}:{steps}")
                 raise problem
-            raise NotAsTheModel(f"after {count}, {shortest.wrong}{steps}")
-        if not self.possible():
-            self.begin_again()
+            raise NotAsTheModel(f"after {count}, {shortest.problem}{steps}")
+        if not self.enabled_calls():
+            self.restart()
 
-    def told_best(self, failure: FailingRun) -> FailingRun:
+    def shortest_known(self, failure: FailingRun) -> FailingRun:
         """Record a failure and return the shortest one of the same type that shrinking has produced so far."""
-        kind = type(failure.wrong)
-        if kind not in self.known or failure.rank < self.known[kind].rank:
-            self.known[kind] = self.shortened(failure)
-        return self.known[kind]
+        kind = type(failure.problem)
+        if kind not in self.best_failures or failure.rank < self.best_failures[kind].rank:
+            self.best_failures[kind] = self.shrink(failure)
+        return self.best_failures[kind]
 
-    def shortened(self, failure: FailingRun) -> FailingRun:
+    def shrink(self, failure: FailingRun) -> FailingRun:
         """Shrink a failure by deleting contiguous ranges of calls while a fresh program still fails in the same way.
 
         Hypothesis deletes one step at a time, but some steps can only be deleted together, such as a step and its undo.
@@ -184,18 +184,18 @@ class LockstepMachine(RuleBasedStateMachine):
         for length in range(len(calls) - 1, 0, -1):
             for start in range(len(calls) - length):
                 shorter = (*calls[:start], *calls[start + length :])
-                problem = self.tried(shorter)
-                if type(problem) is type(failure.wrong):
-                    return self.shortened(FailingRun(shorter, problem))
+                problem = self.replay(shorter)
+                if type(problem) is type(failure.problem):
+                    return self.shrink(FailingRun(shorter, problem))
         return failure
 
-    def tried(self, calls: Sequence[AdapterCall]) -> str | Exception | None:
+    def replay(self, calls: Sequence[AdapterCall]) -> str | Exception | None:
         """Replay calls on a fresh program and return the failure of the last call. Return None if that call succeeds,
         an earlier call fails, or the model does not enable one of the calls."""
-        run = LockstepRun(self.adapter, self.allowed)
+        run = LockstepRun(self.adapter, self.enabled)
         try:
             for number, call in enumerate(calls, start=1):
-                if all(repr(call) != repr(enabled) for enabled in self.allowed.calls(run.monitor)):
+                if all(repr(call) != repr(other) for other in self.enabled.calls(run.monitor)):
                     return None
                 problem = run.take(call)
                 if problem is not None:
@@ -204,12 +204,12 @@ class LockstepMachine(RuleBasedStateMachine):
         finally:
             run.driver.teardown()
 
-    def begin_again(self) -> None:
+    def restart(self) -> None:
         """Restart with a fresh program, which must begin in the same state as the previous one."""
         previous = self.run
         previous.driver.teardown()
-        self.run, self.calls = LockstepRun(self.adapter, self.allowed), []
-        if self.run.seen != previous.seen:
+        self.run, self.calls = LockstepRun(self.adapter, self.enabled), []
+        if self.run.initial_state != previous.initial_state:
             raise NotAsTheModel("a fresh program is in another state than the one before it was at its start")
 
     def teardown(self) -> None:

@@ -13,7 +13,7 @@ from quorate.analyses.conformance.configurations import (
     configs_after,
 )
 from quorate.analyses.conformance.event import Event
-from quorate.analyses.conformance.matching_steps import PackedArgs, StepEngine, replay_step
+from quorate.analyses.conformance.matching_steps import StepEngine, replay_step
 from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.state import Transition
@@ -47,7 +47,7 @@ class WitnessBuilder:
             closure = self.closure_of(position)
             link = configs_after(closure, event, slot, read_only=self.is_read_only(event, slot))[before]
             if isinstance(link, ConfigEdge):
-                self._record_edge(link, before, is_guess=False)
+                self._record(link, before, is_guess=False)
                 link = link.source
             elif slot is not None and all(number != slot for number, _ in link.linearized):
                 # The call changed nothing, and took effect in some earlier state.
@@ -64,26 +64,19 @@ class WitnessBuilder:
             edge = closure.parents[config]
             if edge is None:
                 return closure.roots[config]
-            self._record_edge(edge, config, is_guess=True)
+            self._record(edge, config, is_guess=True)
             config = edge.source
-
-    def _record_edge(self, edge: ConfigEdge, after: Configuration, *, is_guess: bool) -> None:
-        assert edge.event.action is not None
-        self._record(edge.source, edge.event.action, edge.arguments, after, is_guess=is_guess)
 
     def _place_reads(self, config: Configuration) -> None:
         """Linearize each unplaced read at `config` if it fits, which places it at the latest possible point."""
         for event in list(self.unplaced_reads):
             for arguments, after in self.engine.steps(config.state, event):
                 if after == config.state:
-                    assert event.action is not None
-                    self._record(config, event.action, arguments, config, is_guess=False)
+                    self._record(ConfigEdge(config, arguments, event), config, is_guess=False)
                     self.unplaced_reads.remove(event)
                     break
 
-    def _record(
-        self, before: Configuration, action: str, arguments: PackedArgs, after: Configuration, *, is_guess: bool
-    ) -> None:
-        states = self.engine.unpack(before.state), self.engine.unpack(after.state)
-        step = replay_step(self.model, states[0], action, self.engine.unpack_args(arguments), states[1])
+    def _record(self, edge: ConfigEdge, after: Configuration, *, is_guess: bool) -> None:
+        assert edge.event.action is not None
+        step = replay_step(self.model, self.engine, edge.source.state, edge.event.action, edge.arguments, after.state)
         self.reversed_steps.append((step, is_guess))

@@ -34,7 +34,6 @@ if TYPE_CHECKING:
     from quorate.analyses.conformance.adapter import Adapter
     from quorate.analyses.conformance.event import ConformanceFailure, Event
     from quorate.analyses.conformance.inferred_steps import LogExplanation
-    from quorate.analyses.conformance.logs.reader import LogReader
     from quorate.analyses.conformance.logs.trace_validation import ConformingLog, LogVerdict
     from quorate.language.state import Transition
 
@@ -80,25 +79,25 @@ class CheckLogCommand:
         errors: TextPage,
         interrupted: Callable[[], bool] | None = None,
     ) -> None:
-        self.options, self.adapter, self.reproduce, self.page, self.errors = options, adapter, reproduce, page, errors
+        from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
+        from quorate.analyses.conformance.logs.reader import LogReader
         from quorate.analyses.conformance.logs.step_statistics import LogStatsCollector
 
+        self.options, self.adapter, self.reproduce, self.page, self.errors = options, adapter, reproduce, page, errors
         self.interrupted = interrupted or (lambda: False)
-        self.reader: LogReader | None = None
+        self.model, self.lines = as_model_instance(adapter.model), self._open_log()
+        self.mapper = LogIdMapper(self.model, adapter.per)
+        self.reader = LogReader(adapter(), self.lines, str(options.log), self.mapper)
         self.stats = LogStatsCollector()
 
     def run(self) -> int:
         """Validate the log, write the report, and return 0 if the log conforms or 12 if it does not."""
         from quorate.analyses.conformance.logs.delayed_lines import insert_begin_events
-        from quorate.analyses.conformance.logs.id_mapping import LogIdMapper
-        from quorate.analyses.conformance.logs.reader import LogReader
         from quorate.analyses.conformance.logs.trace_validation import ConformingLog, validate_log
         from quorate.analyses.conformance.logs.unknown_start import reachable_states
 
-        options, adapter = self.options, self.adapter
-        model = as_model_instance(adapter.model)
-        live_line, lines = StatusLine(sys.stderr, width=self.errors.width), self._open_log()
-        self.reader = reader = LogReader(adapter(), lines, str(options.log), LogIdMapper(model, adapter.per))
+        options, model, lines = self.options, self.model, self.lines
+        live_line = StatusLine(sys.stderr, width=self.errors.width)
         start = reachable_states(model, self.interrupted) if options.from_the_middle else ()
         progress = None if options.quiet else LogProgress(live_line)
 
@@ -111,8 +110,8 @@ class CheckLogCommand:
         try:
             verdict = validate_log(
                 model,
-                insert_begin_events(reader),
-                hidden=adapter.hidden,
+                insert_begin_events(self.reader),
+                hidden=self.adapter.hidden,
                 start=start,
                 explain=options.explain,
                 interrupted=self.interrupted,
@@ -156,7 +155,6 @@ class CheckLogCommand:
 
     def _log_stats(self, verdict: LogVerdict) -> dict[str, Any]:
         """Return the report's line counts, id bindings and per-action statistics."""
-        assert self.reader is not None, "it was read"
         skipped = [{"line": line.number, "text": line.text} for line in self.reader.skipped]
         return {
             "lines": self.reader.line_count,
@@ -168,9 +166,7 @@ class CheckLogCommand:
         }
 
     def _ids_by_node(self, verdict: LogVerdict) -> dict[str, str]:
-        assert self.reader is not None
-        assert self.reader.mapper is not None
-        mapper, node = self.reader.mapper, getattr(verdict, "own", None)
+        mapper, node = self.mapper, getattr(verdict, "node_id", None)
         return mapper.ids_by_node | ({} if mapper.per is None or node is None else {mapper.per.label(0): node})
 
     @staticmethod
@@ -198,7 +194,7 @@ class CheckLogCommand:
             "blocked": None if step is None or step.blocked is None else step.blocked.line(),
             "place": None if step is None or step.span is None else f"{portable_path(step.span.path)}:{step.span.line}",
             "unlike": list(verdict.mismatched),
-            "own": verdict.own,
+            "own": verdict.node_id,
             "story": None if verdict.explanation is None else _explanation_to_data(verdict.explanation),
         }
 
@@ -218,17 +214,15 @@ class CheckLogCommand:
         from quorate.analyses.conformance.logs.trace_slicing import shared_variables
         from quorate.analyses.conformance.logs.trace_validation import ConformingLog
 
-        mapper = self.reader.mapper if self.reader is not None else None
-        if mapper is not None and mapper.per is not None:
-            kind, model = mapper.per.describe(), as_model_instance(self.adapter.model)
+        if self.mapper.per is not None:
+            kind = self.mapper.per.describe()
             total = f": {verdict.node_count:,}" if isinstance(verdict, ConformingLog) else ""
             self.page.line(f"each {kind} was judged by itself{total}")
-            shared = shared_variables(model, mapper.per)
+            shared = shared_variables(self.model, self.mapper.per)
             if shared:
                 self.page.line((f"not judged: what one {kind} does to another through {join_names(shared)}", WARN))
 
     def _write_unused_lines(self) -> None:
-        assert self.reader is not None
         reader = self.reader
         if reader.ignored:
             self.page.line(
@@ -241,8 +235,7 @@ class CheckLogCommand:
                 self.page.verbatim(printable(f"{line.number}: {line.text[:MAX_SKIPPED_LINE_CHARS]}"), indent=4)
 
     def _write_failure(self, verdict: ConformanceFailure) -> None:
-        assert self.reader is not None
-        page, event, node, unit = self.page, verdict.event, verdict.own, self.reader.unit
+        page, event, node, unit = self.page, verdict.event, verdict.node_id, self.reader.unit
         after = f", after {pluralize(verdict.event_count, 'event')}"
         page.line(
             (f"{unit} {event.line} is no step of the model", BAD), after if node is None else f" for {node}{after}"

@@ -167,7 +167,7 @@ def test_per_node_validation_checks_each_id_separately():
             stages[order] = to
             lines.append({"action": "move", "arguments": {"o": order, "to": to}})
         result, _ = answer(Orders(), lines, per="order")
-        assert first_error == (None if isinstance(result, ConformingLog) else (result.event.line, result.own)), seed
+        assert first_error == (None if isinstance(result, ConformingLog) else (result.event.line, result.node_id)), seed
         assert not isinstance(result, ConformingLog) or result.node_count == len(stages)
         outcomes.add(first_error is None)
     assert outcomes == {True, False}

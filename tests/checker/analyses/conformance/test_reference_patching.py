@@ -46,3 +46,18 @@ def test_captured_bound_method_is_patched():
         assert service.wait == "another"
         site.restore()
         assert service.wait == lock.acquire
+
+
+def test_function_captured_by_a_subclass_is_patched_as_a_static_method():
+    class Service(SimpleNamespace):
+        now = time.process_time
+
+    replacements = {time.process_time: lambda: "virtual"}
+    sites = PatchSiteFinder().find([time.process_time], [replacements, vars(time)])
+    for site in sites:
+        site.patch(replacements)
+    try:
+        assert Service().now() == "virtual"
+    finally:
+        for site in sites:
+            site.restore()

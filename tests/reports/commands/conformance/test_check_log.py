@@ -228,3 +228,16 @@ def test_spans_are_reported_by_span_number(tmp_path, monkeypatch, quorate):
     result = quorate("check-log", "counter.py:Objects", "run.log", "--explain")
     assert "span 2 is no step of the model" in result.out
     assert "between spans 1 and 2: refund()" in result.out
+
+
+@pytest.mark.parametrize("time", ["2016-12-31T23:59:60Z", "2026-13-45 00:00:00"])
+def test_invalid_timestamp_is_ignored(quorate, folder, time):
+    Path("timed.py").write_text(ADAPTERS + "\n    def observe(self, line):\n        return line['event']\n")
+    write([{"time": time, "event": event} for event in ({"action": "time_out", "begins": 1}, {"ends": 1})])
+    assert quorate("check-log", "timed.py:Text", "run.ndjson").code == Exit.HOLDS
+
+
+@pytest.mark.parametrize("resource", [1, {"resource": {"attributes": [{}]}}])
+def test_malformed_opentelemetry_export_is_a_usage_error(quorate, folder, resource):
+    write([{"resourceSpans": [resource]}])
+    assert quorate(*FOLLOW).code == Exit.USAGE

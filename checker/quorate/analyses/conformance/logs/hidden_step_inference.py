@@ -81,9 +81,8 @@ class LogExplainer:
                     total = path.cost + cost
                     previous = best.get(after)
                     if previous is None or total < previous.cost:
-                        best[after] = next_level[after] = InferredPath(
-                            total, (path, lines, action, arguments, state, after)
-                        )
+                        last = path, lines, action, arguments, state, after
+                        best[after] = next_level[after] = InferredPath(total, last)
             if len(best) > BEAM_WIDTH:
                 break
             level = next_level
@@ -101,12 +100,10 @@ class LogExplainer:
         return self._step_cache[state]
 
     def _backtrack(self, beam: dict[Hashable, InferredPath], count: int, stuck: Event | None) -> LogExplanation:
-        path: InferredPath | None = min(beam.values(), key=lambda candidate: candidate.cost)
+        path = min(beam.values(), key=lambda candidate: candidate.cost)
         steps = deque[UnreportedStep]()
-        while path is not None and path.last is not None:
-            prefix, lines, action, arguments, old, new = path.last
-            states = self.engine.unpack(old), self.engine.unpack(new)
-            step = replay_step(self.dfa.model, states[0], action, self.engine.unpack_args(arguments), states[1])
+        while path.last is not None:
+            path, lines, action, arguments, old, new = path.last
+            step = replay_step(self.dfa.model, self.engine, old, action, arguments, new)
             steps.appendleft(UnreportedStep(step, *lines))
-            path = prefix
         return LogExplanation(tuple(steps), count, None if stuck is None else stuck.line)

@@ -27,11 +27,11 @@ class LogEvent(Event):
     """An event read from a log.
 
     A step takes effect between the line that `begins` it and the line that `ends` it, which carry the same id. A step
-    with a `thread` takes effect after that thread's previous line. `own` is the id of the node, such as an order, that
-    the event belongs to in a per-node check. `time` is in seconds.
+    with a `thread` takes effect after that thread's previous line. `node_id` identifies the node, such as an order,
+    that the event belongs to in a per-node check. `time` is in seconds.
     """
 
-    __slots__ = ("begins", "ends", "own", "thread", "time")
+    __slots__ = ("begins", "ends", "node_id", "thread", "time")
 
     begins: Hashable
     ends: Hashable
@@ -45,16 +45,16 @@ class LogEvent(Event):
         arguments: Mapping[str, Any],
         state: Mapping[str, Any],
         text: str = "",
-        own: str | None = None,
+        node_id: str | None = None,
     ) -> None:
         super().__init__(line, action, arguments, state, text)
-        self.own, self.time = own, None
+        self.node_id, self.time = node_id, None
         self.begins = self.ends = self.thread = None
 
     def merge_with_end(self, end: LogEvent) -> LogEvent:
         """Combine this begin event with its end event into one event for the whole step."""
         arguments = {**self.arguments, **end.arguments}
-        return LogEvent(end.line, self.action, arguments, end.state, end.text, end.own or self.own)
+        return LogEvent(end.line, self.action, arguments, end.state, end.text, end.node_id or self.node_id)
 
 
 def parse_line(line: str) -> Any:

@@ -63,7 +63,7 @@ class SpanTimeline:
     def add(self, span: Mapping[str, Any], event: LogEvent) -> None:
         """Add the event for a span as a call that takes effect while the span is open."""
         index = len(self._events)
-        opening = LogEvent(event.line, event.action, event.arguments, {}, event.text, event.own)
+        opening = LogEvent(event.line, event.action, event.arguments, {}, event.text, event.node_id)
         opening.begins = event.ends = "span", index
         opening.time, event.time = span["begin"], span["end"]
         if event.action is None:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import json
+import sys
+import traceback
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from quorate.analyses.conformance.adapter import Adapter
@@ -60,8 +63,13 @@ class LogReader:
                 self._skip(number, line)
                 continue
             if isinstance(parsed, Mapping) and SPANS_KEY in parsed:
+                try:
+                    spans = list(flatten_spans(parsed))
+                except (AttributeError, KeyError, TypeError, ValueError) as error:
+                    message = f"{self.name}, line {number}: malformed OpenTelemetry export: {error!r}"
+                    raise UsageError(message, hint="export the spans as OTLP/JSON") from error
                 self.line_count, self.unit = self.line_count - 1, "span"
-                for span in flatten_spans(parsed):
+                for span in spans:
                     self.line_count += 1
                     event = self._translate(self.line_count, json.dumps(span), span)
                     if event is not None:
@@ -132,10 +140,6 @@ def as_json_lines(source: Iterable[str]) -> Iterator[str]:
 
 def adapter_error_location(error: Exception, adapter: type[Adapter]) -> str:
     """Return the innermost traceback line in the adapter's file, as `adapter.py:12`, or "" if there is none."""
-    import sys
-    import traceback
-    from pathlib import Path
-
     file = getattr(sys.modules.get(adapter.__module__), "__file__", None) or adapter.observe.__code__.co_filename
     lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == file]
     return f"{Path(file).name}:{lines[-1]}" if lines else ""

@@ -34,20 +34,14 @@ class LogStatsCollector:
         self._samples = defaultdict[str, list[float]](list)
 
     def record(self, event: Event) -> None:
-        begins = event.begins if isinstance(event, LogEvent) else None
-        if isinstance(event, LogEvent) and begins is not None:
-            self._pending[begins] = event.action, event.time
+        if isinstance(event, LogEvent) and event.begins is not None:
+            self._pending[event.begins] = event.action, event.time
             return
         action = event.action
         if isinstance(event, LogEvent) and event.ends is not None:
             begin_action, start = self._pending.pop(event.ends, (None, None))
             action = action or begin_action
-            if (
-                action is not None
-                and start is not None
-                and event.time is not None
-                and len(self._samples[action]) < MAX_SAMPLES
-            ):
+            if action and start is not None and event.time is not None and len(self._samples[action]) < MAX_SAMPLES:
                 self._samples[action].append(event.time - start)
         if action is not None:
             self._counts[action] += 1
@@ -69,6 +63,8 @@ def parse_timestamp(line: Any) -> float | None:
     match = ISO_TIMESTAMP.search(value) if isinstance(value, str) else None
     if match is None:
         return None
-    # Python parses six fractional digits, and Go writes nine.
-    text = re.sub(r"([.,]\d{6})\d+", r"\1", match[0]).replace(",", ".")
-    return datetime.fromisoformat(text).timestamp()
+    try:
+        return datetime.fromisoformat(match[0]).timestamp()
+    except ValueError:
+        # For example a leap second, or Go's zero time. Timestamps are only used for statistics.
+        return None

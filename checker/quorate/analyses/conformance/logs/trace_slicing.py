@@ -31,7 +31,7 @@ class SliceGroup:
 
 
 class SlicingMonitor:
-    """A monitor that checks a log separately for each node (`LogEvent.own`), or as a whole if no event names one."""
+    """A monitor that checks a log separately for each `LogEvent.node_id`, or as a whole if no event has one."""
 
     def __init__(self, monitor: RuntimeMonitor) -> None:
         self.monitor, self.event_count = monitor, 0
@@ -57,7 +57,7 @@ class SlicingMonitor:
 
     def begin_call(self, event: Event, call_id: Hashable) -> None:
         """Begin a call that takes effect atomically before it ends, in a slot that is free in every affected slice."""
-        node = getattr(event, "own", None)
+        node = getattr(event, "node_id", None)
         groups = list(self._groups.values()) if node is None else [self._find_group(node)]
         pending = [as_config_set(group.position).calls for group in groups]
         self._slots[call_id] = slot = next(slot for slot in count() if not any(slot in calls for calls in pending))
@@ -66,7 +66,7 @@ class SlicingMonitor:
     def observe(self, event: Event, call_id: Hashable = None) -> None:
         """Advance over a completed step, or over the end of the pending call `call_id`."""
         slot = None if call_id is None else self._slots.pop(call_id)
-        self._advance_slices(getattr(event, "own", None), lambda: self.monitor.advance(event, slot))
+        self._advance_slices(getattr(event, "node_id", None), lambda: self.monitor.advance(event, slot))
         if self.failure is None:
             self.event_count += 1
 

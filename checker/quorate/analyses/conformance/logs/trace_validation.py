@@ -62,10 +62,8 @@ def validate_log(
     True.
     """
     dfa = MonitorAutomaton(model, hidden, start)
-    monitor, pending = (
-        SlicingMonitor(RuntimeMonitor(dfa, interrupted, max_history=0)),
-        PendingCalls(from_start=not start),
-    )
+    monitor = SlicingMonitor(RuntimeMonitor(dfa, interrupted, max_history=0))
+    pending = PendingCalls(from_start=not start)
     peak, is_informative, has_calls = 1, False, False
     recent = deque[tuple[list[Hashable], Event]](maxlen=EXPLANATION_WINDOW)
     if explain:
@@ -84,12 +82,10 @@ def validate_log(
         step = pending.dispatch(monitor, event)
         if monitor.failure is not None:
             dfa.interpreter.validate_values(step)
-            failure = replace(monitor.failure, own=monitor.failing_node() if node_of(step) is None else node_of(step))
-            return (
-                replace(failure, explanation=_explain(dfa, failure, recent, events, interrupted))
-                if explain
-                else failure
-            )
+            node_id = monitor.failing_node() if node_of(step) is None else node_of(step)
+            failure = replace(monitor.failure, node_id=node_id)
+            explanation = _explain(dfa, failure, recent, events, interrupted) if explain else None
+            return replace(failure, explanation=explanation)
         state_count = monitor.config_count
         on_event(event, state_count)
         if state_count > peak:
@@ -104,7 +100,7 @@ def validate_log(
 
 def node_of(event: Event) -> Hashable:
     """Return the id of the node that an event belongs to in a per-node check, or None."""
-    return event.own if isinstance(event, LogEvent) else None
+    return event.node_id if isinstance(event, LogEvent) else None
 
 
 def _explain(
@@ -118,7 +114,7 @@ def _explain(
 
     def is_in_failing_slice(event: Event) -> bool:
         is_step = not isinstance(event, LogEvent) or event.begins is None
-        return is_step and node_of(event) in (None, failure.own)
+        return is_step and node_of(event) in (None, failure.node_id)
 
     past = [(states, event) for states, event in recent if is_in_failing_slice(event)]
     rest = islice(filter(is_in_failing_slice, events), EXPLANATION_WINDOW)

@@ -24,8 +24,6 @@ def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[Stat
             raise KeyboardInterrupt
         search = exploration.search
         if stopped is not None:
-            message = (
-                f"the log may begin in any state, and {type(model).__name__} has more than {MAX_POSSIBLE_STATES:,}"
-            )
+            message = f"{type(model).__name__} has too many states for --from-the-middle: over {MAX_POSSIBLE_STATES:,}"
             raise UsageError(message, hint="give the adapter a smaller model")
         return [search.kernel.codec.decode(search.store.state(i), model.variables) for i in range(search.store.count)]

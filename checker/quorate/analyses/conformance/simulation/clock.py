@@ -208,7 +208,7 @@ TIME_PATCHES = {real: _virtualize(real, function) for real, function in VIRTUAL_
 """The replacement for each of those functions, for the date classes and for their module."""
 virtual_timestamp: Callable[[], float] = TIME_PATCHES[time.time]
 DATE_PATCHES = _build_date_patches()
-REAL_DATES_BY_PROXY_ID = {id(stand_in): real for real, stand_in in DATE_PATCHES.items()}
+REAL_DATES_BY_PROXY_ID = {id(proxy): real for real, proxy in DATE_PATCHES.items()}
 TIME_PATCHES |= DATE_PATCHES
 
 

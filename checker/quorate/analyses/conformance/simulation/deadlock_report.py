@@ -29,7 +29,7 @@ def describe_waits(threads: Iterable[BlockedThread]) -> str:
     frames, lines = sys._current_frames(), []
     for thread in threads:
         # An idle event loop describes its tasks instead.
-        describe_tasks = getattr(thread.waits_for, "where_tasks_wait", None)
+        describe_tasks = getattr(thread.waits_for, "describe_pending_tasks", None)
         if describe_tasks is not None:
             lines.append(describe_tasks())
             continue

@@ -11,13 +11,11 @@ from typing import Any, NoReturn
 
 from quorate.analyses.conformance.simulation.signals import SignalLoop
 from quorate.analyses.conformance.simulation.simulated_host import current_machine
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, ThreadScheduler
 from quorate.analyses.conformance.simulation.unhandled_exceptions import ErrorCollectingLoop
 
 finish_sleep = futures._set_result_unless_cancelled  # type: ignore[attr-defined]
 """The callback that asyncio schedules to end a sleep."""
-MIN_LATENCY = 1e-4
-"""The minimum duration of a simulated operation, in seconds."""
 
 
 class FastTimerHandle(asyncio.TimerHandle):

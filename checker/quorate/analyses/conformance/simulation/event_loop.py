@@ -170,7 +170,7 @@ class SimulatedEventLoop(NetworkLoop):
             elif scheduler.usage_error:
                 raise scheduler.usage_error
             elif not self._stopping:
-                raise NeverEnds(f"nothing can happen any more: {self.where_tasks_wait()}")
+                raise NeverEnds(f"deadlock: {self.describe_pending_tasks()}")
             if self._stopping:
                 return
 
@@ -214,11 +214,10 @@ class SimulatedEventLoop(NetworkLoop):
         if self.callbacks <= MAX_CALLBACKS and self.clock.now <= self.time_limit and injected > self._injected_seen:
             self._injected_seen, self.callback_limit = injected, self.callbacks + self.callback_budget
             return
-        raise NeverEnds(
-            f"it goes on after {self.callbacks - 1:,} callbacks and {self.time():,.0f} s: {self.where_tasks_wait()}"
-        )
+        progress = f"{self.callbacks - 1:,} callbacks and {self.time():,.0f} s"
+        raise NeverEnds(f"still running after {progress}: {self.describe_pending_tasks()}")
 
-    def where_tasks_wait(self) -> str:
+    def describe_pending_tasks(self) -> str:
         """Describe the pending tasks, grouped by the source location at which they wait."""
         locations = [(task.get_name(), task_location(task)) for task in self.pending_tasks()]
         groups = {location: [name for name, other in locations if other == location] for _, location in locations}

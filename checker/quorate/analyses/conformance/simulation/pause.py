@@ -7,7 +7,7 @@ from collections.abc import Coroutine, Generator
 from typing import Any
 
 from quorate.analyses.conformance.simulation.event_loop import SimulatedEventLoop
-from quorate.analyses.conformance.simulation.threads.scheduler import THREAD_LATENCY, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, current_scheduler
 
 
 class CompletedPause(Coroutine[Any, Any, None]):
@@ -36,7 +36,7 @@ def pause(what: str) -> CompletedPause:
     if loop is not None:
         # Both are coroutines, so callers can await them in the same way.
         return loop.pause(what) if isinstance(loop, SimulatedEventLoop) else asyncio.sleep(0)  # type: ignore[return-value]
-    scheduler = ThreadScheduler.current
-    if scheduler is not None and scheduler.caller() is not None:
-        scheduler.sleep(THREAD_LATENCY + scheduler.choices.choose_delay(what))
+    scheduler = current_scheduler()
+    if scheduler is not None:
+        scheduler.sleep(MIN_LATENCY + scheduler.choices.choose_delay(what))
     return CompletedPause()

@@ -26,8 +26,6 @@ FULL_SCAN_THRESHOLD = 200
 """From this many targets on, scanning every object is faster than `gc.get_referrers`."""
 UNPATCHED_TYPES = (tuple, list, set, type, types.FrameType, types.ModuleType, types.BuiltinFunctionType, Thread)
 """Referrers that are never patched. A list may be under construction, and a thread needs its real locks to exit."""
-INDIRECT_REFERRER_TYPES = (tuple, types.BuiltinFunctionType)
-"""The types through which an object can hold a target indirectly."""
 
 
 @dataclass(frozen=True)
@@ -220,6 +218,10 @@ def _owning_class(namespace: dict[str, Any], name: str) -> type | None:
     """Return the class whose `__dict__` is `namespace`, if any. Only `setattr` invalidates its attribute cache."""
     if "__module__" not in namespace:
         return None
-    # Built-in descriptors name their class, which is much faster than a garbage collector search.
-    owners = [getattr(obj, "__objclass__", None) for obj in namespace.values()] or gc.get_referrers(namespace)
-    return next((obj for obj in owners if isinstance(obj, type) and vars(obj).get(name) is namespace[name]), None)
+
+    def owner_among(objects: Iterable[Any]) -> type | None:
+        return next((obj for obj in objects if isinstance(obj, type) and vars(obj).get(name) is namespace[name]), None)
+
+    # Built-in descriptors name their class, which is much faster than a heap scan. Most subclasses have none.
+    owner = owner_among(getattr(obj, "__objclass__", None) for obj in namespace.values())
+    return owner_among(gc.get_referrers(namespace)) if owner is None else owner

@@ -13,7 +13,7 @@ from quorate.analyses.conformance.simulation.event_loop import MAX_CALLBACKS, Si
 from quorate.analyses.conformance.simulation.sqlite_snapshots import DatabaseSnapshot
 from quorate.analyses.conformance.simulation.threads.lifecycle import schedule_threads
 from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds, ThreadScheduler
-from quorate.analyses.conformance.simulation.unhandled_exceptions import is_test_interruption
+from quorate.analyses.conformance.simulation.unhandled_exceptions import add_note_once, is_test_interruption
 
 SHUTDOWN_TIMEOUT = 60.0
 """The time that canceled tasks get to finish after a run, in virtual seconds."""
@@ -86,8 +86,7 @@ def _or_thread_failure(failure: BaseException | None, scheduler: ThreadScheduler
     """Return `failure`, or else the first uncaught exception of a thread."""
     if failure is None and scheduler.thread_errors:
         failure = scheduler.thread_errors[0]
-        if THREAD_ERROR_NOTE not in getattr(failure, "__notes__", ()):
-            failure.add_note(THREAD_ERROR_NOTE)
+        add_note_once(failure, THREAD_ERROR_NOTE)
     return failure
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import sys
+from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 from types import FrameType
@@ -11,7 +12,6 @@ from typing import Any
 
 from quorate.analyses.conformance.monitor import MonitorAutomaton
 from quorate.analyses.conformance.tracebacks import HARNESS_DIR
-from quorate.language.model import Model
 
 SIMULATION_DIR = str(Path(__file__).parent)
 STDLIB_DIR = str(Path(inspect.__file__).parent)
@@ -22,27 +22,23 @@ class RunStatistics:
 
     def __init__(self) -> None:
         self.callers: dict[str, set[str]] = {}
-        self.runs: dict[tuple[int, ...], int] = {}
+        self.runs = Counter[tuple[int, ...]]()
 
     def record_step(self, action: str) -> None:
         """Record the files on the call stack as callers of `action`, until at least two are known."""
         if action not in self.callers or len(self.callers[action]) < 2:
             self.callers.setdefault(action, set()).update(_caller_files(sys._getframe(1)))
 
-    def record_run(self, choices: list[int]) -> None:
-        key = tuple(choices)
-        self.runs[key] = self.runs.get(key, 0) + 1
-
-    def to_data(self, rules: MonitorAutomaton) -> Mapping[str, Any]:
-        model: type[Model] = type(rules.model)
+    def to_data(self, dfa: MonitorAutomaton) -> Mapping[str, Any]:
+        model = type(dfa.model)
         return {
             "model": model.__name__,
             "file": str(Path(inspect.getsourcefile(model) or "").resolve()),
             "runs": sum(self.runs.values()),
             "different": len(self.runs),
             "callers": {action: sorted(files) for action, files in self.callers.items()},
-            "never": rules.unused_actions,
-            "hidden": [event.action for event in rules.hidden],
+            "never": dfa.unused_actions,
+            "hidden": [event.action for event in dfa.hidden],
         }
 
 

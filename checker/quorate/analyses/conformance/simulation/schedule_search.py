@@ -84,7 +84,7 @@ class ScheduleSearch:
         self.is_async = inspect.iscoroutinefunction(scenario)
         self.choice_points = self.preemption_points = 0
         self.first_result: SimulatedRunResult | None = None
-        self.clock, self.rules = VirtualClock(), MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
+        self.clock, self.dfa = VirtualClock(), MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
         self.statistics = RunStatistics() if test.wants_receipt else None
 
     def find_failure(self, runs: int, seed: object, repatch: Callable[[], None] = lambda: None) -> BaseException | None:
@@ -143,15 +143,15 @@ class ScheduleSearch:
             preemption_points=self.preemption_points,
             on_choice=detector,
         )
-        monitor = RuntimeMonitor(self.rules)
+        monitor = RuntimeMonitor(self.dfa)
         with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
-            listener.told = None if self.statistics is None else self.statistics.record_step
+            listener.on_action = None if self.statistics is None else self.statistics.record_step
             try:
                 failure, callbacks = run(
                     self.scenario,
                     choices,
                     self.clock,
-                    listener.stop,
+                    listener.raise_if_failed,
                     self.faults,
                     self.time_limit,
                     callback_budget,
@@ -160,7 +160,7 @@ class ScheduleSearch:
             finally:
                 self.after_run()
         if self.statistics is not None:
-            self.statistics.record_run(choices.values)
+            self.statistics.runs[tuple(choices.values)] += 1
         return SimulatedRunResult(failure, choices, monitor, callbacks)
 
     # -- failure analysis

@@ -12,7 +12,7 @@ from quorate.analyses.conformance.adapter import Adapter, require_adapter_class
 from quorate.analyses.conformance.simulation.choice_sequence import DELAYS
 from quorate.analyses.conformance.simulation.clock import use_virtual_time
 from quorate.analyses.conformance.simulation.fixtures import SCHEDULES_TEST_ATTR, bind_fixtures, isolate_monkeypatch
-from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAULTS as NETWORK_FAULTS
+from quorate.analyses.conformance.simulation.network.streams import MESSAGE_FAULTS
 from quorate.analyses.conformance.simulation.pytest_context import RunningTest
 from quorate.analyses.conformance.simulation.schedule_search import ScheduleSearch
 from quorate.analyses.conformance.simulation.sqlite_snapshots import snapshot_databases
@@ -24,7 +24,7 @@ from quorate.data.errors import UsageError, did_you_mean, join_names
 REQUEST = "request"
 """The name of the pytest fixture that describes the running test."""
 
-SUPPORTED_FAULTS = (*NETWORK_FAULTS, "crash")
+SUPPORTED_FAULTS = (*MESSAGE_FAULTS, "crash")
 """The faults that a test can enable in addition to delays."""
 
 Scenario = Callable[..., Any]
@@ -89,8 +89,8 @@ def schedules(
                 failure = search.find_failure(runs, context.seed_override or seed, repatch)
             if failure is not None:
                 raise failure
-            statistics = None if search.statistics is None else search.statistics.to_data(search.rules)
-            context.report(search.rules.unused_actions, statistics)
+            statistics = None if search.statistics is None else search.statistics.to_data(search.dfa)
+            context.report(search.dfa.unused_actions, statistics)
 
         # Make pytest pass the `request` fixture in addition to the scenario's own.
         signature = inspect.signature(scenario)

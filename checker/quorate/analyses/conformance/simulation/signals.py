@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any, ClassVar
 
 from quorate.analyses.conformance.simulation.simulated_host import Machine, current_machine
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler, current_scheduler
 
 TERMINATING_SIGNALS = {
     sig for sig in signal.Signals if sig.name in ("SIGTERM", "SIGINT", "SIGKILL", "SIGHUP", "SIGQUIT", "SIGBREAK")
@@ -55,8 +55,8 @@ class SignalLoop(asyncio.BaseEventLoop):
 
 def _current_signal_loop() -> SignalLoop | None:
     """Return the loop of the current run, or None if the calling thread is not simulated."""
-    scheduler, loop = ThreadScheduler.current, SignalLoop.current
-    return None if scheduler is None or scheduler.caller() is None or loop is None or loop.is_closed() else loop
+    loop = SignalLoop.current
+    return None if current_scheduler() is None or loop is None or loop.is_closed() else loop
 
 
 def _wrap_kill(real: Callable[[int, int], None]) -> Callable[[int, int], None]:

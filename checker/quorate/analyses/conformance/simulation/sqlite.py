@@ -7,7 +7,7 @@ import sqlite3
 from collections.abc import Callable
 from typing import Any
 
-from quorate.analyses.conformance.simulation.threads.scheduler import THREAD_LATENCY, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import MIN_LATENCY, current_scheduler
 
 MAX_CALL_DELAY = 1.0
 """The longest injected delay, in seconds. It stays below SQLite's default busy timeout of 5 s."""
@@ -15,16 +15,16 @@ BUSY_POLL_INTERVAL = 0.01
 """The time between retries on a locked database, in seconds."""
 SQLITE_BUSY = 5
 """The primary result code, which is the low byte of an extended error code."""
-NON_READING_STATEMENTS = ("BEGIN", "PRAGMA", "SAVEPOINT")
+NON_READING = ("BEGIN", "PRAGMA", "SAVEPOINT")
 """The statements that do not count as a read by the transaction."""
 
 
 class TimedConnection(sqlite3.Connection):
     """A connection whose calls take virtual time. It is also mixed into user-supplied `factory` classes."""
 
-    patience = 5.0
-    """The busy timeout, in seconds."""
-    reads = False
+    busy_timeout = 5.0
+    """The longest wait for a lock, in seconds."""
+    has_read = False
     """True once the transaction has read. It must then not wait for a lock, because that could deadlock."""
 
     def cursor(self, factory: Any = sqlite3.Cursor) -> Any:
@@ -99,33 +99,33 @@ def _with_mixin(base: type, mixin: type) -> type:
 
 
 def _call_with_delay(connection: Any, sql: str, call: Callable[[], Any]) -> Any:
-    scheduler = ThreadScheduler.current
-    if scheduler is None or scheduler.caller() is None or scheduler.is_ending:
+    scheduler = current_scheduler()
+    if scheduler is None or scheduler.is_ending:
         return call()
     keyword = sql.split(maxsplit=1)[0].upper() if sql else ""
-    scheduler.sleep(THREAD_LATENCY)
+    scheduler.sleep(MIN_LATENCY)
     scheduler.maybe_delay(f"{keyword} in the database", MAX_CALL_DELAY)
-    deadline = scheduler.clock.now + connection.patience
+    deadline = scheduler.clock.now + connection.busy_timeout
     while True:
         try:
             result = call()
         except sqlite3.OperationalError as error:
-            if not _is_busy(error) or scheduler.clock.now >= deadline or (connection.reads and keyword != "COMMIT"):
+            if not _is_busy(error) or scheduler.clock.now >= deadline or (connection.has_read and keyword != "COMMIT"):
                 raise
         else:
-            connection.reads = connection.in_transaction and (connection.reads or keyword not in NON_READING_STATEMENTS)
+            connection.has_read = connection.in_transaction and (connection.has_read or keyword not in NON_READING)
             return result
         scheduler.sleep(BUSY_POLL_INTERVAL)
 
 
 def _simulated_connect(database: Any, *args: Any, **kwargs: Any) -> Any:
-    if ThreadScheduler.current is None or ThreadScheduler.current.caller() is None:
+    if current_scheduler() is None:
         return real_connect(database, *args, **kwargs)
     kwargs |= zip(ARG_NAMES, args, strict=False)
     factory = _with_mixin(kwargs.pop("factory", sqlite3.Connection), TimedConnection)
-    timeout = kwargs.pop("timeout", TimedConnection.patience)
+    timeout = kwargs.pop("timeout", TimedConnection.busy_timeout)
     connection: Any = real_connect(database, timeout=0, factory=factory, **kwargs)
-    connection.patience = timeout
+    connection.busy_timeout = timeout
     # The host never loses power in a simulation, and syncing would dominate the run time.
     sqlite3.Connection.execute(connection, "PRAGMA synchronous=OFF").close()
     return connection

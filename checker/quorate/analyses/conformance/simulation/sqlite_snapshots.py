@@ -55,9 +55,9 @@ class DatabaseSnapshot:
         self._backups = [(obj, _copy_to_memory(obj)) for obj in live if _is_in_memory(obj)]
         pools = [obj for obj in live if not isinstance(obj, sqlite3.Connection)]
         self._in_memory_pools = [pool for pool in pools if _holds_in_memory_database(pool)]
-        self._before = {pool: dict(vars(pool)) for pool in pools if pool not in self._in_memory_pools}
+        self._pool_states = {pool: dict(vars(pool)) for pool in pools if pool not in self._in_memory_pools}
         self._has_rescanned, self._class_refcounts = False, _refcounts(_tracked_classes())
-        for pool in self._before:
+        for pool in self._pool_states:
             _reset_pool(pool)
 
     def begin_run(self) -> None:
@@ -69,7 +69,7 @@ class DatabaseSnapshot:
     @property
     def has_no_pools(self) -> bool:
         """True once a completed run has confirmed that there are no pools to dispose of."""
-        return self._has_rescanned and not self._before
+        return self._has_rescanned and not self._pool_states
 
     async def end_run(self) -> None:
         """Close the pooled connections that the run opened, and reset the pools."""
@@ -78,10 +78,9 @@ class DatabaseSnapshot:
             self._has_rescanned = True
             if _refcounts(_tracked_classes()) != self._class_refcounts:
                 pools = {obj for obj in CONNECTION_FINDER.find() if not isinstance(obj, sqlite3.Connection)}
-                self._before |= {
-                    pool: vars(pool.recreate()) for pool in pools - self._before.keys() - set(self._in_memory_pools)
-                }
-        for pool in self._before:
+                for pool in pools - self._pool_states.keys() - set(self._in_memory_pools):
+                    self._pool_states[pool] = vars(pool.recreate())
+        for pool in self._pool_states:
             with suppress(Exception):
                 if pool._is_asyncio:
                     await sys.modules["sqlalchemy.util"].greenlet_spawn(pool.dispose)
@@ -94,7 +93,7 @@ class DatabaseSnapshot:
         self.begin_run()
         for _, copy in self._backups:
             copy.close()
-        for pool, state in self._before.items():
+        for pool, state in self._pool_states.items():
             _set_pool_state(pool, state)
 
 

@@ -62,11 +62,11 @@ class ErrorCollectingLoop(asyncio.BaseEventLoop):
         others = [error for error in self.unhandled if error is not failure]
         if failure is None and others:
             failure, *others = others
-            _add_note_once(failure, UNHANDLED_ERROR_NOTE)
+            add_note_once(failure, UNHANDLED_ERROR_NOTE)
         # Report identical errors only once.
         lines = {} if failure is None else dict.fromkeys(_summarize_error(other) for other in others)
         if failure is not None and lines.keys() - {_summarize_error(failure)}:
-            _add_note_once(failure, "\n".join(["Nobody awaited these errors:", *(f"   {line}" for line in lines)]))
+            add_note_once(failure, "\n".join(["Nobody awaited these errors:", *(f"   {line}" for line in lines)]))
         return failure
 
 
@@ -81,8 +81,8 @@ def _is_expected(error: BaseException, in_handler: bool) -> bool:
     return isinstance(error, asyncio.CancelledError) or (in_handler and isinstance(error, ConnectionError))
 
 
-def _add_note_once(failure: BaseException, note: str) -> None:
-    # A program may raise the same exception object in every run.
+def add_note_once(failure: BaseException, note: str) -> None:
+    """Add a note unless it is already there, because a program may raise the same exception object in every run."""
     if note not in getattr(failure, "__notes__", ()):
         failure.add_note(note)
 

@@ -10,11 +10,11 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from quorate.analyses.conformance.simulation.external_service_hints import connector_patches, substitute_hint
+from quorate.analyses.conformance.simulation.external_service_hints import SUBSTITUTES, substitute_hint
 from quorate.analyses.conformance.simulation.signals import SIGNAL_PATCHES
 from quorate.analyses.conformance.simulation.sqlite import SQLITE_PATCHES
 from quorate.analyses.conformance.simulation.threads.lifecycle import THREAD_PATCHES
-from quorate.analyses.conformance.simulation.threads.scheduler import ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import current_scheduler
 from quorate.analyses.conformance.simulation.unhandled_exceptions import unawaited_hook_patch
 from quorate.data.errors import UsageError
 
@@ -33,6 +33,8 @@ UNSUPPORTED_AUDIT_EVENTS = {
     "subprocess.Popen": "subprocesses",
 }
 """The audit events to reject, each with the feature to name in the error."""
+NATIVE_CONNECTORS = (("psycopg2", "_connect"), ("psycopg", "connect"), ("MySQLdb", "connect"))
+"""The (module, function) pairs that connect from C code and so raise no audit event."""
 
 
 def _audit_hook(event: str, args: tuple[Any, ...], features: dict[str, str] = UNSUPPORTED_AUDIT_EVENTS) -> None:
@@ -60,11 +62,11 @@ def _is_importing() -> bool:
     return frame is not None
 
 
-def _reject_if_simulated(feature: str) -> None:
+def _reject_if_simulated(feature: str, hint: str = "") -> None:
     """Fail the run if the calling thread is simulated. Other threads may use `feature` freely."""
-    scheduler = ThreadScheduler.current
-    if scheduler is not None and scheduler.caller() is not None:
-        scheduler.reject(feature, *filter(None, [substitute_hint(sys._getframe())]))
+    scheduler = current_scheduler()
+    if scheduler is not None:
+        scheduler.reject(feature, *filter(None, [hint or substitute_hint(sys._getframe())]))
 
 
 @functools.cache
@@ -75,26 +77,29 @@ def install_audit_hook() -> None:
 
 def build_patches() -> dict[Callable[..., Any], Callable[..., Any]]:
     """Map every function or type that would bypass the scheduler to its replacement."""
-    loops = {asyncio.new_event_loop: _wrap_new_event_loop(asyncio.new_event_loop)}
+    patches = {asyncio.new_event_loop: _wrap_new_event_loop(asyncio.new_event_loop)}
     if "uvloop" in sys.modules:
         factories = [getattr(sys.modules["uvloop"], name) for name in ("run", "new_event_loop")]
-        loops |= {factory: _rejecting_wrapper(factory, "uvloop") for factory in factories}
-    return loops | THREAD_PATCHES | SQLITE_PATCHES | SIGNAL_PATCHES | connector_patches() | unawaited_hook_patch()
+        patches |= {factory: _rejecting_wrapper(factory, "uvloop") for factory in factories}
+    for package, name in NATIVE_CONNECTORS:
+        if connect := getattr(sys.modules.get(package), name, None):
+            patches[connect] = _rejecting_wrapper(connect, f"a server through {package}", f"use {SUBSTITUTES[package]}")
+    return patches | THREAD_PATCHES | SQLITE_PATCHES | SIGNAL_PATCHES | unawaited_hook_patch()
 
 
 def _wrap_new_event_loop(real: Callable[[], Any]) -> Callable[[], Any]:
     @functools.wraps(real)
     def new_event_loop() -> Any:
-        scheduler = ThreadScheduler.current
-        return real() if scheduler is None or scheduler.caller() is None else scheduler.new_loop()
+        scheduler = current_scheduler()
+        return real() if scheduler is None else scheduler.new_loop()
 
     return new_event_loop
 
 
-def _rejecting_wrapper(real: Callable[..., Any], feature: str) -> Callable[..., Any]:
+def _rejecting_wrapper(real: Callable[..., Any], feature: str, hint: str = "") -> Callable[..., Any]:
     @functools.wraps(real)
     def wrapper(*args: Any, **kwargs: Any) -> Any:
-        _reject_if_simulated(feature)
+        _reject_if_simulated(feature, hint)
         return real(*args, **kwargs)
 
     return wrapper

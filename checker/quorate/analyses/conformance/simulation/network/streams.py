@@ -133,13 +133,8 @@ class MemoryTransport(asyncio.Transport):
         """Send `data` after a chosen delay, behind all earlier data and subject to the receive window."""
         arrival = self._loop.clock.now + self._loop.choose_duration(label)
         size = 0 if data is None else len(data)
-        if (
-            size <= MAX_CHUNK
-            and self._unread < RECEIVE_WINDOW
-            and not self._send_queue
-            and not self._writing_paused
-            and not self._is_closed
-        ):
+        is_blocked = self._send_queue or self._writing_paused or self._is_closed
+        if size <= MAX_CHUNK and self._unread < RECEIVE_WINDOW and not is_blocked:
             # Fast path: almost all messages are small and find the queue empty.
             self._schedule_arrival(arrival, data, size)
             return

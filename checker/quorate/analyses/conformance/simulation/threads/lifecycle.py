@@ -19,7 +19,13 @@ from quorate.analyses.conformance.simulation.threads.existing_locks import Exist
 from quorate.analyses.conformance.simulation.threads.locks import Lock, RLock, SimpleQueue
 from quorate.analyses.conformance.simulation.threads.pools import TemporaryPoolShutdown, pool_for
 from quorate.analyses.conformance.simulation.threads.preemption import PreemptionInjector
-from quorate.analyses.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds, SimThread, ThreadScheduler
+from quorate.analyses.conformance.simulation.threads.scheduler import (
+    TIME_LIMIT,
+    NeverEnds,
+    SimThread,
+    ThreadScheduler,
+    current_scheduler,
+)
 
 NO_KWARGS: Mapping[str, Any] = {}
 REAL_START_JOINABLE = getattr(_thread, "start_joinable_thread", None)
@@ -112,8 +118,8 @@ def _start_simulated_thread(
 
 
 def _start_new_thread(function: Callable[..., Any], args: Any, kwargs: Mapping[str, Any] = NO_KWARGS) -> int:
-    scheduler = ThreadScheduler.current
-    if scheduler is None or scheduler.caller() is None:
+    scheduler = current_scheduler()
+    if scheduler is None:
         return start_new_thread(function, args, dict(kwargs))
     return _start_simulated_thread(scheduler, function, args, kwargs).ident
 
@@ -138,8 +144,8 @@ class SimThreadHandle:
 
 
 def _start_joinable_thread(function: Callable[..., Any], handle: Any = None, daemon: bool = True) -> Any:
-    scheduler = ThreadScheduler.current
-    if scheduler is None or scheduler.caller() is None:
+    scheduler = current_scheduler()
+    if scheduler is None:
         assert REAL_START_JOINABLE is not None
         return REAL_START_JOINABLE(function, handle, daemon)
     simulated = _start_simulated_thread(scheduler, function, (), NO_KWARGS)
@@ -158,12 +164,7 @@ def _set_sentinel() -> Any:
         assert REAL_SET_SENTINEL is not None
         return REAL_SET_SENTINEL()
     lock = Lock()
-
-    def release() -> None:
-        if lock.locked():
-            lock.release()
-
-    thread.release_joiners = release
+    thread.release_joiners = lambda: lock.release() if lock.locked() else None
     return lock
 
 

@@ -18,10 +18,7 @@ def pool_for(thread: Any) -> Pool | None:
 
 
 def active_pools() -> Iterator[Pool]:
-    for thread in list(pools._threads_queues):
-        pool = pool_for(thread)
-        if pool is not None:
-            yield pool
+    return (pool for pool in map(pool_for, list(pools._threads_queues)) if pool is not None)
 
 
 def pool_state(pool: Pool) -> dict[str, Any]:

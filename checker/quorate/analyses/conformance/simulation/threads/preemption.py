@@ -29,7 +29,8 @@ class PreemptionInjector:
         points = [choices.choose(MAX_POINT, lambda _: "", choices.preemption_points) for _ in range(MAX_PREEMPTIONS)]
         self._scheduler, self._choices, self._points, self._last_point = scheduler, choices, set(points), max(points)
         self._is_calibrating, self._count = not choices.preemption_points, 0
-        self.stop = _instrument(self.on_point) if self._last_point or self._is_calibrating else lambda: None
+        instrument = _instrument_with_profiler if sys.version_info < (3, 12) else _instrument_with_monitoring
+        self.stop = instrument(self.on_point) if self._last_point or self._is_calibrating else lambda: None
 
     def on_point(self, frame: FrameType | None) -> None:
         """Count a preemption point, and switch threads if the point was chosen or another thread is due."""
@@ -48,12 +49,8 @@ class PreemptionInjector:
             self.stop()
 
 
-def _instrument(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
-    """Call `on_point` at every preemption point in user code. Return a function that stops this."""
-    return _instrument_with_profiler(on_point) if sys.version_info < (3, 12) else _instrument_with_monitoring(on_point)
-
-
 def _instrument_with_monitoring(on_point: Callable[[FrameType | None], None]) -> Callable[[], None]:
+    """Call `on_point` at every preemption point in user code. Return a function that stops this."""
     monitoring: Any = sys.monitoring  # type: ignore[attr-defined]
     events, tool_id = monitoring.events, next((tool for tool in (4, 3) if monitoring.get_tool(tool) is None), None)
     if tool_id is None:

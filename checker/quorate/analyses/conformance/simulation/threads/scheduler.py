@@ -27,8 +27,8 @@ WATCHDOG_INTERVAL = 2.5
 """Real seconds. After two intervals without a switch, the running thread is blocked outside the simulation."""
 MAX_EXIT_REQUESTS = 50
 """The limit on attempts to end a thread with SystemExit before it is abandoned."""
-THREAD_LATENCY = 1e-4
-"""The virtual time that a thread takes to start, in seconds."""
+MIN_LATENCY = 1e-4
+"""The minimum duration of a simulated operation, such as starting a thread, in seconds."""
 MAX_PREEMPTION_DELAY = 0.1
 """The longest time that a runnable thread is descheduled, in seconds. This is realistic for a busy machine."""
 
@@ -115,7 +115,7 @@ class ThreadScheduler:
         self._exit_if_requested(caller)
         if self.is_abandoned:
             if until is None:
-                raise NeverEnds("nothing can happen any more")
+                raise NeverEnds("deadlock")
             self.clock.now = max(self.clock.now, until)
             return
         caller.waits_for, caller.wakeup_epoch = resource, caller.wakeup_epoch + 1
@@ -151,7 +151,7 @@ class ThreadScheduler:
                     return thread
                 self._record_hang(f"it goes on after {self.switches:,} turns of threads and {self.clock.now:,.0f} s")
                 return self.main
-        self._record_hang("nothing can happen any more")
+        self._record_hang("deadlock")
         return self.main
 
     def _record_hang(self, reason: str) -> None:
@@ -175,10 +175,13 @@ class ThreadScheduler:
             self._abandon_threads()
             raise
 
+    def _other_threads(self) -> list[SimThread]:
+        return [thread for thread in self.threads.values() if thread is not self.main]
+
     def _abandon_threads(self) -> None:
         """Give up on all other threads, because the running one does not yield control."""
         self.is_abandoned = True
-        for thread in [thread for thread in self.threads.values() if thread is not self.main]:
+        for thread in self._other_threads():
             thread.exit_requests = thread.exit_requests or 1
             # Do not let a join block on an abandoned thread.
             thread.release_joiners()
@@ -189,7 +192,7 @@ class ThreadScheduler:
         self.started_count += 1
         self.threads[thread.ident] = thread
         self.clock.thread_ids.add(thread.ident)
-        self.wake(thread, THREAD_LATENCY)
+        self.wake(thread, MIN_LATENCY)
 
     def remove_thread(self, thread: SimThread) -> None:
         """Unregister an exiting thread and pass control to the next one."""
@@ -205,9 +208,7 @@ class ThreadScheduler:
         if len(self.threads) > 1 and not self.is_abandoned:
             # Give pool workers a chance to exit normally.
             self.wait(self.clock.now)
-        while not self.is_abandoned and (
-            others := [thread for thread in self.threads.values() if thread is not self.main]
-        ):
+        while not self.is_abandoned and (others := self._other_threads()):
             for thread in others:
                 thread.exit_requests = thread.exit_requests or 1
                 self.wake(thread)
@@ -225,6 +226,12 @@ class ThreadScheduler:
             self.remove_thread(caller)
             _block_forever()
         raise SystemExit
+
+
+def current_scheduler() -> ThreadScheduler | None:
+    """Return the scheduler of the current run, or None if the calling thread is not simulated."""
+    scheduler = ThreadScheduler.current
+    return scheduler if scheduler is not None and get_ident() in scheduler.threads else None
 
 
 def _block_forever() -> NoReturn:
