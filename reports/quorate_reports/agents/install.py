@@ -16,8 +16,8 @@ SKILL_DIRS = (".claude/skills/quorate", ".agents/skills/quorate")
 """The project directories that agents search for skills: Claude Code's, then the one for Codex and others."""
 AGENTS_FILE = "AGENTS.md"
 AGENTS_NOTE = """\
-* Before you change what has more than one moving part (workers, queues, retries, caches), model it with Quorate: see
-  `.agents/skills/quorate/SKILL.md`, and `quorate help`.
+* Before you change concurrent or distributed code (workers, queues, retries, caches), model the design with Quorate:
+  see `.agents/skills/quorate/SKILL.md` and `quorate help`.
 """
 """The entry appended to AGENTS.md, for agents that do not load skills."""
 
@@ -28,14 +28,16 @@ class AgentOptions:
     AGENTS.md. Run it again to update the skill."""
 
     what: str = argument("install", "Write the files.", choices=("install",))
-    folder: Path | None = argument("FOLDER", "The project folder.  [default: this one]", type=Path, required=False)
+    folder: Path | None = argument(
+        "FOLDER", "The project folder.  [default: current folder]", type=Path, required=False
+    )
 
 
 def run(options: AgentOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
     """Install the skill, add the note to AGENTS.md if it is missing, and return the exit code."""
     root = options.folder or Path()
     if not root.is_dir():
-        raise UsageError(f"{root} is no folder", hint="name the project folder")
+        raise UsageError(f"{root} is not a folder", hint="pass the project folder")
     skill, agents_file = SKILL_FILE.read_bytes(), root / AGENTS_FILE
     try:
         for folder in SKILL_DIRS:
@@ -48,7 +50,7 @@ def run(options: AgentOptions, page: TextPage, errors: TextPage, interrupted: Ca
                 file.write(f"{separator}{AGENTS_NOTE}")
             page.line(f"Added a line to {agents_file}")
     except (OSError, UnicodeDecodeError) as error:
-        raise UsageError(f"the skill cannot be written: {getattr(error, 'strerror', None) or error}") from None
+        raise UsageError(f"cannot write the skill: {getattr(error, 'strerror', None) or error}") from None
     page.blank()
-    page.line("Tools for the agent, too:  claude mcp add quorate -- quorate mcp")
+    page.line("To add the MCP tools as well:  claude mcp add quorate -- quorate mcp")
     return int(Exit.HOLDS)

@@ -48,7 +48,7 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
         nonlocal kill_reason
         while tree.memory() <= limits.memory:
             await asyncio.sleep(MEMORY_POLL_SECONDS)
-        kill_reason = f"it took more than {limits.memory // 1_000_000} MB of memory"
+        kill_reason = f"it used more than {limits.memory // 1_000_000} MB of memory"
         tree.kill()
 
     watchdog = asyncio.create_task(watch_memory())
@@ -69,5 +69,5 @@ async def run_limited(arguments: Sequence[str], folder: Path, limits: ToolLimits
     await process.wait()
     text = output.decode("utf-8", errors="replace").replace("\r\n", "\n")
     if kill_reason:
-        return CommandOutcome(Exit.INCONCLUSIVE, f"{text}\nThe command was ended: {kill_reason}.".strip())
+        return CommandOutcome(Exit.INCONCLUSIVE, f"{text}\nThe command was killed: {kill_reason}.".strip())
     return CommandOutcome(process.returncode or 0, text)

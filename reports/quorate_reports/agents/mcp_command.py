@@ -23,9 +23,13 @@ class McpOptions:
     program and runs with all of your permissions.
     """
 
-    project: Path | None = argument("FOLDER", "The project folder.  [default: this one]", type=Path, required=False)
-    max_time: str | None = max_time_option("End a tool after TIME (90, 90s, 5m).  [default: 2m]")
-    max_memory: str | None = option("--max-memory", "End it at SIZE.  [default: 4GB]", metavar="SIZE", group=LIMITS)
+    project: Path | None = argument(
+        "FOLDER", "The project folder.  [default: current folder]", type=Path, required=False
+    )
+    max_time: str | None = max_time_option("Stop a tool after TIME (90, 90s, 5m).  [default: 2m]")
+    max_memory: str | None = option(
+        "--max-memory", "Stop a tool that uses more than SIZE.  [default: 4GB]", metavar="SIZE", group=LIMITS
+    )
 
 
 def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None) -> int:
@@ -34,7 +38,7 @@ def run(options: McpOptions, page: TextPage, errors: TextPage, interrupted: Call
 
     folder = options.project or Path()
     if not folder.is_dir():
-        raise UsageError(f"{folder} is no folder", hint="name the project folder")
+        raise UsageError(f"{folder} is not a folder", hint="pass the project folder")
     seconds = parse_seconds(options.max_time, "--max-time") if options.max_time else ToolLimits().seconds
     memory = parse_bytes(options.max_memory, "--max-memory") if options.max_memory else ToolLimits().memory
     try:

@@ -23,7 +23,7 @@ class ProjectRoot:
         """Return a file's path relative to the project folder. Raises UsageError if the file is outside it."""
         path = (self.root / name.partition("\0")[0]).resolve()
         if not name.strip() or "\0" in name or not path.is_relative_to(self.root) or path == self.root:
-            raise UsageError(f"{name!r} is not in the project folder", hint="name a file in it, such as jobs.py")
+            raise UsageError(f"{name!r} is not in the project folder", hint="pass a file inside it, such as jobs.py")
         # The ./ prefix prevents a file name from being parsed as an option.
         return f"./{path.relative_to(self.root).as_posix()}"
 
@@ -33,8 +33,8 @@ class ProjectRoot:
         if path in installed_model_names():
             return spec
         if not path.endswith(".py"):
-            hint = did_you_mean(path, installed_model_names()) or "name a file in the project folder, such as jobs.py"
-            raise UsageError(f"{spec!r} is no Python file, and no protocol that comes with Quorate", hint=hint)
+            hint = did_you_mean(path, installed_model_names()) or "pass a file in the project folder, such as jobs.py"
+            raise UsageError(f"{spec!r} is neither a Python file nor a bundled model", hint=hint)
         return f"{self.resolve_file(path)}:{name}" if name else self.resolve_file(path)
 
     def resolve_versioned_model(self, spec: str) -> str:

@@ -17,13 +17,13 @@ from quorate_reports.agents.project_root import ProjectRoot
 from quorate_reports.agents.tool_results import ToolAnswer, make_tool_answer
 
 INSTRUCTIONS = """\
-Quorate tries every order of events in a design, written as a small Python class, and shows the shortest way to break a
-promise. Begin with new_model and check. Mend what fails, ask with receipt whether the answer is worth something, and
-show the receipt to whoever reads your change. Each answer names the next step."""
+Quorate is a model checker. It explores every interleaving of a design, written as a small Python class, and returns a
+shortest counterexample if a property is violated. Start with new_model and check, and fix any violation. Then call
+receipt to rule out a vacuous pass, and include its report with your change. Every result suggests a next step."""
 HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
 """The sections of `language.md`, in order."""
 Tool: TypeAlias = Callable[..., Awaitable[ToolAnswer]]
-REPAIR_HINT = "fix the model, by hand or with the tool mend if check suggests it, and check again"
+REPAIR_HINT = "fix the model, by hand or with the mend tool if check suggests it, then run check again"
 
 
 def server(root: Path, limits: ToolLimits) -> MCPServer:
@@ -59,30 +59,32 @@ class McpTools:
         sections = dict(zip(get_args(HelpTopic), text.split("\n```\n\n"), strict=True))
         lines = [*sections[topic].splitlines(), *(["```"] if topic != "rest" else [])]
         others = ", ".join(name for name in sections if name != topic)
-        return ToolAnswer(verdict="good", exit_code=0, says=lines, next=f"new_model writes one; other topics: {others}")
+        return ToolAnswer(
+            verdict="good", exit_code=0, says=lines, next=f"create a model with new_model; other topics: {others}"
+        )
 
     async def new_model(self, file: str, text: str = "", like: str = "queue") -> ToolAnswer:
         """Write text to a new model file such as jobs.py; an existing file is never overwritten. Without text, write a
         small example that contains a bug, chosen by like: queue, messages, cache, lock or worker."""
         relative = self.project.resolve_file(file)
         if not text:
-            return await self._run(["new", relative, f"--like={like}"], good=f"check({file!r}) finds the bug")
+            return await self._run(["new", relative, f"--like={like}"], good=f"run check({file!r}) to find the bug")
         path = self.project.root / relative
         path.parent.mkdir(parents=True, exist_ok=True)
         with path.open("x", encoding="utf-8", newline="\n") as out:
             out.write(text)
-        return await self._run(["check", relative, "--only-read"], good=f"check({file!r}) tries every order")
+        return await self._run(["check", relative, "--only-read"], good=f"run check({file!r}) to verify it")
 
     async def check(self, model: str, parameters: dict[str, str] | None = None) -> ToolAnswer:
-        """Model check a design by exploring every order of events. Returns a shortest counterexample with the changes
+        """Model check a design by exploring every reachable state. Returns a shortest counterexample with the changes
         in each step, or the number of states in which all properties hold. model is a file, or file.py:Class."""
         limits = [f"--max-time={self.limits.seconds / 2:g}", f"--max-memory={self.limits.memory // 2}"]
         return await self._run(
             ["check", self.project.resolve_model(model), *_parameter_flags(parameters), *limits],
-            good="ask receipt whether this answer is worth something",
-            doubtful="nothing was checked: let the actions happen, and say what must be true",
-            fails=f"{REPAIR_HINT}; explain says why a step can or cannot be taken",
-            not_known="make the model smaller: fewer nodes, lower bounds",
+            good="run receipt to rule out a vacuous pass",
+            doubtful="the check is vacuous: make sure that actions are enabled, and add a property",
+            fails=f"{REPAIR_HINT}; explain shows why a step is or is not enabled",
+            not_known="shrink the state space: use fewer nodes or lower bounds",
         )
 
     async def explain(self, model: str, step: str = "", at: int = -1) -> ToolAnswer:
@@ -91,7 +93,7 @@ class McpTools:
         flags = [f"--why={step}", *([f"--at={at}"] if at >= 0 else [])] if step else ["--as=sequence"]
         return await self._run(
             ["show", f"--model={self.project.resolve_model(model)}", *flags],
-            good=REPAIR_HINT, doubtful="it no longer happens: check again", fails=REPAIR_HINT,
+            good=REPAIR_HINT, doubtful="the counterexample no longer applies: run check again", fails=REPAIR_HINT,
         )  # fmt: skip
 
     async def mend(self, model: str, apply: int = 0) -> ToolAnswer:
@@ -100,34 +102,34 @@ class McpTools:
         flags = [f"--apply={apply}"] if apply else [f"--max-time={self.limits.seconds / 2:g}"]
         return await self._run(
             ["mend", self.project.resolve_model(model), *flags],
-            good="check again" if apply else "choose a change that the real system can make, and apply it",
-            doubtful="mend it by hand: which step comes too early?",
-            not_known="mend it by hand: which step comes too early?",
+            good="run check again" if apply else "choose a repair that the real system can implement, and apply it",
+            doubtful="fix the model by hand: look for a step that is enabled too early",
+            not_known="fix the model by hand: look for a step that is enabled too early",
         )
 
     async def prove(self, model: str) -> ToolAnswer:
         """Prove with z3 that the properties hold after any number of steps and, if possible, any number of nodes."""
         return await self._run(
             ["prove", self.project.resolve_model(model), f"--max-time={self.limits.seconds / 2:g}"],
-            good="receipt says what else is known",
+            good="run receipt for a summary of what is verified",
             fails=REPAIR_HINT,
-            not_known="a search of all states may be enough: check",
+            not_known="run check: an exhaustive search at this size may be enough",
         )
 
     async def mutate(self, model: str, at_most: int = 20) -> ToolAnswer:
         """Run mutation testing: inject small bugs into the model and report whether its properties detect them."""
         return await self._run(
             ["mutate", self.project.resolve_model(model), f"--at-most={at_most}"],
-            good="a mistake that survived may do no harm; if it does, say which promise it breaks",
-            doubtful="say what must not happen, in words that a wrong step could break",
+            good="review any surviving mutants; add a property that kills each harmful one",
+            doubtful="add a property that an incorrect step would violate",
         )
 
     async def diff(self, old: str, new: str) -> ToolAnswer:
         """Show how an edit changes behavior. old and new are models, optionally at a git revision: HEAD:jobs.py."""
         return await self._run(
             ["diff", self.project.resolve_versioned_model(old), self.project.resolve_versioned_model(new)],
-            good="both do the same",
-            doubtful="is what is gained and lost what you meant?",
+            good="both models have the same behavior",
+            doubtful="confirm that the added and removed behaviors are intended",
             fails=REPAIR_HINT,
         )
 
@@ -136,8 +138,8 @@ class McpTools:
         translates each log line into a step of the model."""
         return await self._run(
             ["check-log", self.project.resolve_model(adapter), self.project.resolve_file(log)],
-            good="the program did what the design allows",
-            fails="the line that is shown is one that the design forbids: which of them is wrong?",
+            good="the log conforms to the model",
+            fails="the model forbids the line shown: decide whether the program or the model is wrong",
         )
 
     async def receipt(self, model: str, tests: list[str] | None = None) -> ToolAnswer:
@@ -146,8 +148,8 @@ class McpTools:
         code_flags = [f"--code={self.project.resolve_file(test)}" for test in tests or ()]
         return await self._run(
             ["receipt", self.project.resolve_model(model), *code_flags, f"--max-time={self.limits.seconds / 3:g}"],
-            good="put this into the description of your change, with what is not said",
-            doubtful="each ✗ is a way in which the answer is empty: do what its help says, and ask again",
+            good="add this to the description of your change, including what was not checked",
+            doubtful="each ✗ marks a gap in the verification: follow its hint, then run receipt again",
             fails=REPAIR_HINT,
         )
 
@@ -162,10 +164,10 @@ def _report_errors(tool: Tool) -> Tool:
         except QuorateError as error:
             message, hint = error.message, error.hint
         except FileExistsError:
-            message, hint = "the file exists already", "choose another name, or edit it"
+            message, hint = "the file already exists", "choose another name, or edit the file"
         except OSError as error:
-            message, hint = f"the file cannot be written: {error.strerror}", None
-        return ToolAnswer(verdict="error", exit_code=2, says=[message], next=hint or "name another file")
+            message, hint = f"cannot write the file: {error.strerror}", None
+        return ToolAnswer(verdict="error", exit_code=2, says=[message], next=hint or "choose another file")
 
     return wrapper
 

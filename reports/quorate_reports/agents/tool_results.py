@@ -36,7 +36,7 @@ class ToolAnswer(TypedDict):
 def make_tool_answer(outcome: CommandOutcome, next_steps: dict[str, str]) -> ToolAnswer:
     """Build the tool result for a finished command. `next_steps` maps each verdict to the suggested next step."""
     verdict = VERDICT_BY_EXIT_CODE.get(outcome.code, "error")
-    hint = "mend what is said, and try again; language_help shows how a model is written"
+    hint = "fix the reported problem and try again; language_help shows how to write a model"
     lines = truncate_output(outcome.output)
     return ToolAnswer(verdict=verdict, exit_code=outcome.code, says=lines, next=next_steps.get(verdict, hint))
 
@@ -48,4 +48,4 @@ def truncate_output(text: str) -> list[str]:
         return lines
     head = MAX_LINES - TAIL_LINES - 1
     omitted = len(lines) - head - TAIL_LINES
-    return [*lines[:head], f"… {omitted} lines are left out …", *lines[-TAIL_LINES:]]
+    return [*lines[:head], f"… {omitted} lines omitted …", *lines[-TAIL_LINES:]]

@@ -62,8 +62,8 @@ class Adapter:
         default implementation requires every line to be such an event already.
         """
         if not isinstance(line, Mapping):
-            hint = "it says what a line means, as a dict with action, arguments and state, or None"
-            raise UsageError(f"{type(self).__name__} has no method observe, and the log is text", hint=hint)
+            hint = "define observe(line) to return a dict with action, arguments and state, or None"
+            raise UsageError(f"{type(self).__name__} needs an observe method to read plain-text lines", hint=hint)
         return line
 
 
@@ -75,8 +75,8 @@ def action_name(action: Any) -> Any:
 def require_adapter_class(adapter: object) -> None:
     """Raise UsageError unless `adapter` is a subclass of Adapter that has a model."""
     if not (isinstance(adapter, type) and issubclass(adapter, Adapter) and hasattr(adapter, "model")):
-        hint = "write class Jobs(Adapter), and in it model = JobQueue"
-        raise UsageError("this takes a subclass of Adapter that has a model", hint=hint)
+        hint = "define class Jobs(Adapter) with model = JobQueue"
+        raise UsageError("expected a subclass of Adapter with a model attribute", hint=hint)
 
 
 def find_adapter(spec: str) -> type[Adapter]:
@@ -90,13 +90,13 @@ def find_adapter(spec: str) -> type[Adapter]:
         if isinstance(member, type) and issubclass(member, Adapter) and hasattr(member, "model")
     ]
     if not names:
-        hint = "write class Jobs(Adapter), and in it model = JobQueue"
+        hint = "define class Jobs(Adapter) with model = JobQueue"
         raise ParameterError(f"{path} has no adapter with a model", hint=hint)
     if name and name not in names:
         hint = did_you_mean(name, names) or f"it defines {join_names(names)}"
         raise ParameterError(f"{path} has no adapter {name}", hint=hint)
     if not name and len(names) > 1:
-        raise ParameterError(f"{path} has {len(names)} adapters", hint=f"name one: {path}:{names[0]}")
+        raise ParameterError(f"{path} has {len(names)} adapters", hint=f"choose one: {path}:{names[0]}")
     adapter: type[Adapter] = getattr(module, name or names[0])
     return adapter
 
@@ -111,11 +111,11 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
     reserved = {*dir(Adapter), *Adapter.__annotations__} - {"per"}
     implemented = [name for name in actions if name not in reserved and callable(getattr(adapter, name, None))]
     if not implemented:
-        hint = f"give it methods such as {join_names(actions[:3])}"
-        raise UsageError(f"{adapter.__name__} has no method for an action of {type(model).__name__}", hint=hint)
+        hint = f"add methods such as {join_names(actions[:3])}"
+        raise UsageError(f"{adapter.__name__} implements no action of {type(model).__name__}", hint=hint)
     if adapter.state is Adapter.state:
-        hint = f"let it return some of {join_names(list(model.variables)[:3])}"
-        raise UsageError(f"{adapter.__name__} has no method state, so that nothing would be compared", hint=hint)
+        hint = f"define state() to return variables such as {join_names(list(model.variables)[:3])}"
+        raise UsageError(f"{adapter.__name__} has no state method, so nothing would be compared", hint=hint)
     return implemented
 
 

@@ -105,7 +105,7 @@ class ConformanceFailure:
             return StepBlocked(closest.blocked.line())
         if closest is not None and closest.fault is not None:
             return StepFails(closest.fault.message)
-        assert self.no_step_reason is not None, "a step that comes closest differs somehow"
+        assert self.no_step_reason is not None, "the closest step must be blocked, fail or mismatch"
         return self.no_step_reason
 
 
@@ -139,7 +139,7 @@ class EventInterpreter:
             parameters = self.arguments[event.action]
             for name in event.arguments:
                 if name not in parameters:
-                    hint = did_you_mean(str(name), parameters) or f"it has {', '.join(parameters) or 'none'}"
+                    hint = did_you_mean(str(name), parameters) or f"its arguments: {', '.join(parameters) or 'none'}"
                     raise ParameterError(f"{prefix}{event.action} has no argument {name}", hint=hint)
             if event.action in self.actions:
                 _reject_versions(self.actions[event.action].arg_types, event.arguments, prefix)
@@ -245,8 +245,10 @@ def _reject_versions(kinds: Mapping[str, Type], values: Mapping[str, Any], prefi
     """Raise ParameterError for a value that holds a version, which a model numbers differently from a program."""
     for name in values:
         for version in version_types(kinds[name]):
-            message = f"{prefix}{name} holds {version.noun_phrase()}, and a model numbers these in its own way"
-            raise ParameterError(message, hint=f"leave {name} out: the model finds out which fit")
+            message = (
+                f"{prefix}{name} holds {version.noun_phrase()}, which the model numbers differently from the program"
+            )
+            raise ParameterError(message, hint=f"omit {name}; Quorate infers its value")
 
 
 def _format_step(step: Transition) -> str:

@@ -27,6 +27,7 @@ def format_failing_run(monitor: RuntimeMonitor) -> str:
         return f"{monitor.trace()}{ids}"
     event = monitor.failure.event
     arguments = ", ".join(map(str, event.arguments.values()))
-    last = f"   {event.action or 'what is seen'}({arguments})  forbidden: {describe_rejection(monitor.failure.reason)}"
-    headline = f"✗ {event.action} is forbidden after {monitor.event_count:,} steps"
+    action = event.action or "the observed state"
+    last = f"   {action}({arguments})  forbidden: {describe_rejection(monitor.failure.reason)}"
+    headline = f"✗ {action} is forbidden after {monitor.event_count:,} steps"
     return "\n".join([headline, "", *recent_steps(monitor), last]) + ids

@@ -34,12 +34,12 @@ def covers(adapter: type[Adapter]) -> Callable[..., None]:
     dfa = MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
     tours = list(TourGenerator(dfa.model, implemented).tours())
     if not any(tour.is_allowed for tour in tours):
-        raise NothingCheckedError(f"{type(dfa.model).__name__} begins with no step that the adapter has a method for")
+        raise NothingCheckedError(f"the adapter implements no action that {type(dfa.model).__name__} enables initially")
     handled = {*implemented, *adapter.hidden}
     unhandled = [action.name for action in dfa.model.actions if action.kind != "init" and action.name not in handled]
     tests = [pytest.param(tour, id=tour.name) for tour in tours]
     for name in unhandled:
-        skipped = pytest.mark.skip(reason=f"{adapter.__name__} has no method {name}, and does not hide it")
+        skipped = pytest.mark.skip(reason=f"{adapter.__name__} neither implements nor hides {name}")
         tests.append(pytest.param(None, id=name, marks=skipped))
 
     @pytest.mark.parametrize("tour", tests)
@@ -57,10 +57,10 @@ def run_tour(tour: Tour, adapter: type[Adapter], dfa: MonitorAutomaton) -> None:
     try:
         observed = driver.state()
         if not observed:
-            raise UsageError("the adapter's state() tells nothing, so that nothing would be compared")
+            raise UsageError("the adapter's state() returns no variables, so nothing would be compared")
         monitor.observe(Event(0, None, {}, observed))
         if monitor.failure is not None:
-            raise NotAsTheModel(f"at the start {describe_rejection(monitor.failure.reason)}")
+            raise NotAsTheModel(f"in the initial state, {describe_rejection(monitor.failure.reason)}")
         for number, step in enumerate(tour.steps, start=1):
             event = Event(number, step.action, adapter_arguments(step, adapter))
             if monitor.allows(event):
@@ -82,7 +82,7 @@ def _run_allowed_step(driver: AdapterDriver, event: Event, monitor: RuntimeMonit
         observed = driver.state()
     except Exception as error:
         history = "".join(f"\n{line}" for line in recent_steps(monitor))
-        error.add_note(f"The code fails in {event.action}{', after these steps:' if history else ''}{history}")
+        error.add_note(f"The code raised this in {event.action}{', after these steps:' if history else ''}{history}")
         raise
     monitor.observe(Event(event.line, event.action, event.arguments, observed))
 

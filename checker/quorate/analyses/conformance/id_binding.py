@@ -45,8 +45,8 @@ class IdBindings:
         if str(value) not in table:
             free = [name for name in map(kind.label, range(kind.n)) if name not in table.values()]
             if not free:
-                message = f"the model has {kind.n} of {kind.describe()}, and {value} is one more: {self}"
-                raise ParameterError(message, hint="let the test use fewer, or give the model more")
+                message = f"no {kind.describe()} node is left for {value}; the model has {kind.n}: {self}"
+                raise ParameterError(message, hint="use fewer ids, or give the model more nodes")
             table[str(value)] = free[0]
         return table[str(value)]
 

@@ -207,4 +207,4 @@ def replay_step(model: Model, engine: StepEngine, old: Any, action: str, packed:
     pattern = StepPattern(action, lambda chosen: dict(chosen) == arguments, lambda state: state == after)
     for step in matching_steps(model, before, pattern):
         return step
-    raise InternalError(f"Python does not take the step {action}({arguments}) that machine code takes")
+    raise InternalError(f"the compiled model takes the step {action}({arguments}), but the Python model does not")

@@ -108,7 +108,7 @@ class MatchingStepKernel:
         self.codec = StateCodec(system.variables, self.layout)
         capacity = max(map(max_fan_out, self.actions), default=1)
         if capacity > MAX_FAN_OUT:
-            raise LoadError(f"an action has {capacity:,} choices of its arguments")
+            raise LoadError(f"an action has too many argument combinations: {capacity:,}")
 
         def emit_module() -> Module:
             module = Module()

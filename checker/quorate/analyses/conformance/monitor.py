@@ -136,7 +136,7 @@ class RuntimeMonitor:
     ) -> None:
         """`max_history` is the number of recent events retained for `trace`; None retains all of them."""
         self.dfa = dfa
-        self.limit = EstimateLimit("let it tell more of the state, or hide fewer actions", interrupted)
+        self.limit = EstimateLimit("report more of the state, or hide fewer actions", interrupted)
         self.position = dfa.initial_position()
         self.engine = dfa.engine
         self._history: deque[tuple[Position, Event, int | None]] = deque(maxlen=max_history)
@@ -284,5 +284,5 @@ class RuntimeMonitor:
         if self.failure is None:
             return Participants(model).trace("run", None, run, None)
         event, reason = self.failure.event, describe_rejection(self.failure.reason)
-        fault = Fault("forbidden", reason, event.action or "what is seen", dict(event.arguments))
+        fault = Fault("forbidden", reason, event.action or "the observed state", dict(event.arguments))
         return Participants(model).trace("fault", None, run, fault)

@@ -19,7 +19,7 @@ from quorate.analyses.conformance.tracebacks import caller_traceback
 from quorate.data.errors import NothingCheckedError, UsageError
 from quorate.language.model import as_model_instance
 
-NO_STEP_MESSAGE = "the code reported no step, so that nothing was judged"
+NO_STEP_MESSAGE = "the code reported no step, so nothing was checked"
 NO_STEP_HINT = 'call quorate.step("...") where the code takes a step of the model'
 
 
@@ -105,7 +105,9 @@ class MonitoredRun(logging.Handler):
     def _reject_positional_argument(self, action: str, value: Any) -> NoReturn:
         """Raise UsageError for an action argument that was passed to `step` in the position of the state."""
         names = self._monitor.dfa.interpreter.arguments.get(action) or ["name"]
-        raise UsageError(f"step({action!r}, {value!r}) does not name its argument", hint=f"write {names[0]}={value!r}")
+        raise UsageError(
+            f"step({action!r}, {value!r}) must pass its argument by keyword", hint=f"write {names[0]}={value!r}"
+        )
 
     def begin_call(self, action: str, arguments: Mapping[str, Any]) -> int:
         """Begin a call that takes effect atomically before it returns, and return its id."""

@@ -44,6 +44,6 @@ def _to_string(value: Any) -> str:
     """Convert an id, path or date to a string. Raises ParameterError if it has only the default `repr`."""
     text = str(value)
     if text == object.__repr__(value):
-        message = f"an object of the class {type(value).__name__} says nothing to a model"
-        raise ParameterError(message, hint="give its id or name")
+        message = f"cannot convert an object of class {type(value).__name__} to a model value"
+        raise ParameterError(message, hint="pass its id or name instead")
     return text

@@ -142,11 +142,11 @@ class LockstepMachine(RuleBasedStateMachine):
         """Check that the program starts in an initial state of the model and that some call is enabled."""
         name = type(self.enabled.dfa.model).__name__
         if not self.run.initial_state:
-            raise UsageError("the adapter's state() tells nothing, so that nothing would be compared")
+            raise UsageError("the adapter's state() returns no variables, so nothing would be compared")
         if self.run.monitor.failure is not None:
-            raise NotAsTheModel(f"no initial state of {name} is like {self.run.initial_state}")
+            raise NotAsTheModel(f"no initial state of {name} matches {self.run.initial_state}")
         if not self.enabled_calls():
-            raise NothingCheckedError(f"{name} begins with no step that the adapter has a method for")
+            raise NothingCheckedError(f"the adapter implements no action that {name} enables initially")
 
     def enabled_calls(self) -> Sequence[AdapterCall]:
         return self.enabled.calls(self.run.monitor)
@@ -210,7 +210,7 @@ class LockstepMachine(RuleBasedStateMachine):
         previous.driver.teardown()
         self.run, self.calls = LockstepRun(self.adapter, self.enabled), []
         if self.run.initial_state != previous.initial_state:
-            raise NotAsTheModel("a fresh program is in another state than the one before it was at its start")
+            raise NotAsTheModel("two fresh instances of the program start in different states")
 
     def teardown(self) -> None:
         self.run.driver.teardown()

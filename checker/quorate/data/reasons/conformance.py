@@ -47,16 +47,16 @@ RejectionReason: TypeAlias = StateDiffers | StepBlocked | StepFails | NoSuchMess
 def describe_rejection(reason: RejectionReason) -> str:
     match reason:
         case StateDiffers(variables):
-            return "; ".join(f"{name} is {seen!r}, and {modeled!r} in the model" for name, seen, modeled in variables)
+            return "; ".join(f"{name} is {seen!r}, but {modeled!r} in the model" for name, seen, modeled in variables)
         case StepBlocked(condition):
             return condition
         case StepFails(message):
             return message
         case NoSuchMessage():
-            return "no such message is on its way"
+            return "no such message is in transit"
         case NoSuchValue(value, kind):
-            return f"{value} is no {kind}"
+            return f"{value} is not a value of {kind}"
         case NoSuchArguments():
-            return "the model has no such arguments there"
+            return "the model does not allow these arguments in this state"
         case _:
             assert_never(reason)

@@ -44,20 +44,22 @@ MAX_SKIPPED_LINE_CHARS = 100
 
 @dataclass(frozen=True)
 class CheckLogOptions:
-    """Check whether a program's log is a behavior of the model; if not, show the first line that does not fit.
+    """Check whether a program's log is a behavior of the model; if not, show the first line that the model rejects.
 
     Exit code: 0 the log conforms, 12 it does not, 2 the log cannot be read, 150 the adapter or its model does not load,
     151 a line uses actions, variables or values that the model does not have, 255 internal error.
     """
 
-    adapter: str = argument("ADAPTER", "FILE.py, FILE.py:NAME or pkg.mod:NAME: names the model, and reads the log.")
-    log: Path = argument("LOG", "What a program logged, line by line; also .gz, and - for standard input.", type=Path)
-    from_the_middle: bool = option(
-        "--from-the-middle", "The log begins in the middle: the model may be in any state at first.", default=False
+    adapter: str = argument(
+        "ADAPTER", "The adapter that maps the log to a model: FILE.py, FILE.py:NAME or pkg.mod:NAME."
     )
-    follow: bool = option("--follow", "Wait for more lines, until the log does not fit, or Ctrl-C.", default=False)
+    log: Path = argument("LOG", "The log file, which may be .gz, or - for standard input.", type=Path)
+    from_the_middle: bool = option(
+        "--from-the-middle", "Allow the log to start in any reachable state of the model.", default=False
+    )
+    follow: bool = option("--follow", "Keep reading new lines until a violation or Ctrl-C.", default=False)
     explain: bool = option(
-        "--explain", "Where the log does not fit, say what must have happened that nobody reported.", default=False
+        "--explain", "On a violation, infer the unlogged steps that would explain it.", default=False
     )
     format: TextOrJson = report_format()
     quiet: bool = quiet_option()
@@ -120,7 +122,7 @@ class CheckLogCommand:
         finally:
             live_line.clear()
         if lines.fallback_line is not None:
-            text = f"line {lines.fallback_line} of the log is not in UTF-8, and was read as Windows-1252"
+            text = f"line {lines.fallback_line} of the log is not UTF-8 and was read as Windows-1252"
             self.errors.line(("note: ", WARN), text)
         if options.is_json:
             data = {**self.to_data(type(model).__name__, verdict), "reproduce": self.reproduce}
@@ -199,15 +201,15 @@ class CheckLogCommand:
         }
 
     def _write_success(self, verdict: ConformingLog) -> None:
-        self.page.line(("the log is a behaviour of the model", GOOD), f": {pluralize(verdict.event_count, 'event')}")
+        self.page.line(("the log is a behavior of the model", GOOD), f": {pluralize(verdict.event_count, 'event')}")
         if verdict.peak_states > 1:
-            counts = f"{pluralize(verdict.peak_states, 'state')} at most at once, {verdict.final_states} at the end"
-            self.page.line(f"it does not tell the state: {counts}")
+            counts = f"up to {verdict.peak_states:,} states are possible, {verdict.final_states:,} at the end"
+            self.page.line(f"the log does not determine the state: {counts}")
         for name, s in self.stats.by_action.items():
-            timing = "" if s.median is None else f", half of them within {format_duration(s.median)}"
+            timing = "" if s.median is None else f", median {format_duration(s.median)}"
             self.page.line(printable(f"{name}: {s.count:,}{timing}"), indent=4)
         if verdict.unused_actions:
-            self.page.line(("not tried, since they are not in the log: ", DIM), ", ".join(verdict.unused_actions))
+            self.page.line(("actions that never occur in the log: ", DIM), ", ".join(verdict.unused_actions))
 
     def _write_slicing_caveat(self, verdict: LogVerdict) -> None:
         """Report that each node was checked separately, and which shared variables were therefore not checked."""
@@ -216,20 +218,20 @@ class CheckLogCommand:
 
         if self.mapper.per is not None:
             kind = self.mapper.per.describe()
-            total = f": {verdict.node_count:,}" if isinstance(verdict, ConformingLog) else ""
-            self.page.line(f"each {kind} was judged by itself{total}")
+            total = f" ({verdict.node_count:,} in total)" if isinstance(verdict, ConformingLog) else ""
+            self.page.line(f"each {kind} was checked separately{total}")
             shared = shared_variables(self.model, self.mapper.per)
             if shared:
-                self.page.line((f"not judged: what one {kind} does to another through {join_names(shared)}", WARN))
+                self.page.line((f"not checked: interference between {kind} nodes through {join_names(shared)}", WARN))
 
     def _write_unused_lines(self) -> None:
         reader = self.reader
         if reader.ignored:
             self.page.line(
-                (f"the adapter ignores {pluralize(reader.ignored, reader.unit)} of {reader.line_count:,}", DIM)
+                (f"the adapter ignored {pluralize(reader.ignored, reader.unit)} of {reader.line_count:,}", DIM)
             )
         if reader.skips:
-            shown = f", the first {len(reader.skipped)}" if reader.skips > len(reader.skipped) else ""
+            shown = f" (first {len(reader.skipped)} shown)" if reader.skips > len(reader.skipped) else ""
             self.page.line((f"skipped {pluralize(reader.skips, 'line')} that the adapter cannot read{shown}:", WARN))
             for line in reader.skipped:
                 self.page.verbatim(printable(f"{line.number}: {line.text[:MAX_SKIPPED_LINE_CHARS]}"), indent=4)
@@ -238,36 +240,39 @@ class CheckLogCommand:
         page, event, node, unit = self.page, verdict.event, verdict.node_id, self.reader.unit
         after = f", after {pluralize(verdict.event_count, 'event')}"
         page.line(
-            (f"{unit} {event.line} is no step of the model", BAD), after if node is None else f" for {node}{after}"
+            (f"{unit} {event.line} is not a step of the model", BAD), after if node is None else f" for {node}{after}"
         )
         page.verbatim(printable(event.text[:MAX_LINE_CHARS]), indent=4)
         self._write_closest_step(verdict)
-        shown = f", {len(verdict.samples)} of which are shown" if verdict.state_count > len(verdict.samples) else ""
+        shown = f" ({len(verdict.samples)} shown)" if verdict.state_count > len(verdict.samples) else ""
         page.blank()
-        page.line(f"before it the model is in one of {pluralize(verdict.state_count, 'state')}{shown}")
+        page.line(f"{pluralize(verdict.state_count, 'possible state')} before this {unit}{shown}:")
         for state in verdict.samples:
             for name, value in state.items():
                 for line in variable_lines(name, value, page.width - 4):
                     page.verbatim(line, indent=4)
             page.blank()
-        page.line(("possible there: ", DIM), ", ".join(printable(step) for step in verdict.enabled) or "nothing")
+        label = "enabled steps: " if verdict.state_count == 1 else "enabled in the first state: "
+        page.line((label, DIM), ", ".join(map(printable, verdict.enabled)) or "none")
         ids = self._ids_by_node(verdict)
         if ids:
-            page.line(("in the log: ", DIM), printable(", ".join(f"{node} is {name}" for node, name in ids.items())))
+            page.line(
+                ("ids in the log: ", DIM), printable(", ".join(f"{node} is {name}" for node, name in ids.items()))
+            )
         if verdict.explanation is not None:
             self._write_explanation(verdict.explanation, unit)
         if not verdict.event_count and not self.options.from_the_middle:
-            page.line("if the log has older lines elsewhere, add --from-the-middle")
+            page.line("if the log starts in the middle of a run, add --from-the-middle")
         page.blank()
 
     def _write_explanation(self, explanation: LogExplanation, unit: str) -> None:
         page = self.page
         page.blank()
         if explanation.unexplained_line is None:
-            page.line(("The log is possible if this has happened, which nobody reported:", GOOD))
+            page.line(("The log conforms if these unlogged steps happened:", GOOD))
         else:
-            lead_in = " Up to there this may have happened:" if explanation.steps else ""
-            page.line((f"No missing step explains {unit} {explanation.unexplained_line}.", BAD), lead_in)
+            lead_in = " These unlogged steps would explain the log up to there:" if explanation.steps else ""
+            page.line((f"No unlogged steps explain {unit} {explanation.unexplained_line}.", BAD), lead_in)
         for item in explanation.steps:
             gap = f"between {unit}s {item.after} and {item.before}" if item.after else f"before {unit} {item.before}"
             page.line(printable(f"{gap}: {format_call(item.step.action, _step_args(item.step))}"), indent=4)
@@ -275,16 +280,16 @@ class CheckLogCommand:
     def _write_closest_step(self, verdict: ConformanceFailure) -> None:
         page, step = self.page, verdict.closest
         if step is None and verdict.event.action is not None:
-            page.line(f"{verdict.event.action} is not possible: {describe_rejection(verdict.reason)}", indent=4)
+            page.line(f"{verdict.event.action} is not enabled: {describe_rejection(verdict.reason)}", indent=4)
         elif step is not None and step.blocked is not None:
             location = "" if step.span is None else f" ({Path(step.span.path).name}:{step.span.line})"
             page.line(printable(f"{step} is blocked: {step.blocked.line()}{location}"), indent=4)
         elif step is not None and step.fault is not None:
             page.line(printable(f"{step} fails: {step.fault.message}"), indent=4)
         if verdict.mismatched:
-            after = f"after {step}" if step is not None else "in the model"
+            after = "" if step is None else f"after {step}, "
             state = dict(step.state.to_data()) if step is not None and step.state is not None else verdict.samples[0]
-            page.line(printable(f"{after} it is another {', '.join(verdict.mismatched)}:"), indent=4)
+            page.line(printable(f"{after}the model and the log differ in {join_names(verdict.mismatched)}:"), indent=4)
             for name in verdict.mismatched:
                 for line in variable_lines(name, state[name], page.width - 8):
                     page.verbatim(line, indent=8)

@@ -34,12 +34,15 @@ class TraceCheckOptions:
     """Check whether a program's log is a behavior of the model. `quorate check-log` does the same with an adapter."""
 
     model: str = argument("MODEL", MODEL_HELP)
-    log: Path = argument("LOG", "What a program logged: a JSON object a line.", type=Path)
+    log: Path = argument("LOG", "The log file, with one JSON object per line.", type=Path)
     mapping: str | None = option(
-        "--map", "FILE.py[:NAME]: turns a line into action, arguments, state.", metavar="FUNCTION"
+        "--map", "Map each line to its action, arguments and state with FILE.py[:NAME].", metavar="FUNCTION"
     )
     hidden: tuple[str, ...] = option(
-        "--hidden", "It may happen between two lines, unseen; repeatable.", default=(), metavar="ACTION"
+        "--hidden",
+        "Allow ACTION to occur between lines without being logged; repeatable.",
+        default=(),
+        metavar="ACTION",
     )
     parameters: tuple[str, ...] = parameters_option()
     faults: FaultBudgets | None = faults_option()
@@ -50,7 +53,7 @@ def adapter_from_options(options: TraceCheckOptions) -> type[Adapter]:
     """Build the adapter that the options describe. Raises LoadError, ParameterError or UsageError."""
     points = parse_parameters(load_with_faults(options.model, options.faults), options.parameters)
     if points.swept:
-        raise UsageError("a log is followed by one model, not by a sweep", hint="give each parameter one value")
+        raise UsageError("trace-check does not support parameter sweeps", hint="give each parameter one value")
     mapping = options.mapping
     translate = None if mapping is None else find_function(f"{mapping}:observe" if mapping.endswith(".py") else mapping)
 

@@ -69,8 +69,8 @@ class LogIdMapper:
 
     def _slice_node(self, kind: NodeType, log_id: str) -> str:
         if self._slice_id not in (None, log_id):
-            message = f"it is about two of {kind.describe()}: {self._slice_id} and {log_id}"
-            raise UsageError(message, hint="with per = ... each line is about one of them")
+            message = f"the event names two {kind.describe()} nodes: {self._slice_id} and {log_id}"
+            raise UsageError(message, hint="name at most one in each event, or remove per from the adapter")
         self._slice_id = log_id
         return kind.label(0)
 
@@ -90,6 +90,6 @@ def _find_node_type(name: str, nodes: Iterable[NodeType], model: Model) -> NodeT
     by_name = {node.describe(): node for node in nodes}
     match = match_name(name, by_name)
     if match is None:
-        hint = did_you_mean(name, by_name) or f"there is {join_names(list(by_name)) or 'none'}"
-        raise ParameterError(f"per: {type(model).__name__} has no nodes {name}", hint=hint)
+        hint = did_you_mean(name, by_name) or f"its node types: {join_names(list(by_name)) or 'none'}"
+        raise ParameterError(f"per: {type(model).__name__} has no node type {name}", hint=hint)
     return by_name[match]

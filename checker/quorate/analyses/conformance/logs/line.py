@@ -66,10 +66,10 @@ def parse_line(line: str) -> Any:
         return json.loads(line)
     except ValueError as error:
         reason = f"{error.msg}, at column {error.colno}" if isinstance(error, json.JSONDecodeError) else str(error)
-        hint = "a line is one whole object, or text"
-        raise UsageError(f"it begins as JSON, and cannot be read: {reason}", hint=hint) from None
+        hint = "write each JSON object on a single line"
+        raise UsageError(f"invalid JSON: {reason}", hint=hint) from None
     except RecursionError:
-        raise UsageError("it is nested too deeply") from None
+        raise UsageError("the JSON is nested too deeply") from None
 
 
 def parse_log_record(record: logging.LogRecord) -> Any:
@@ -87,11 +87,11 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
     if fields is None:
         return None
     if not is_mapping(fields) or not fields or not fields.keys() <= ALLOWED_KEYS:
-        hint = f"a method observe of the adapter turns a line into these, {', '.join(CONCURRENCY_KEYS)}, or into None"
-        raise UsageError(f"it is no object with {', '.join(STEP_KEYS)}", hint=hint)
+        hint = f"make observe return None, or a dict with only these keys and {', '.join(CONCURRENCY_KEYS)}"
+        raise UsageError(f"expected an object with the keys {', '.join(STEP_KEYS)}", hint=hint)
     action, arguments, state = fields.get("action"), fields.get("arguments") or {}, fields.get("state") or {}
     if not (isinstance(action, str | None) and is_mapping(arguments) and is_mapping(state)):
-        raise UsageError("action is a name, arguments and state are objects")
+        raise UsageError("action must be a string, and arguments and state must be objects")
     action, arguments, state, node = action and normalize_name(action), _nfkc(arguments), _nfkc(state), None
     if mapper is not None:
         arguments, state, node = mapper.map_ids(action, arguments, state)
@@ -99,8 +99,8 @@ def make_event(line_number: int, fields: Any, text: str = "", mapper: LogIdMappe
     if not fields.keys() <= STEP_KEY_SET:
         event.begins, event.ends, event.thread = map(_normalize_id, map(fields.get, CONCURRENCY_KEYS))
         if event.begins is not None and (event.ends is not None or action is None or state):
-            hint = "the line that ends it may say more"
-            raise UsageError("a line that begins a step names its action, and no state", hint=hint)
+            hint = "put ends and state on the line that ends the step"
+            raise UsageError("a line with begins must have an action, and neither state nor ends", hint=hint)
     return event
 
 

@@ -33,11 +33,11 @@ class PendingCalls:
         if opening is None and not self.from_start:
             return event
         if opening is None:
-            hint = "if the log has older lines elsewhere, add --from-the-middle"
-            raise UsageError(f"line {event.line} ends {event.ends}, which no line before it begins", hint=hint)
+            hint = "if the log starts in the middle of a run, add --from-the-middle"
+            raise UsageError(f"line {event.line} ends step {event.ends}, which no earlier line begins", hint=hint)
         if event.action not in (None, opening.action):
-            message = f"line {event.line} ends {event.ends} as {event.action}; it began as {opening.action}"
-            raise UsageError(message, hint="a step has one name")
+            message = f"line {event.line} ends step {event.ends} as {event.action}, but it began as {opening.action}"
+            raise UsageError(message, hint="use the same action on both lines")
         merged = opening.merge_with_end(event)
         monitor.observe(merged, event.ends)
         return merged

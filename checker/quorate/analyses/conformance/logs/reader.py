@@ -111,8 +111,9 @@ class LogReader:
 
     def _line_error(self, number: int, line: str, error: Exception) -> UsageError:
         """Wrap an error in a UsageError that names the log line and, if known, the adapter line that raised it."""
-        form = "an object" if JSON_OBJECT_START.match(line) else "a text"
-        location, hint = f"{self.name}, {self.unit} {number}", getattr(error, "hint", f"observe was given {form}")
+        form = "a dict" if JSON_OBJECT_START.match(line) else "a string"
+        location = f"{self.name}, {self.unit} {number}"
+        hint = getattr(error, "hint", f"check that observe handles this line, which it receives as {form}")
         if isinstance(error, QuorateError):
             return UsageError(f"{location}: {error.message}", hint=hint)
         origin = adapter_error_location(error, type(self.adapter))
@@ -128,8 +129,8 @@ def as_json_lines(source: Iterable[str]) -> Iterator[str]:
             try:
                 document = json.loads("".join([line, *lines]))
             except ValueError as error:
-                message = f"it begins as JSON, and cannot be read: {error}"
-                raise UsageError(message, hint="a log has an object a line, or is one list of them") from None
+                message = f"the log is invalid JSON: {error}"
+                raise UsageError(message, hint="write one JSON object per line, or a single array of objects") from None
             yield from (json.dumps(item) + "\n" for item in (document if isinstance(document, list) else [document]))
             return
         yield line

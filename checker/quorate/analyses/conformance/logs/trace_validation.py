@@ -93,8 +93,8 @@ def validate_log(
         if dfa.should_compile:
             monitor.compile()
     if not is_informative:
-        hint = "each event names an action, or says something of the state"
-        raise NothingCheckedError("the log says nothing that the model could contradict", hint=hint)
+        hint = "make the adapter's observe return an action or a state for the relevant lines"
+        raise NothingCheckedError("the log has no action or state to check", hint=hint)
     return ConformingLog(monitor.event_count, monitor.config_count, peak, tuple(dfa.unused_actions), monitor.node_count)
 
 

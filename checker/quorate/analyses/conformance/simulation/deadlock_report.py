@@ -35,7 +35,7 @@ def describe_waits(threads: Iterable[BlockedThread]) -> str:
             continue
         location = user_location(frames.get(thread.ident))
         holder = getattr(thread.waits_for, "holder", 0)
-        held_by = f" for what {names[holder]} has" if holder in names and holder != thread.ident else ""
+        held_by = f", blocked by {names[holder]}" if holder in names and holder != thread.ident else ""
         if location or held_by:
             lines.append(f"{thread.name} waits{location and f' in {location}'}{held_by}")
     return "; ".join(line for line in lines if line)

@@ -53,7 +53,7 @@ class DelayInjectingLoop(ErrorCollectingLoop, SignalLoop):
         """Choose the duration of `operation` in seconds, and possibly schedule a crash of its machine halfway."""
         seconds = MIN_LATENCY + self.choices.choose_delay(operation)
         if self._injects_crashes and (machine := current_machine()) is not None and machine.restarts:
-            description = f"{machine.name} loses its power during {operation}"
+            description = f"{machine.name} crashes during {operation}"
             if self.choices.choose(1, lambda _: description):
                 self.call_later(seconds / 2, machine.crash_and_restart)
         return seconds

@@ -33,18 +33,18 @@ MAX_CALLBACKS = 200_000
 EXECUTOR_THREADS = 8
 """The size of the pool behind `asyncio.to_thread`, fixed so that runs do not depend on the host."""
 UNSUPPORTED_METHODS = {
-    "add_reader": "sockets of its own",
-    "add_writer": "sockets of its own",
-    "connect_accepted_socket": "sockets of its own",
+    "add_reader": "real sockets",
+    "add_writer": "real sockets",
+    "connect_accepted_socket": "real sockets",
     "connect_read_pipe": "pipes",
     "connect_write_pipe": "pipes",
     "create_datagram_endpoint": "datagrams",
     "create_unix_connection": "Unix sockets",
     "create_unix_server": "Unix sockets",
-    "sendfile": "files sent by the system",
-    "sock_accept": "sockets of its own",
-    "sock_recv": "sockets of its own",
-    "sock_sendall": "sockets of its own",
+    "sendfile": "sendfile",
+    "sock_accept": "real sockets",
+    "sock_recv": "real sockets",
+    "sock_sendall": "real sockets",
     "start_tls": "TLS",
     "subprocess_exec": "subprocesses",
     "subprocess_shell": "subprocesses",
@@ -205,7 +205,7 @@ class SimulatedEventLoop(NetworkLoop):
         if timer is None or timer._callback in WAKEUPS:
             return
         now, due = self.clock.now, timer._when
-        if now < due < now + MAX_STALL and self.choices.choose(1, lambda _: "the event loop is busy for a moment"):
+        if now < due < now + MAX_STALL and self.choices.choose(1, lambda _: "the event loop stalls briefly"):
             self.clock.now = due
 
     def _extend_budget_or_fail(self) -> None:
@@ -237,9 +237,9 @@ class SimulatedEventLoop(NetworkLoop):
     ) -> asyncio.Handle:
         """Schedule a callback and wake the loop. A caller in another thread may be delayed first."""
         if self.scheduler.caller() is None:
-            self.reject("threads that began before it")
+            self.reject("threads that were started before the test")
         if asyncio._get_running_loop() is not self:
-            self.scheduler.maybe_delay("the answer of a thread")
+            self.scheduler.maybe_delay("a callback from a thread")
         handle = self.call_soon(callback, *args, context=context)
         if self._idle_thread is not None:
             self.scheduler.wake(self._idle_thread)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from types import FrameType
 
-SQL = "SQLite, or a stand-in that calls quorate.pause"
+SQL = "SQLite, or a test double that calls quorate.pause"
 SUBSTITUTES = {
     **dict.fromkeys(("asyncpg", "psycopg", "psycopg2", "pg8000", "pymysql", "MySQLdb", "aiomysql", "asyncmy"), SQL),
     **dict.fromkeys(("redis", "valkey", "coredis"), "fakeredis"),
@@ -17,6 +17,6 @@ def substitute_hint(frame: FrameType | None) -> str:
     while frame is not None:
         substitute = SUBSTITUTES.get(frame.f_globals.get("__name__", "").partition(".")[0])
         if substitute is not None:
-            return f"it does not reach servers outside of the test; use {substitute}"
+            return f"external servers are unreachable under @schedules; use {substitute}"
         frame = frame.f_back
     return ""

@@ -27,9 +27,8 @@ def parse_schedule(encoded: str) -> list[int]:
     if encoded == EMPTY_SCHEDULE:
         return []
     if not re.fullmatch(r"\d{1,6}:\d{1,6}(,\d{1,6}:\d{1,6})*", encoded):
-        raise UsageError(
-            f"{REPLAY_VAR}={encoded} is no schedule", hint=f"copy it from a failure; {EMPTY_SCHEDULE} is a quiet day"
-        )
+        hint = f"copy it from a failure report, or use {EMPTY_SCHEDULE} for a run without injected delays or faults"
+        raise UsageError(f"{REPLAY_VAR}={encoded} is not a valid schedule", hint=hint)
     choices = {int(index): int(choice) for index, _, choice in (pair.partition(":") for pair in encoded.split(","))}
     return [choices.get(index, 0) for index in range(max(choices) + 1)]
 
@@ -42,12 +41,13 @@ def format_schedule(choices: Sequence[int]) -> str:
 def describe_trigger(perturbations: Sequence[str], origin: str) -> str:
     """Describe the perturbations that trigger a failure. `origin` identifies the run that found it."""
     if not perturbations:
-        return f"It happens without any accident ({origin})."
+        return f"It happens without injected delays or faults ({origin})."
     rows = [text if count == 1 else f"{text} ({count} times)" for text, count in Counter(perturbations).items()]
     if len(rows) <= MAX_INLINE:
         return f"It happens when {join_names(rows)} ({origin})."
     rest = [f"   … {len(rows) - MAX_LISTED + 1:,} more"] if len(rows) > MAX_LISTED else []
-    return "\n".join([f"It happens when ({origin})", *(f"   {text}" for text in rows[: MAX_LISTED - len(rest)]), *rest])
+    listed = [f"   {text}" for text in rows[: MAX_LISTED - len(rest)]]
+    return "\n".join([f"It happens with these delays and faults ({origin}):", *listed, *rest])
 
 
 def annotate_failure(
@@ -57,7 +57,7 @@ def annotate_failure(
     if isinstance(failure, QuorateError):
         # A usage error does not depend on the schedule.
         return failure.with_traceback(remove_harness_frames(failure.__traceback__))
-    lines = [trigger, f"again: {replay_command}", _save_diagram(monitor, test)]
+    lines = [trigger, f"reproduce: {replay_command}", _save_diagram(monitor, test)]
     if isinstance(failure, NotAsTheModel):
         message = "\n".join([format_failing_run(monitor), "", *lines])
         return NotAsTheModel(message).with_traceback(remove_harness_frames(failure.__traceback__))
@@ -76,5 +76,5 @@ def _save_diagram(monitor: RuntimeMonitor, test: RunningTest) -> str:
         for suffix in (".trace.json", ".svg"):
             trace.save(path.with_name(path.name + suffix))
     except OSError as error:
-        return f"not drawn: {error.strerror or error}"
-    return f"drawn: {path}.svg"
+        return f"cannot save the diagram: {error.strerror or error}"
+    return f"diagram: {path}.svg"

@@ -19,7 +19,7 @@ SHUTDOWN_TIMEOUT = 60.0
 """The time that canceled tasks get to finish after a run, in virtual seconds."""
 MAX_SHUTDOWN_ATTEMPTS = 100
 """The limit on restarts of the loop when leftover callbacks stop it during shutdown."""
-THREAD_ERROR_NOTE = "A thread ended with this. Python only prints it, and the program goes on."
+THREAD_ERROR_NOTE = "A thread died with this exception. Python would only print it and continue."
 
 
 def run(

@@ -99,7 +99,7 @@ class ScheduleSearch:
                 with suppress_output():
                     self.run_first(parse_schedule(warmup), repatch)
             result, _ = self.run_first(parse_schedule(replay), repatch)
-            return self.report_failure(result, describe_trigger(result.choices.descriptions, "as asked for"))
+            return self.report_failure(result, describe_trigger(result.choices.descriptions, f"from {REPLAY_VAR}"))
         steps = 0
         for i in range(runs):
             with suppress_output():
@@ -229,10 +229,11 @@ class ScheduleSearch:
             sets.scan_traceback(end.failure)
         changed = changed_globals(snapshot, snapshot_globals())
         if changed and (len(deviating) == len(replays) or not sets.names):
-            verb = "keeps" if len(changed) == 1 else "keep"
-            return f"It happens because {join_names(changed)} {verb} what an earlier run did: make it in the test"
-        cause = f"the order of {join_names(sets.names)}" if sets.names else "something that is another in each run"
-        return f"The same schedule ends otherwise when it runs again. The code depends on {cause}"
+            return f"State leaks between runs through {join_names(changed)}: create that state inside the test"
+        cause = (
+            f"the iteration order of {join_names(sets.names)}" if sets.names else "something that differs between runs"
+        )
+        return f"Replaying the same schedule gives a different result. The code depends on {cause}"
 
 
 def _replay_budget(result: SimulatedRunResult | None) -> int | None:

@@ -62,10 +62,10 @@ def schedules(
     faults = [faults] if isinstance(faults, str) else faults
     for fault in faults:
         if fault not in SUPPORTED_FAULTS:
-            hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"there is {join_names(SUPPORTED_FAULTS)}"
-            raise UsageError(f"{fault!r} is no fault of a schedule", hint=hint)
+            hint = did_you_mean(fault, SUPPORTED_FAULTS) or f"choose from {join_names(SUPPORTED_FAULTS)}"
+            raise UsageError(f"unknown fault {fault!r}", hint=hint)
     if runs < 1:
-        raise UsageError(f"runs={runs} checks nothing", hint="give it at least 1")
+        raise UsageError(f"runs={runs} checks nothing", hint="set runs to at least 1")
 
     def decorate(scenario: Scenario) -> Callable[..., None]:
         @functools.wraps(scenario)

@@ -50,7 +50,7 @@ class SignalLoop(asyncio.BaseEventLoop):
         elif sig in TERMINATING_SIGNALS and machine is not None:
             machine.crash()
         elif sig in TERMINATING_SIGNALS and ThreadScheduler.current is not None:
-            ThreadScheduler.current.reject(f"{signal.Signals(sig).name} without a handler for it")
+            ThreadScheduler.current.reject(f"{signal.Signals(sig).name} without a handler")
 
 
 def _current_signal_loop() -> SignalLoop | None:

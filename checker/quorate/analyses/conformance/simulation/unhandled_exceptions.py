@@ -17,7 +17,7 @@ from typing import Any
 
 from quorate.analyses.conformance.tracebacks import caller_traceback
 
-UNHANDLED_ERROR_NOTE = "Nobody awaits what raised this. asyncio only logs it, and the program goes on."
+UNHANDLED_ERROR_NOTE = "This exception was never retrieved. asyncio would only log it and continue."
 
 TEST_OUTCOMES = (
     ("_pytest.outcomes", "Skipped"),
@@ -66,7 +66,9 @@ class ErrorCollectingLoop(asyncio.BaseEventLoop):
         # Report identical errors only once.
         lines = {} if failure is None else dict.fromkeys(_summarize_error(other) for other in others)
         if failure is not None and lines.keys() - {_summarize_error(failure)}:
-            add_note_once(failure, "\n".join(["Nobody awaited these errors:", *(f"   {line}" for line in lines)]))
+            add_note_once(
+                failure, "\n".join(["These exceptions were never retrieved:", *(f"   {line}" for line in lines)])
+            )
         return failure
 
 

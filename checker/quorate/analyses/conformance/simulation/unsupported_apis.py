@@ -27,9 +27,9 @@ UNSUPPORTED_AUDIT_EVENTS = {
     "os.spawn": "subprocesses",
     "os.startfile": "subprocesses",
     "os.system": "subprocesses",
-    "socket.bind": "sockets of its own",
-    "socket.connect": "sockets of its own",
-    "socket.sendto": "sockets of its own",
+    "socket.bind": "real sockets",
+    "socket.connect": "real sockets",
+    "socket.sendto": "real sockets",
     "subprocess.Popen": "subprocesses",
 }
 """The audit events to reject, each with the feature to name in the error."""

@@ -20,8 +20,8 @@ from quorate.analyses.conformance.simulation.simulated_host import RESTART_DELAY
 MESSAGE_FAULTS = {
     "loss": "is lost",
     "duplication": "arrives twice",
-    "reordering": "is overtaken by others",
-    "disconnection": "is lost, for the connection breaks",
+    "reordering": "is overtaken by later messages",
+    "disconnection": "is lost because the connection breaks",
 }
 """The faults that can affect a message, each with its wording in failure reports."""
 REORDER_DELAY = 0.1
@@ -177,7 +177,7 @@ class MemoryTransport(asyncio.Transport):
     def write_eof(self) -> None:
         if not self._eof_written and not self._is_closed:
             self._eof_written = True
-            self._send_in_order(f"the end of {self._message_label}", None)
+            self._send_in_order(f"an EOF {self._direction}", None)
 
     def can_write_eof(self) -> bool:
         return True
@@ -232,7 +232,7 @@ class MemoryTransport(asyncio.Transport):
             self._loop.call_soon(self.peer._close_with_error, _reset_error(), context=self.peer.context)
             self._send_queue.clear()
         elif not self._eof_written:
-            self._send_in_order(f"the end of a connection {self._direction}", None)
+            self._send_in_order(f"closing a connection {self._direction}", None)
             return
         self._flush_send_queue()
 

@@ -104,7 +104,7 @@ def _start_simulated_thread(
             try:
                 # Let the parent thread continue first.
                 scheduler.sleep(0)
-                scheduler.maybe_delay(f"the beginning of {simulated.name}")
+                scheduler.maybe_delay(f"starting {simulated.name}")
                 original_run()
             except BaseException as error:  # noqa: BLE001 - recorded as the test's failure
                 # Ignore errors caused by shutting the thread down.

@@ -41,7 +41,7 @@ class PreemptionInjector:
         self._choices.preemption_points += self._is_calibrating
         scheduler.clock.now += SECONDS_PER_POINT
         if self._count in self._points:
-            self._choices.descriptions.append(f"{user_location(frame)} is interrupted for {MAX_PREEMPTION_DELAY:g} s")
+            self._choices.descriptions.append(f"{user_location(frame)} is preempted for {MAX_PREEMPTION_DELAY:g} s")
             scheduler.sleep(MAX_PREEMPTION_DELAY)
         elif scheduler.has_due_thread:
             scheduler.sleep(0)

@@ -87,9 +87,9 @@ class ThreadScheduler:
         """True if another thread's wakeup time has been reached."""
         return bool(self._wakeups) and self._wakeups[0][0] <= self.clock.now
 
-    def reject(self, feature: str, hint: str = "let the test put something else in its place") -> NoReturn:
+    def reject(self, feature: str, hint: str = "use a test double instead") -> NoReturn:
         """Fail the run because it uses an unsupported feature, even if the code under test catches the error."""
-        self.usage_error = self.usage_error or UsageError(f"code in a schedule cannot use {feature}", hint=hint)
+        self.usage_error = self.usage_error or UsageError(f"code under @schedules cannot use {feature}", hint=hint)
         raise self.usage_error
 
     def raise_pending_error(self) -> None:
@@ -149,7 +149,7 @@ class ThreadScheduler:
                 self.clock.now = max(self.clock.now, when)
                 if self.is_ending or (self.switches < MAX_SWITCHES and self.clock.now <= self.time_limit):
                     return thread
-                self._record_hang(f"it goes on after {self.switches:,} turns of threads and {self.clock.now:,.0f} s")
+                self._record_hang(f"still running after {self.switches:,} thread switches and {self.clock.now:,.0f} s")
                 return self.main
         self._record_hang("deadlock")
         return self.main
@@ -167,9 +167,7 @@ class ThreadScheduler:
         try:
             while not caller.gate.acquire(timeout=WATCHDOG_INTERVAL):
                 if count == self.switches:
-                    self.reject(
-                        f"what is outside of it, and makes a thread wait: {describe_waits(self.threads.values())}"
-                    )
+                    self.reject(f"calls that block outside the simulation: {describe_waits(self.threads.values())}")
                 count = self.switches
         except BaseException:
             self._abandon_threads()
