@@ -1,1 +1,1 @@
-"""Protocols, a file each, with their broken variants beside them."""
+"""Models of distributed protocols, with broken variants that violate a property. Read `lock_server` first."""

@@ -1,5 +1,5 @@
-"""Anti-entropy until all agree (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987,
-section 1.3), as a question about runs: does every update reach every node in the end?
+"""Liveness of anti-entropy: every update eventually reaches every node (Demers et al., "Epidemic Algorithms for
+Replicated Database Maintenance", PODC 1987, section 1.3).
 """
 
 from __future__ import annotations
@@ -11,25 +11,25 @@ from quorate_invariants.dissemination import all_informed, everyone_is_told, imp
 
 
 class AntiEntropy(Model):
-    """Each node has an update of its own to begin with; nodes meet in pairs until all have all updates.
+    """Each node starts with one update, and pairs of nodes exchange updates until every node has all of them.
 
-    A conversation is one step, as the paper's ResolveDifference is one procedure. Which update stands for which value
-    is left out: no two compete. Each pair of neighbours is weakly fair to each other: while a conversation would bring
-    something new, it is not put off for ever. Nothing is said of conversations that bring nothing. What a node has is
-    on its disk: a crash (`--faults crash=1`) keeps an update from the others only if the node never comes back.
+    An exchange is atomic, like the paper's ResolveDifference. Values are omitted, and updates never conflict. Weak
+    fairness holds for each pair of neighbors: an exchange that stays able to transfer an update eventually happens.
+    Other exchanges need not happen. Updates are durable, so a crash (`--faults crash=1`) withholds an update from the
+    other nodes only if the node never restarts.
     """
 
     idea = "Gossip and replication"
 
     class Mode(Enum):
-        """Which way updates travel between the node that calls and the one that is called (section 1.3)."""
+        """The direction in which updates travel between caller and callee (section 1.3)."""
 
         PUSH = "push"
         PULL = "pull"
         PUSH_PULL = "push-pull"
 
     class Topology(Enum):
-        """Who calls whom: everyone everyone, or each the next one in a ring."""
+        """The call graph: each node calls every other node, or only its successor in a ring."""
 
         COMPLETE = "complete"
         RING = "ring"
@@ -45,7 +45,7 @@ class AntiEntropy(Model):
 
     @init()
     def own_updates(self):
-        """Every node has made an update, and nobody else has heard of it."""
+        """Each node starts with only its own update."""
         for i in self.N:
             self.has[i].add(i)
 
@@ -56,13 +56,13 @@ class AntiEntropy(Model):
         self.exchange(i, j)
 
     def calls(self, i, j):
-        """Whether node i ever calls node j."""
+        """Return whether the topology lets node i call node j."""
         if self.topology == self.Topology.RING:
             return i != j and j.index == (i.index + 1) % self.nodes
         return i != j
 
     def exchange(self, i, j):
-        """What a conversation between i and j does to what they have."""
+        """Merge the updates of nodes i and j in the directions that the mode allows."""
         mine = self.has[i]
         theirs = self.has[j]
         if self.mode != self.Mode.PULL:
@@ -72,54 +72,54 @@ class AntiEntropy(Model):
 
 
 class UnfairExchange(AntiEntropy):
-    """Nothing makes a conversation take place.
+    """Exchanges have no fairness assumption.
 
-    The nodes may then fall silent at any moment, even before the first has called.
+    The nodes may stop calling at any point, even before the first exchange.
     """
 
-    # of steps nothing can be said where there is one node, and so none
+    # The step property is omitted: a single node takes no steps.
     properties = [all_informed, everyone_is_told]
     expected = violates(all_informed, found_at={"nodes": 3})
 
     @action(i=AntiEntropy.N, j=AntiEntropy.N)
     def resolve_difference(self, i, j):
-        """Node i calls node j, if it ever comes to that (against section 1.3: partners are chosen at random)."""
+        """Node i calls node j, without fairness (violates section 1.3: partners are chosen at random)."""
         require(self.calls(i, j))
         self.exchange(i, j)
 
 
 class QuietRounds(AntiEntropy):
-    """A node calls one partner after the other, and stops when a whole round has brought nothing new.
+    """A node calls its peers in turn, and stops after a full round without new updates.
 
-    While a partition keeps half of the nodes away, calls to them fail, and a failed call brings nothing new. When the
-    partition heals, those who have stopped do not call any more. Two nodes show it, whose whole round is one call;
-    among three, two are parted from the third.
+    Calls across a partition fail, and a failed call looks like one without new updates. Nodes that have stopped do not
+    resume when the partition heals. Two nodes are enough, with one call per round; with three nodes, the partition
+    separates two from the third.
     """
 
     partitions = Param(1, minimum=0, maximum=3, doc="how often the nodes are parted in two halves at most")
 
     parted = Bool(init=False)
     splits = Int(0, partitions, init=0)
-    # the partners that a node has called since it last heard something new
+    # The peers that each node has called since it last received a new update
     called = Map(AntiEntropy.N, Set(AntiEntropy.N), init=set())
 
     expected = violates(all_informed, found_at={"nodes": 2, "partitions": 1}, hidden_at={"nodes": 3, "partitions": 0})
 
     @action()
     def part(self):
-        """The network is parted."""
+        """The network splits into two halves."""
         require(not self.parted and self.splits < self.partitions)
         self.parted = True
         self.splits += 1
 
     @action(fair="weak")
     def heal(self):
-        """The partition does not last for ever."""
+        """The partition heals."""
         require(self.parted)
         self.parted = False
 
     def resolve_difference(self, i, j):
-        """Node i calls the next node of its round; when the call fails, or brings nothing new, the round goes on."""
+        """Node i calls the next peer in its round; the round continues if the call fails or brings no new update."""
         require(self.calls(i, j) and j not in self.called[i])
         mine = self.has[i]
         theirs = self.has[j]
@@ -132,5 +132,5 @@ class QuietRounds(AntiEntropy):
             self.called[j] = set()
 
     def half(self, i):
-        """On which side of the partition a node is."""
+        """Return the side of the partition that node i is on."""
         return 2 * i.index < self.nodes

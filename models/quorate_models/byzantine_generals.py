@@ -11,13 +11,13 @@ from quorate_invariants.byzantine import all_decide, attack_decided, interactive
 
 
 class ByzantineGenerals(Model):
-    """A commander sends an order to his lieutenants, who tell each other what they got, and take the majority.
+    """A commander sends an order to the lieutenants, who relay it to each other and decide by majority.
 
-    Who is a traitor is settled at the start: any generals, the commander too. A traitor sends each of the others what
-    he likes; nothing at all counts as RETREAT, so that it is no third choice (section 3, assumption A3). Nobody can
-    pretend to be another (A2). Rounds are synchronous: a step is all that one general sends in a round.
+    The traitors are fixed initially and may include the commander. A traitor may send a different order to each
+    general. A missing message counts as RETREAT, so it is not a third choice (section 3, assumption A3). Senders cannot
+    be forged (A2). Rounds are synchronous: one step covers all messages that one general sends in a round.
 
-    OM(1) copes with one traitor among four generals or more. Against two it takes OM(2) and seven generals.
+    OM(1) tolerates one traitor among four or more generals. Two traitors require OM(2) and seven generals.
     """
 
     idea = "Byzantine generals"
@@ -26,7 +26,7 @@ class ByzantineGenerals(Model):
     traitors = Param(1, minimum=0, maximum=4, doc="how many of them are traitors at most")
 
     class Order(Enum):
-        """What a commander may order."""
+        """An order of the commander."""
 
         ATTACK = "attack"
         RETREAT = "retreat"
@@ -36,7 +36,7 @@ class ByzantineGenerals(Model):
 
     disloyal = Set(General, init=...)
     command = Var(Order, init=...)
-    # what a lieutenant got from the commander, and what others told him that they got
+    # The order that each lieutenant received from the commander, and the orders that the others relayed
     ordered = Map(General, Order | None, init=None)
     told = Map(General, Map(General, Order | None), init=None)
     decided = Map(General, Order | None, init=None)
@@ -45,27 +45,26 @@ class ByzantineGenerals(Model):
 
     @init(some=Some, order=Order)
     def begin(self, some, order):
-        """Any generals are traitors, up to the number that is allowed; the commander has an order in mind."""
+        """Any set of up to `traitors` generals is disloyal, and the commander starts with either order."""
         require(len(some) <= self.traitors)
         self.disloyal = some
         self.command = order
 
     def is_commander(self, i):
-        """Whether a general is the commander."""
+        """Return whether general i is the commander."""
         return i.index == 0
 
     def is_loyal(self, i):
-        """Whether a general is no traitor."""
+        """Return whether general i is loyal."""
         return i not in self.disloyal
 
     def commander_is_loyal(self):
-        """Whether the commander is no traitor."""
+        """Return whether the commander is loyal."""
         return not any(self.is_commander(i) for i in self.disloyal)
 
     @action(fair="weak", some=Some)
     def give_orders(self, some):
-        """The commander orders some lieutenants to attack and the others to retreat: all the same if he is loyal
-        (OM(1), step 1)."""
+        """The commander sends each lieutenant an order, the same to all if he is loyal (OM(1), step 1)."""
         require(all(self.ordered[i] is None for i in self.General) and not any(self.is_commander(i) for i in some))
         everyone = {i for i in self.General if not self.is_commander(i)}
         if self.commander_is_loyal():
@@ -76,8 +75,7 @@ class ByzantineGenerals(Model):
 
     @action(fair="weak", fair_per=("j",), j=General, some=Some)
     def relay(self, j, some):
-        """A lieutenant tells the others that he was ordered to attack or to retreat: what he was ordered if he is loyal
-        (OM(1), step 2)."""
+        """A lieutenant relays an order to the other lieutenants, the one he received if he is loyal (OM(1), step 2)."""
         others = {i for i in self.General if i != j and not self.is_commander(i)}
         require(self.ordered[j] is not None and all(self.told[i][j] is None for i in others))
         require(some <= others and self.may_tell(j, some, others))
@@ -86,12 +84,12 @@ class ByzantineGenerals(Model):
                 self.told[i][j] = self.Order.ATTACK if i in some else self.Order.RETREAT
 
     def may_tell(self, j, some, others):
-        """Whether a lieutenant may tell some of the others ATTACK and the rest RETREAT: a traitor tells anything."""
+        """Return whether lieutenant j may relay ATTACK to `some` and RETREAT to the rest; a traitor always may."""
         return not self.is_loyal(j) or some == (others if self.ordered[j] == self.Order.ATTACK else set())
 
     @action(fair="weak", fair_per=("i",), i=General)
     def decide(self, i):
-        """A loyal lieutenant takes the majority of what he was ordered and told; a tie is RETREAT (OM(1), step 3)."""
+        """A loyal lieutenant decides by majority of the orders he received; a tie is RETREAT (OM(1), step 3)."""
         require(self.is_loyal(i) and not self.is_commander(i) and self.decided[i] is None)
         require(self.ordered[i] is not None)
         others = {j for j in self.General if j != i and not self.is_commander(j)}
@@ -99,7 +97,7 @@ class ByzantineGenerals(Model):
         self.decided[i] = self.choice(i, others)
 
     def choice(self, i, others):
-        """The majority of the orders that a lieutenant knows of (section 3, the function majority)."""
+        """Return the majority of the orders that lieutenant i received (section 3, the function majority)."""
         attack = sum(1 for j in others if self.told[i][j] == self.Order.ATTACK)
         if self.ordered[i] == self.Order.ATTACK:
             attack += 1
@@ -107,9 +105,9 @@ class ByzantineGenerals(Model):
 
 
 class ThreeGenerals(ByzantineGenerals):
-    """One of three generals is a traitor: a lieutenant cannot tell whether the other or the commander lies to him.
+    """With one traitor among three generals, a lieutenant cannot tell whether his peer or the commander is lying.
 
-    No algorithm could (section 2: there is no solution with fewer than 3m + 1 generals). Without a traitor it works.
+    No algorithm works with fewer than 3m + 1 generals (section 2). Without a traitor, three generals are enough.
     """
 
     generals = Param(3, minimum=3, maximum=8, doc="generals, the first of them the commander")
@@ -118,10 +116,10 @@ class ThreeGenerals(ByzantineGenerals):
 
 
 class TwoTraitors(ByzantineGenerals):
-    """Two traitors, and OM(1) all the same: one round of telling is too few, however many generals there are.
+    """OM(1) runs with two traitors, for which one round of relaying is too few with any number of generals.
 
-    OM(m) copes with m traitors (section 3, theorem 1). Seven generals are enough for two, but not with OM(1): that is
-    found too, in 1.9 million states.
+    OM(m) tolerates m traitors (section 3, theorem 1). Seven generals are enough for two traitors, but not with OM(1):
+    the search finds that counterexample too, in 1.9 million states.
     """
 
     generals = Param(5, minimum=3, maximum=8, doc="generals, the first of them the commander")

@@ -1,5 +1,5 @@
-"""CAP: no register is both consistent and available while its network is cut in two (Gilbert & Lynch, "Brewer's
-Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant Web Services", SIGACT News 33(2), 2002).
+"""CAP: no register is both consistent and available during a network partition (Gilbert & Lynch, "Brewer's Conjecture
+and the Feasibility of Consistent, Available, Partition-Tolerant Web Services", SIGACT News 33(2), 2002).
 """
 
 from __future__ import annotations
@@ -11,30 +11,30 @@ from quorate_invariants.cap import can_be_available, can_be_consistent, never_bo
 
 
 class Cap(Model):
-    """A register has a copy on each side of a network. Every rule for answering clients is tried, all at once.
+    """A register has a replica on each side of a network. One search covers every policy for answering clients.
 
-    A rule can only use what its side has heard from the other side. It says what a read returns, and whether a write is
-    confirmed to the client. There are 3 * 3 * 2 * 2 = 36 of them, and each is an initial state.
+    A policy depends only on whether a side has heard from the other side. It determines what a read returns and whether
+    a write is acknowledged. There are 3 * 3 * 2 * 2 = 36 policies, each an initial state.
 
-    The proof of theorem 1 compares two runs that look the same from the near side, and so does this model: in run 0
-    nobody writes, in run 1 a client writes at the far side. Then a client reads at the near side. Each rule has 6
-    states, so there are 216.
+    Like the proof of theorem 1, the model compares two executions that the near side cannot distinguish: run 0 has no
+    write, and in run 1 a client writes at the far side. A client then reads at the near side. Each policy has 6 states,
+    for a total of 216.
 
-    With `network=slow` nothing is lost: what did not get through arrives after the read. That helps nobody, since no
-    side can tell a slow network from a broken one (corollary 1.1). It adds one state to each rule.
+    With `network=slow`, messages are delayed until after the read instead of lost. The result is the same, because
+    neither side can distinguish a slow network from a partition (corollary 1.1). This adds one state per policy.
     """
 
     idea = "Consistency and availability"
 
     class Network(Enum):
-        """What happens to the messages between the two sides."""
+        """The behavior of the network between the two sides."""
 
         PARTITIONED = "partitioned"
         SLOW = "slow"
         CONNECTED = "connected"
 
     class Answer(Enum):
-        """What a read returns."""
+        """The result of a read."""
 
         OLD = "old"
         NEW = "new"
@@ -44,7 +44,7 @@ class Cap(Model):
 
     Run = Int(0, 1)
 
-    # The rule: what a read returns, and whether a write is confirmed, by whether the side has heard from the other
+    # The policy: the read result and the write acknowledgment, indexed by whether the side has heard from the other
     answers = Map(Bool(), Answer, init=...)
     confirms = Map(Bool(), Bool(), init=...)
 
@@ -57,7 +57,7 @@ class Cap(Model):
 
     @init(alone=Answer, told=Answer, confirms_alone=Bool(), confirms_told=Bool())
     def any_rule(self, alone, told, confirms_alone, confirms_told):
-        """Any rule at all."""
+        """The replicas start with an arbitrary policy."""
         self.answers[False] = alone
         self.answers[True] = told
         self.confirms[False] = confirms_alone
@@ -65,7 +65,7 @@ class Cap(Model):
 
     @action()
     def write(self):
-        """In run 1 a client writes at the far side, which tells the near side and waits for its reply, if any comes."""
+        """In run 1, a client writes at the far side, which notifies the near side and waits for a reply, if any."""
         require(self.confirmed is None)
         self.heard[1] = self.network == self.Network.CONNECTED
         self.confirmed = self.confirms[self.heard[1]]
@@ -78,14 +78,14 @@ class Cap(Model):
 
     @action()
     def arrive_late(self):
-        """The slow network delivers, after both clients have their answers."""
+        """The slow network delivers the write after both reads have returned."""
         require(self.network == self.Network.SLOW and not self.heard[1])
         require(all(self.returned[r] is not None for r in self.Run))
         self.heard[1] = True
 
 
 class NoPartition(Cap):
-    """The network is assumed never to fail. Then one rule is both consistent and available: wait for the other side."""
+    """The network is assumed never to fail, so waiting for the other side is both consistent and available."""
 
     network = Param(Cap.Network.CONNECTED, doc="whether messages are lost, arrive too late, or arrive at once")
 

@@ -1,5 +1,5 @@
-"""Strong, weak and eventual consistency, and what each costs (Gilbert & Lynch, "Brewer's Conjecture and the Feasibility
-of Consistent, Available, Partition-Tolerant Web Services", SIGACT News 33(2), 2002; Pritchett, "BASE: An Acid
+"""Trade-offs of strong, weak and eventual consistency (Gilbert & Lynch, "Brewer's Conjecture and the Feasibility of
+Consistent, Available, Partition-Tolerant Web Services", SIGACT News 33(2), 2002; Pritchett, "BASE: An Acid
 Alternative", ACM Queue 6(3), 2008; Vogels, "Eventually Consistent", CACM 52(1), 2009).
 """
 
@@ -12,20 +12,20 @@ from quorate_invariants.consistency import agrees_in_the_end, always_answers, re
 
 
 class Consistency(Model):
-    """One value is kept by several replicas, in one of three ways. No way has all three properties.
+    """Replicas store one value in one of three consistency modes. No mode satisfies all three properties.
 
-    `strong`: a majority takes part in every read and write. `eventual`: any replica answers alone, and tells the others
-    later; this is what BASE stands for (basically available, soft state, eventually consistent). `weak`: the same, but
-    nobody makes sure that the others are told.
+    `strong`: every read and write needs a majority. `eventual`: any replica answers alone and propagates writes later,
+    as in BASE (basically available, soft state, eventually consistent). `weak`: any replica answers alone, with no
+    guarantee that writes propagate.
 
-    A read or write is one step. So are a partition, which puts some replicas on one side and the others on the other,
-    and its end. A write counts up, so that the highest value is the last one.
+    Reads and writes are atomic, as are splitting the replicas into two partitions and healing the split. Each write
+    increments the value, so the highest value is the latest.
     """
 
     idea = "Consistency and availability"
 
     class Mode(Enum):
-        """How the replicas work together."""
+        """The consistency mode."""
 
         STRONG = "strong"
         EVENTUAL = "eventual"
@@ -40,32 +40,32 @@ class Consistency(Model):
     Value = Int(0, writes)
 
     copy = Map(Replica, Value, init=0)
-    # the last write that was confirmed to its client
+    # The last write acknowledged to a client
     latest = Var(Value, init=0)
-    # whether the last request got no answer, or an old one
+    # The outcome of the last request
     refused = Bool(init=False)
     stale = Bool(init=False)
 
-    # the replicas on the smaller side of a partition, or none
+    # The smaller side of the partition; empty if there is no partition
     apart = Set(Replica, init=set())
     partitions_left = Int(0, partitions, init=partitions)
 
     properties = [reads_the_last_write, always_answers, agrees_in_the_end]
 
     def needs_majority(self):
-        """Whether a replica answers only together with a majority."""
+        """Return whether a replica needs a majority to answer."""
         return self.mode == self.Mode.STRONG
 
     def tells_others(self):
-        """Whether a replica makes sure that the others hear of a write."""
+        """Return whether replicas propagate writes to each other."""
         return self.mode != self.Mode.WEAK
 
     def side_of(self, r):
-        """The replicas that replica r reaches, and itself."""
+        """Return the replicas that r can reach, including r."""
         return {s for s in self.Replica if (s in self.apart) == (r in self.apart)}
 
     def refuses(self, r):
-        """Whether replica r gives no answer, for want of a majority."""
+        """Return whether replica r refuses requests because it cannot reach a majority."""
         return self.needs_majority() and 2 * len(self.side_of(r)) <= self.replicas
 
     @action(r=Replica)
@@ -89,13 +89,13 @@ class Consistency(Model):
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def tell(self, r, s):
-        """Replica r tells s of a write that s has missed."""
+        """Replica r sends replica s a write that s has missed."""
         require(self.tells_others() and s in self.side_of(r) and self.copy[s] < self.copy[r])
         self.copy[s] = self.copy[r]
 
     @action(side=Set(Replica))
     def part(self, side):
-        """The network is cut in two."""
+        """The network splits into two partitions."""
         require(self.partitions_left > 0 and len(self.apart) == 0)
         require(len(side) > 0 and 2 * len(side) <= self.replicas)
         self.partitions_left -= 1
@@ -103,6 +103,6 @@ class Consistency(Model):
 
     @action(fair="weak")
     def heal(self):
-        """The network is whole again."""
+        """The partition heals."""
         require(len(self.apart) > 0)
         self.apart = set()

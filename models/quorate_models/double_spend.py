@@ -1,4 +1,4 @@
-"""The race of a double spend (Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, section 11; Rosenfeld,
+"""The double-spend race (Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, section 11; Rosenfeld,
 "Analysis of Hashrate-Based Double Spending", 2014).
 """
 
@@ -10,9 +10,9 @@ from quorate import Bool, Int, Model, Param, Random, action, chance, invariant, 
 class DoubleSpend(Model):
     """A merchant delivers after some confirmations, while an attacker mines a chain without the payment.
 
-    Each block is found by the attacker with the chance of his share of all computing power. He may go on after the
-    delivery until his chain is as long as the public one: like Nakamoto, we give him one block before he pays, which
-    then decides the race. From far behind he hardly ever gets there, so it does not matter where he gives up.
+    The attacker finds each block with probability equal to his share of the hash rate. After delivery he continues
+    until his chain is as long as the public one. As in Nakamoto's paper, he mines one block before paying, which breaks
+    the tie. Catching up from far behind is so unlikely that the point where he gives up hardly matters.
     """
 
     idea = "Chance and time"
@@ -22,12 +22,12 @@ class DoubleSpend(Model):
     hopeless = Param(40, minimum=1, maximum=1000, doc="how many blocks behind the attacker gives up")
 
     confirmed = Int(0, confirmations, init=0)
-    # how much longer the public chain is
+    # The public chain's lead, in blocks
     behind = Int(0 - confirmations - 1, hopeless, init=0)
 
     @action(by_attacker=Random(Bool(), {True: percent / 100}))
     def find_block(self, by_attacker):
-        """The next block is found: in secret by the attacker, or for the public chain."""
+        """Either the attacker mines a secret block, or the public chain grows by one block."""
         require(not self.is_reversed() and self.behind < self.hopeless)
         if by_attacker:
             self.behind -= 1
@@ -36,17 +36,17 @@ class DoubleSpend(Model):
             self.confirmed = min(self.confirmed + 1, self.confirmations)
 
     def is_reversed(self):
-        """The merchant has delivered, or is sure to do so too late, and the attacker's chain is as long."""
+        """Return whether the attacker has caught up after delivery, or is certain to be level at delivery."""
         return (self.confirmed == self.confirmations and self.behind <= 0) or self.behind < -self.confirmations
 
     @invariant
     def public_chain_has_the_confirmations(self):
-        """The public chain is at most as much longer as it has blocks, until all confirmations are there."""
+        """Before delivery, the public chain's lead is at most the number of confirmations so far."""
         return self.behind <= self.confirmed or self.confirmed == self.confirmations
 
     @reachable
     def payment_can_be_reversed(self):
-        """No number of confirmations is final."""
+        """The payment can be reversed despite its confirmations."""
         return self.is_reversed()
 
     @chance

@@ -1,6 +1,4 @@
-"""How a consumer finds its provider in Dubbo (Apache Dubbo, documentation of version 2, "Architecture": connectivity
-and robustness).
-"""
+"""Service discovery in Dubbo (Apache Dubbo 2 documentation, "Architecture": connectivity and robustness)."""
 
 from __future__ import annotations
 
@@ -9,10 +7,10 @@ from quorate_invariants.registries import calls_survive_outages, finds_the_provi
 
 
 class Dubbo(Model):
-    """A consumer asks the registry where its provider is, keeps the answer, and calls the provider directly.
+    """A consumer looks up its provider in the registry, caches the address, and calls the provider directly.
 
-    When the provider moves to another address, the registry tells the consumer. So calls go on while the registry is
-    down, as long as the provider stays where it is.
+    The registry notifies the consumer when the provider moves. Calls therefore succeed during a registry outage, as
+    long as the provider keeps its address.
     """
 
     idea = "Registries"
@@ -25,9 +23,9 @@ class Dubbo(Model):
     provider = Var(Address, init=0)
     registry_up = Bool(init=True)
     registered = Option(Address, init=None)
-    # the address that the consumer was told
+    # The consumer's cached address
     known = Option(Address, init=None)
-    # whether the last call found nobody
+    # True if the last call did not reach the provider
     failed = Bool(init=False)
     outages_left = Int(0, outages, init=outages)
 
@@ -35,24 +33,24 @@ class Dubbo(Model):
 
     @action(fair="weak")
     def register(self):
-        """The provider tells the registry its address."""
+        """The provider registers its address."""
         require(self.registry_up and self.registered != self.provider)
         self.registered = self.provider
 
     @action(fair="weak")
     def subscribe(self):
-        """The consumer starts, and asks the registry for its provider."""
+        """The consumer starts and looks up its provider in the registry."""
         require(self.registry_up and self.known is None and self.registered is not None)
         self.known = self.registered
 
     @action(fair="weak")
     def notify(self):
-        """The registry tells the consumer that the provider has another address."""
+        """The registry notifies the consumer of the provider's new address."""
         require(self.notifies() and self.registry_up and self.known is not None and self.known != self.registered)
         self.known = self.registered
 
     def notifies(self):
-        """Whether the registry tells its subscribers of changes."""
+        """Return whether the registry notifies subscribers of changes."""
         return True
 
     @action()
@@ -62,46 +60,46 @@ class Dubbo(Model):
         self.failed = self.target() != self.provider
 
     def target(self):
-        """The address that the consumer calls: the one that it was told last."""
+        """Return the address that the consumer calls: the cached one."""
         return self.known
 
     @action()
     def move(self):
-        """The provider starts again at another address."""
+        """The provider restarts at a new address."""
         require(self.provider < self.moves)
         self.provider += 1
 
     @action()
     def go_down(self):
-        """The registry goes down, and keeps its data."""
+        """The registry goes down without losing data."""
         require(self.registry_up and self.outages_left > 0)
         self.outages_left -= 1
         self.registry_up = False
 
     @action(fair="weak")
     def come_back(self):
-        """The registry is back."""
+        """The registry recovers."""
         require(not self.registry_up)
         self.registry_up = True
 
 
 class AsksOnlyAtTheStart(Dubbo):
-    """A consumer asks the registry when it starts, and never again. It does not find a provider that has moved."""
+    """The consumer queries the registry only at startup, so it never finds a provider that has moved."""
 
     properties = [calls_survive_outages, finds_the_provider]
     expected = violates(finds_the_provider, found_at={"moves": 1, "outages": 0}, hidden_at={"moves": 0})
 
     def notifies(self):
-        """Nobody is told of changes."""
+        """Send no change notifications."""
         return False
 
 
 class AsksForEachCall(Dubbo):
-    """A consumer asks the registry before each call, and keeps no address. When the registry is down, calls fail."""
+    """The consumer queries the registry on every call instead of caching, so calls fail during a registry outage."""
 
     properties = [calls_survive_outages, finds_the_provider]
     expected = violates(calls_survive_outages, found_at={"moves": 0, "outages": 1}, hidden_at={"outages": 0})
 
     def target(self):
-        """The address that the registry has now, if it answers."""
+        """Return the registered address, or None if the registry is down."""
         return self.registered if self.registry_up else None

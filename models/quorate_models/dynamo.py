@@ -1,5 +1,5 @@
-"""Reading and writing with quorums as in Dynamo (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store",
-SOSP 2007; Gifford, "Weighted Voting for Replicated Data", SOSP 1979).
+"""Quorum reads and writes as in Dynamo (DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP
+2007; Gifford, "Weighted Voting for Replicated Data", SOSP 1979).
 """
 
 from __future__ import annotations
@@ -25,18 +25,17 @@ from quorate_invariants.quorum_store import all_catch_up, fresh_read, never_inve
 
 
 class Dynamo(Model):
-    """One key is kept by N replicas. A write is done when W of them have it, a read when R have answered.
+    """N replicas store one key. A write completes after W acknowledgments, and a read after R responses.
 
-    If R + W > N, the replicas that a read hears meet those that any finished write has reached (section 4.5). One
-    client reads at a time, as often as it likes; writes may overlap with it and each other. Versions are numbered in
-    the order in which writes begin: the vector clocks of section 4.4, which tell whether one write knew of another, are
-    in `version-vectors`.
+    If R + W > N, every read quorum intersects the quorum of every completed write (section 4.5). Reads are unlimited
+    but run one at a time; writes may overlap reads and each other. Versions are numbered in the order in which writes
+    begin. The vector clocks of section 4.4, which track causality between writes, are modeled in `version-vectors`.
 
-    The network keeps every message: a replica that is slow, or down for a while, is one that is not heard for long.
-    What has not reached a replica by then, it gets by read repair (section 5) or from another replica, as the
-    comparison of Merkle trees finds (section 4.7).
+    The network keeps every message, so a slow or temporarily failed replica appears as a long delay. A replica receives
+    missed writes through read repair (section 5) or through anti-entropy with another replica, which Dynamo implements
+    by comparing Merkle trees (section 4.7).
 
-    Larger: writes=3 has 477,732 states, N=5 with R=3, W=3 and writes=1 has 57,047; seconds both.
+    writes=3 has 477,732 states; N=5 with R=3, W=3 and writes=1 has 57,047. Both take seconds.
     """
 
     idea = "Gossip and replication"
@@ -53,9 +52,9 @@ class Dynamo(Model):
 
     stored = Map(Replica, Version, init=0)
     begun = Var(Version, init=0)
-    # the replicas that have acknowledged a write to its coordinator
+    # The replicas that have acknowledged each write to its coordinator
     acks = Map(Version, Set(Replica), init=set())
-    # the read that is under way: what has been answered, and what was finished when it began
+    # The current read: its responses, and the latest write that had completed when it began
     reading = Bool(init=False)
     answers = Map(Replica, Version | None, init=None)
     at_least = Var(Version, init=0)
@@ -64,7 +63,7 @@ class Dynamo(Model):
 
     properties = [no_stale_read, never_invents, fresh_read, all_catch_up]
 
-    # R and W are for so many replicas: with one more, a read may miss all that have the write
+    # R and W are sized for N=3: with a fourth replica, read and write quorums need not intersect.
     more_replicas = violates(no_stale_read, found_at={"N": 4})
 
     @action()
@@ -76,17 +75,17 @@ class Dynamo(Model):
 
     @receive(Put, r=Replica)
     def store(self, m, r):
-        """Replica r keeps the version, unless it has a newer one, and acknowledges it (section 4.5)."""
+        """Replica r stores the version unless it has a newer one, and acknowledges it (section 4.5)."""
         self.stored[r] = max(self.stored[r], m.version)
         self.acks[m.version].add(r)
 
     def finished(self, v):
-        """Whether version v has been acknowledged by W replicas, and so was reported as written (section 4.5)."""
+        """Return whether W replicas have acknowledged version v, which completes the write (section 4.5)."""
         return len(self.acks[v]) >= self.W
 
     @action()
     def begin_read(self):
-        """A client's read begins (section 4.5, get). What must not be missed is what is finished by now."""
+        """A client begins a read, which must reflect every write completed so far (section 4.5, get)."""
         require(not self.reading)
         self.reading = True
         self.result = None
@@ -96,13 +95,13 @@ class Dynamo(Model):
 
     @action(r=Replica)
     def answer(self, r):
-        """Replica r answers with the version it has (section 4.5)."""
+        """Replica r responds with its stored version (section 4.5)."""
         require(self.reading and self.answers[r] is None)
         self.answers[r] = self.stored[r]
 
     @action()
     def end_read(self):
-        """Of at least R answers the newest is the result (section 4.5)."""
+        """The read returns the newest version among at least R responses (section 4.5)."""
         require(self.reading)
         given = {r for r in self.Replica if self.answers[r] is not None}
         require(len(given) >= self.R)
@@ -111,22 +110,22 @@ class Dynamo(Model):
 
     @action(r=Replica)
     def read_repair(self, r):
-        """A replica that answered an older version than the result is given the result (section 5)."""
+        """The read's result is written back to a replica that responded with an older version (section 5)."""
         require(self.result is not None and self.answers[r] is not None and self.stored[r] < self.result)
         self.stored[r] = self.result
 
     @action(fair="weak", fair_per=("r", "s"), r=Replica, s=Replica)
     def synchronize(self, r, s):
-        """Replica s finds that r has a newer version, and takes it (section 4.7, anti-entropy)."""
+        """Replica s copies a newer version from replica r (section 4.7, anti-entropy)."""
         require(self.stored[s] < self.stored[r])
         self.stored[s] = self.stored[r]
 
 
 class WeakQuorums(Dynamo):
-    """R and W are 1, for speed; a read may hear a replica that no finished write has reached yet.
+    """R and W are 1, so a read can return the value of a replica that has missed a completed write.
 
-    Section 6 of the paper says that (N, R, W) = (3, 2, 2) is the common choice, and that low R and W trade consistency
-    for availability. The text is the protocol's own: only the numbers break it.
+    Section 6 of the paper gives (N, R, W) = (3, 2, 2) as the common choice, and notes that low R and W trade
+    consistency for availability. The protocol is unchanged; only the parameters differ.
     """
 
     R = Param(1, minimum=1, maximum=8, doc="replicas that a read waits for")
@@ -140,16 +139,16 @@ class WeakQuorums(Dynamo):
 
 
 class SloppyQuorum(Dynamo):
-    """A write that does not reach a replica goes to another node, which stands in for it and counts (section 4.6).
+    """A stand-in node accepts a write for an unreachable replica and counts toward the write quorum (section 4.6).
 
-    The node keeps a hint as to whom the write was meant for, and hands it over later (hinted handoff). That keeps the
-    store writable while replicas are away, and it keeps no quorum: R and W count nodes of different sets, and R + W > N
-    says nothing about these.
+    The stand-in records the intended replica and forwards the write later (hinted handoff). The store stays writable
+    while replicas are down, but R and W now count nodes from different sets, so R + W > N no longer guarantees that the
+    quorums intersect.
     """
 
     stand_ins = Param(1, minimum=0, maximum=8, doc="replicas that others may stand in for at a time")
 
-    # the version that someone keeps for replica r, 0 if none
+    # The version that a stand-in holds for each replica, or 0
     hinted = Map(Dynamo.Replica, Dynamo.Version, init=0)
 
     expected = violates(
@@ -160,7 +159,7 @@ class SloppyQuorum(Dynamo):
 
     @receive(Dynamo.Put, r=Dynamo.Replica)
     def stand_in(self, m, r):
-        """A node that is no replica of the key takes a write in place of replica r (section 4.6)."""
+        """A node that does not replicate the key accepts a write on behalf of replica r (section 4.6)."""
         require(self.hinted[r] < m.version)
         require(self.hinted[r] > 0 or sum(self.hinted[s] > 0 for s in self.Replica) < self.stand_ins)
         self.hinted[r] = m.version
@@ -168,7 +167,7 @@ class SloppyQuorum(Dynamo):
 
     @action(fair="weak", fair_per=("r",), r=Dynamo.Replica)
     def hand_off(self, r):
-        """The node that stands in for replica r hands over what it has for it (section 4.6)."""
+        """The stand-in forwards its hinted write to replica r (section 4.6)."""
         require(self.hinted[r] > 0)
         self.stored[r] = max(self.stored[r], self.hinted[r])
         self.hinted[r] = 0

@@ -1,4 +1,4 @@
-"""Randomised election timeouts (Ongaro, "Consensus: Bridging Theory and Practice", 2014, sections 3.4 and 9.3)."""
+"""Randomized election timeouts (Ongaro, "Consensus: Bridging Theory and Practice", 2014, sections 3.4 and 9.3)."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ from quorate import (
 
 
 class ElectionTimeouts(Model):
-    """The leader has crashed. The others wait, each for a random time, and the first to stand asks them for votes.
+    """After the leader crashes, each server waits for a random timeout, then becomes a candidate and requests votes.
 
-    If two stand before they hear of each other, the votes may be split, and both wait again. A wide range of timeouts
-    makes that rare, but all wait longer. `quorate chance` says how long the cluster has no leader.
+    If two servers time out before hearing from each other, the vote may split and both wait again. A wider timeout
+    range makes splits rarer but waits longer. `quorate chance` computes the expected time without a leader.
     """
 
     idea = "Chance and time"
@@ -43,7 +43,7 @@ class ElectionTimeouts(Model):
     Wait = Int(least, least + spread)
 
     patience = Map(S, Timer(least + spread), init=...)
-    # terms are counted from the lowest
+    # Relative to the lowest current term
     term = Map(S, Int(0, ahead + 1), init=0)
     voted_for = Map(S, S | None, init=None)
     asking = Map(S, Timer(broadcast), init=None)
@@ -53,13 +53,13 @@ class ElectionTimeouts(Model):
 
     @init(waits=Random(Map(S, Wait)))
     def crashed(self, waits):
-        """All heard of the leader at the same time, and began to wait."""
+        """All servers start their election timers together, at the leader's last heartbeat."""
         for i in self.S:
             self.patience[i] = waits[i]
 
     @action(i=S, wait=Random(Wait))
     def stand(self, i, wait):
-        """A timeout: a new term, a vote for oneself, and requests to the others (section 3.4)."""
+        """A server times out, increments its term, votes for itself, and requests votes (section 3.4)."""
         require(self.leader is None and self.patience[i] == 0)
         self.patience[i] = wait
         self.term[i] += 1
@@ -71,7 +71,7 @@ class ElectionTimeouts(Model):
 
     @action(i=S, j=S, wait=Random(Wait))
     def answer(self, i, j, wait):
-        """Server j hears that i asks, and votes if it has not voted in this term; then it waits anew (section 3.4)."""
+        """Server j receives i's request; if it can still vote in that term, it votes and resets its timer (3.4)."""
         require(self.leader is None and self.asking[i] == 0 and j in self.asked[i])
         self.asked[i].discard(j)
         if len(self.asked[i]) == 0:
@@ -89,7 +89,7 @@ class ElectionTimeouts(Model):
         self.count_from_lowest()
 
     def count_from_lowest(self):
-        """Terms only matter beside each other."""
+        """Shift all terms so that the lowest is 0; only their differences matter."""
         low = min(self.term[i] for i in self.S)
         within(all(self.term[i] - low <= self.ahead for i in self.S))
         for i in self.S:
@@ -97,20 +97,20 @@ class ElectionTimeouts(Model):
 
     @invariant
     def leader_has_a_majority(self):
-        """Whoever leads has the votes of more than half of all servers, the crashed one among them."""
+        """A leader has votes from a majority of all servers, counting the crashed one."""
         return self.leader is None or 2 * self.votes[self.leader] > self.servers
 
     @reachable
     def is_led(self):
-        """There is a leader again."""
+        """A new leader is elected."""
         return self.leader is not None
 
     @chance
     def votes_are_split(self):
-        """All stand in one term, and nobody can win it."""
+        """All servers are candidates in the same term, so none can win it."""
         return self.leader is None and all(self.voted_for[i] == i and self.term[i] == 0 for i in self.S)
 
     @expected(reward="tick")
     def has_leader(self):
-        """There is a leader again."""
+        """A new leader is elected."""
         return self.leader is not None

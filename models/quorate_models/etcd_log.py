@@ -1,7 +1,7 @@
-"""The trace log of etcd's raft library, for `check-log` with the model `etcd-raft`.
+"""A `check-log` adapter that validates traces of etcd's raft library against the model `etcd-raft`.
 
-Built with the tag `with_tla`, the library reports each of its steps (`state_trace.go`). Its own example of such a log
-is `tla/example.ndjson`:
+When built with the tag `with_tla`, the library logs each of its steps (`state_trace.go`). It ships an example trace,
+`tla/example.ndjson`:
 
     quorate check-log quorate_models.etcd_log:EtcdLog example.ndjson
 """
@@ -15,33 +15,33 @@ from quorate import Adapter, Int, action
 from quorate_models.etcd_raft import EtcdRaft
 
 FIRST = 5
-"""So many servers begin, and each has its own entry at the beginning of the log, which the model leaves out."""
+"""The number of initial servers. Each has a bootstrap entry at the start of the log, which the model omits."""
 
 
 MOST_BEHIND = 3
-"""So many entries at most are taken into account."""
+"""The maximum number of entries by which the commit index in a message may lag the leader's."""
 
 
 class LateNews(EtcdRaft):
-    """A message may have been sent before its leader committed some more entries: its news are that much behind."""
+    """A message may carry a stale commit index, because the leader committed more entries after sending it."""
 
     @action(i=EtcdRaft.Server, j=EtcdRaft.Server, n=EtcdRaft.Index, behind=Int(0, MOST_BEHIND))
     def append_entries(self, i, j, n, behind):
-        """A leader sends entries, and says how far it had committed."""
+        """A leader sends entries with a commit index that is `behind` entries out of date."""
         before = self.commit_index[j]
         super().append_entries(i, j, n)
         self.commit_index[j] = max(before, self.commit_index[j] - behind)
 
 
 class EtcdLog(Adapter):
-    """A cluster of five servers, to which others are added, and from which some are removed.
+    """An adapter for a cluster that starts with five servers, then adds and removes servers.
 
-    A message is a step when its receiver has dealt with it. What a server says of itself is compared: its term, role
-    and configuration, and how far a leader has committed.
+    A message becomes a step once its receiver has processed it. The model is compared with the state that each server
+    reports: its term, role and configuration, and a leader's commit index.
     """
 
     model = LateNews(servers=10, members=FIRST, max_term=15, max_log=128, crashes=0)
-    # The library leaves a joint configuration by itself, and does not say so
+    # The library leaves a joint configuration automatically, without logging an event.
     hidden = ("leave_joint",)
 
     def __init__(self) -> None:
@@ -50,7 +50,7 @@ class EtcdLog(Adapter):
         self.restoring: dict[str, int] = {}
 
     def observe(self, line: Any) -> dict[str, Any] | None:
-        """The step that a line tells of, if it is one of the model."""
+        """Return the model step for a log line, or None if it has none."""
         event = line["event"]
         i, message = server(event["nid"]), event.get("msg")
         before, committed = self.committed[i], max(event["state"]["commit"] - FIRST, 0)
@@ -89,22 +89,22 @@ class EtcdLog(Adapter):
 
 
 def server(number: str) -> str:
-    """A server as the model names it."""
+    """Return the model's name for a server ID."""
     return f"s{number}"
 
 
 def servers(numbers: Any) -> list[str]:
-    """Some servers."""
+    """Return the model's names for several server IDs."""
     return [server(number) for number in numbers]
 
 
 def step(action: str, **arguments: Any) -> dict[str, Any]:
-    """An action with what is known of its arguments."""
+    """Return a step with an action name and its known arguments."""
     return {"action": action, "arguments": arguments}
 
 
 def said(i: str, event: Any, **state: Any) -> dict[str, Any]:
-    """The state that a server reports with its step. The library begins in term 1, the model in term 0."""
+    """Return the state that server i reports in an event. Terms start at 1 in the library and at 0 in the model."""
     state["term"] = event["state"]["term"] - 1
     state["config"] = {"voters": servers(event["conf"][0]), "outgoing": servers(event["conf"][1])}
     return {"state": {name: {i: value} for name, value in state.items()}}

@@ -1,5 +1,5 @@
-"""etcd's raft library, as it differs from Raft: when a configuration is in force, joint consensus, leadership transfer
-and snapshots (go.etcd.io/raft, raft.go; names such as `hup` and MsgSnap are of that file).
+"""The differences between etcd's raft library and Raft: when a configuration takes effect, joint consensus, leadership
+transfer and snapshots (go.etcd.io/raft, raft.go; names such as `hup` and MsgSnap refer to that file).
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ from quorate_models.raft.elections import Elections
 
 
 class EtcdRaft(Elections):
-    """A new configuration is in force on a server when the server *applies* its entry, not when it appends it.
+    """A new configuration takes effect on a server when the server *applies* its entry, not when it appends it.
 
-    So servers may be several configurations apart, and two rules keep their majorities together: a leader proposes a
-    change when it has applied the one before, and nobody campaigns with a committed change that it has not applied.
+    Servers may therefore be several configurations apart. Two rules keep their quorums intersecting: a leader proposes
+    a change only after applying the previous one, and no server campaigns with a committed but unapplied change.
 
-    Elections are those of `raft`. A leader may send its log to anyone, also to who is not a voter yet, or no more. It
-    finds out in one step where a log departs from its own. Its messages arrive at once or never; the answers take their
-    time, since it may commit at any later moment. What a server writes is on its disk at once (`raft-disks` has what
-    follows if not). Leases, reads and PreVote are left out.
+    Elections are as in `raft`. A leader may replicate to any server, including future and former voters, and finds the
+    point where the logs diverge in one step. Its messages arrive immediately or never; responses are effectively
+    delayed, since it may commit at any later time. Writes are durable immediately (`raft-disks` drops that assumption).
+    Leases, reads and PreVote are omitted.
 
     The default has 2.8 M states. servers=4 with max_log=1 has 12.4 M.
     """
@@ -42,16 +42,16 @@ class EtcdRaft(Elections):
 
     Index = Int(0, max_log)
     Voters = Set(Elections.Server)
-    # In a joint configuration the outgoing voters have a say too; else there are none (ConfState)
+    # `outgoing` is empty except in a joint configuration (ConfState)
     Config = Record(voters=Voters, outgoing=Voters)
     Entry = Record(term=Elections.Term, change=Config | None)
 
     log = Map(Elections.Server, Seq(Entry, max_log), init=(), durable=True)
     commit_index = Map(Elections.Server, Index, init=0, durable=True)
-    # The configuration in force, and the index of its entry
+    # The active configuration, and the index of its entry
     config = Map(Elections.Server, Config, init=..., durable=True)
     applied = Map(Elections.Server, Index, init=0, durable=True)
-    # Of leaders: up to where each server has confirmed the log (Progress.Match)
+    # Leader state: the highest index that each server has acknowledged (Progress.Match)
     match_index = Map(Elections.Server, Map(Elections.Server, Index), init=0)
 
     properties = [
@@ -71,47 +71,47 @@ class EtcdRaft(Elections):
 
     @init(voters=Voters)
     def bootstrap(self, voters):
-        """The first voters know each other. Who comes later knows nobody, and learns of them from the log."""
+        """The initial voters know the configuration. Other servers start with none and learn it from the log."""
         require(len(voters) == min(self.members, self.servers))
         self.config = {i: self.Config(voters=voters if i in voters else set(), outgoing=set()) for i in self.Server}
 
     # -- elections
 
     def may_stand(self, i):
-        """A voter campaigns if it has applied all changes that it knows to be committed (`hup`)."""
+        """Return whether server i is a voter and has applied every change that it knows to be committed (`hup`)."""
         return i in self.voters(i) and not self.has_unapplied_change(i)
 
     def has_unapplied_change(self, i):
-        """True if a committed change is not in force yet (`hasUnappliedConfChanges`)."""
+        """Return whether server i has a committed but unapplied change (`hasUnappliedConfChanges`)."""
         return any(self.holds_up(self.log[i][k]) for k in range(self.applied[i], self.commit_index[i]))
 
     def holds_up(self, entry):
-        """True if nobody campaigns before this entry is applied: it has a change (ConfChange or ConfChangeV2)."""
+        """Return whether an entry blocks campaigning until it is applied (ConfChange or ConfChangeV2)."""
         return entry.change is not None
 
     @action(i=Elections.Server, j=Elections.Server)
     def transfer_leadership(self, i, j):
-        """A leader has a voter whose log is complete campaign at once (MsgTransferLeader, MsgTimeoutNow)."""
+        """A leader tells a fully caught-up voter to campaign immediately (MsgTransferLeader, MsgTimeoutNow)."""
         require(self.role[i] == self.Role.LEADER and self.may_talk(i, j) and self.term[j] == self.term[i])
         require(self.match_index[i][j] == len(self.log[i]) and self.may_take_over(j))
         self.stand(j)
 
     def may_take_over(self, j):
-        """A server that is asked to campaign does so if it might by itself (`hup` too)."""
+        """Return whether server j may campaign on request; the rule is the same as after a timeout (`hup`)."""
         return self.may_stand(j)
 
     def up_to_date(self, i, j):
-        """True if the log of candidate i is at least as up to date as that of server j."""
+        """Return whether candidate i's log is at least as up-to-date as server j's."""
         mine = self.last_term(i)
         theirs = self.last_term(j)
         return mine > theirs or (mine == theirs and len(self.log[i]) >= len(self.log[j]))
 
     def last_term(self, i):
-        """The term of the last entry of a server's log, 0 if it is empty."""
+        """Return the term of server i's last entry, or 0 if its log is empty."""
         return self.log[i][-1].term if len(self.log[i]) > 0 else 0
 
     def step_down(self, i):
-        """Only a leader knows how far the others are."""
+        """Step down and clear the match indexes, which only a leader tracks."""
         super().step_down(i)
         for j in self.Server:
             self.match_index[i][j] = 0
@@ -119,27 +119,27 @@ class EtcdRaft(Elections):
     # -- configurations
 
     def voters(self, i):
-        """All who have a say, as server i knows it."""
+        """Return the incoming and outgoing voters in server i's configuration."""
         return self.config[i].voters | self.config[i].outgoing
 
     def may_talk(self, i, j):
-        """Candidates and leaders call the voters that they know of. Whoever is called answers."""
+        """Return whether j is another voter in i's configuration. The recipient's configuration does not matter."""
         return i != j and j in self.voters(i)
 
     def has_majority(self, i, group):
-        """In a joint configuration both groups of voters have to agree."""
+        """Return whether a group is a quorum for server i; a joint configuration needs both majorities."""
         outgoing = self.config[i].outgoing
         return self.is_majority(group, self.config[i].voters) and (
             len(outgoing) == 0 or self.is_majority(group, outgoing)
         )
 
     def is_majority(self, group, voters):
-        """True if more than half of the voters are in a group."""
+        """Return whether a group contains a majority of the voters."""
         return 2 * len(group & voters) > len(voters)
 
     @action(i=Elections.Server, voters=Voters)
     def propose_change(self, i, voters):
-        """A leader proposes new voters: at once if one comes or goes, else by way of a joint configuration."""
+        """A leader proposes new voters: directly if one is added or removed, otherwise through joint consensus."""
         now = self.config[i]
         require(self.may_propose_change(i) and len(now.outgoing) == 0 and len(voters) > 0 and voters != now.voters)
         is_simple = len(voters ^ now.voters) == 1
@@ -147,17 +147,17 @@ class EtcdRaft(Elections):
 
     @action(i=Elections.Server)
     def leave_joint(self, i):
-        """A leader proposes that the outgoing voters go."""
+        """A leader proposes to leave the joint configuration."""
         require(self.may_propose_change(i) and len(self.config[i].outgoing) > 0)
         self.append(i, self.Config(voters=self.config[i].voters, outgoing=set()))
 
     def may_propose_change(self, i):
-        """A leader has applied all changes of its log, committed or not (`pendingConfIndex`, which may wait longer)."""
+        """Return whether i has applied all changes in its log, even uncommitted (`pendingConfIndex` is stricter)."""
         return all(entry.change is None for entry in self.log[i][self.applied[i] :])
 
     @action(i=Elections.Server)
     def apply_change(self, i):
-        """The program applies the next committed change (`ApplyConfChange`); it may take its time."""
+        """A server applies the next committed configuration change, after any delay (`ApplyConfChange`)."""
         waiting = [k for k in range(self.applied[i], self.commit_index[i]) if self.log[i][k].change is not None]
         require(len(waiting) > 0)
         self.config[i] = self.log[i][waiting[0]].change
@@ -171,7 +171,7 @@ class EtcdRaft(Elections):
         self.append(i, None)
 
     def append(self, i, change):
-        """A leader appends an entry to its log."""
+        """Append an entry to leader i's log."""
         require(self.role[i] == self.Role.LEADER)
         within(len(self.log[i]) < self.max_log)
         self.log[i].append(self.Entry(term=self.term[i], change=change))
@@ -187,7 +187,7 @@ class EtcdRaft(Elections):
 
     @action(i=Elections.Server, j=Elections.Server, n=Index)
     def send_snapshot(self, i, j, n):
-        """A leader sends what it had applied up to index n, with the configuration there (MsgSnap, `restore`)."""
+        """A leader sends a snapshot of its applied state and configuration at index n (MsgSnap, `restore`)."""
         require(self.commit_index[j] < n <= self.commit_index[i])
         require(all(entry.change is None for entry in self.log[i][self.applied[i] : n]))
         self.reach(i, j, n)
@@ -200,7 +200,7 @@ class EtcdRaft(Elections):
                     self.applied[j] = k + 1
 
     def reach(self, i, j, n):
-        """A message of a leader arrives: the server follows it, and will confirm the log up to index n."""
+        """Deliver a message from leader i: server j becomes its follower and acknowledges the log up to index n."""
         require(self.role[i] == self.Role.LEADER and i != j and self.term[j] <= self.term[i])
         self.observe_term(j, self.term[i])
         self.step_down(j)
@@ -208,7 +208,7 @@ class EtcdRaft(Elections):
 
     @action(i=Elections.Server, n=Index)
     def advance_commit_index(self, i, n):
-        """A leader hears that a majority has its log up to an entry of its own term, and commits it (`maybeCommit`)."""
+        """A leader commits up to an entry of its own term that a quorum has acknowledged (`maybeCommit`)."""
         require(self.role[i] == self.Role.LEADER and self.commit_index[i] < n <= len(self.log[i]))
         require(self.log[i][n - 1].term == self.term[i])
         require(self.has_majority(i, {j for j in self.Server if i == j or self.match_index[i][j] >= n}))
@@ -216,36 +216,34 @@ class EtcdRaft(Elections):
 
 
 class CampaignsWithOldVoters(EtcdRaft):
-    """A server campaigns though it has not applied a change that it knows to be committed (etcd issue 7280).
+    """A server campaigns although it has not applied a change that it knows to be committed (etcd issue 7280).
 
-    Two changes behind, it wins with a majority of the first voters, while a majority of the last ones elects another
-    leader for the same term. One change is not enough: the majorities before and after it meet.
+    A server two changes behind wins a majority of the original voters, while a majority of the current voters elects
+    another leader in the same term. One change is not enough, because consecutive configurations' quorums intersect.
     """
 
     expected = violates(election_safety, found_at={"max_log": 2}, hidden_at={"max_log": 1})
 
     def may_stand(self, i):
-        """Any voter may campaign (against `hup`)."""
+        """Let any voter campaign (unlike `hup`)."""
         return i in self.voters(i)
 
 
 class TransfersToOldVoters(EtcdRaft):
-    """A server that times out looks for changes that it has not applied; one that is asked to take over does not (etcd
-    issue 12133, its second problem)."""
+    """A leadership transfer skips the check for unapplied changes (etcd issue 12133, second problem)."""
 
     expected = violates(election_safety, found_at={"max_log": 2}, hidden_at={"max_log": 1})
 
     def may_take_over(self, j):
-        """Any voter may take over (against `hup`)."""
+        """Let any voter take over (unlike `hup`)."""
         return j in self.voters(j)
 
 
 class OverlooksJointChanges(EtcdRaft):
-    """A server looks for changes of the old kind, with one voter more or less, and overlooks the joint ones (etcd issue
-    12133, its first problem)."""
+    """The check for unapplied changes sees simple changes but not joint ones (etcd issue 12133, first problem)."""
 
     expected = violates(election_safety, found_at={"max_log": 2}, hidden_at={"max_log": 1})
 
     def holds_up(self, entry):
-        """A joint configuration does not count (against `hasUnappliedConfChanges`)."""
+        """Ignore joint configurations (unlike `hasUnappliedConfChanges`)."""
         return entry.change is not None and len(entry.change.outgoing) == 0

@@ -1,5 +1,5 @@
-"""Eureka, Netflix's registry of services (Netflix OSS, wiki of the project Eureka, "Understanding Eureka Peer to Peer
-Communication" and "Server Self Preservation Mode").
+"""Eureka, Netflix's service registry (Netflix OSS, Eureka wiki, "Understanding Eureka Peer to Peer Communication" and
+"Server Self Preservation Mode").
 """
 
 from __future__ import annotations
@@ -9,14 +9,14 @@ from quorate_invariants.registries import every_peer_lists_the_living, forgets_t
 
 
 class Eureka(Model):
-    """Equal peers list the instances of a service, each by the heartbeats that reach it. A client may ask any of them.
+    """Each peer lists the service instances whose heartbeats it receives. A client may query any peer.
 
-    A peer that hears no more from most of its instances takes that for a fault of the network, and keeps them all. This
-    is called self-preservation. So a partition leaves the lists as they are, and one peer is enough to answer. The
-    price is that the answer may be old: if most instances are really dead, they stay listed for good.
+    A peer that stops hearing from most of its instances assumes a network fault and evicts none of them
+    (self-preservation). A partition therefore leaves the lists unchanged, and one peer is enough to answer. The answer
+    may be stale, though: if most instances really are dead, they stay listed forever.
 
-    A peer that crashes stays down. What is left out is how peers copy their lists to each other: here heartbeats reach
-    all peers that are not cut off.
+    A crashed peer stays down. Replication between peers is omitted: heartbeats directly reach every peer that is not
+    partitioned from the instances.
     """
 
     idea = "Registries"
@@ -41,29 +41,29 @@ class Eureka(Model):
 
     properties = [every_peer_lists_the_living, forgets_the_dead]
 
-    # most instances are dead, and self-preservation keeps them in the list
+    # If most instances die, self-preservation keeps them listed.
     most_are_dead = violates(forgets_the_dead, found_at={"deaths": 2})
 
     @init()
     def all_well(self):
-        """Everything runs, and every peer lists every instance."""
+        """All peers and instances are up, and every peer lists every instance."""
         self.up = set(self.Peer)
         self.alive = set(self.Instance)
         for p in self.Peer:
             self.lists[p] = set(self.Instance)
 
     def heard(self, p):
-        """The instances whose heartbeats reach a peer."""
+        """Return the instances whose heartbeats reach peer p."""
         return {i for i in self.alive if p not in self.cut_off}
 
     @action(fair="weak", fair_per=("p", "i"), p=Peer, i=Instance)
     def expire(self, p, i):
-        """A peer drops an instance that it has not heard from for too long."""
+        """A peer evicts an instance whose heartbeats have timed out."""
         require(p in self.up and i in self.lists[p] and i not in self.heard(p) and self.trusts_silence(p))
         self.lists[p].discard(i)
 
     def trusts_silence(self, p):
-        """Whether a peer takes silence for death: only while it hears from most of the instances that it lists."""
+        """Return whether peer p may evict instances, which requires heartbeats from a majority of those it lists."""
         return 2 * len(self.heard(p) & self.lists[p]) > len(self.lists[p])
 
     @action(i=Instance)
@@ -89,16 +89,16 @@ class Eureka(Model):
 
     @action(fair="weak")
     def heal(self):
-        """The network is whole again."""
+        """The partition heals."""
         require(len(self.cut_off) > 0)
         self.cut_off = set()
 
 
 class NoSelfPreservation(Eureka):
-    """A peer takes silence for death, always. A partition empties the registry, while all instances are well."""
+    """A peer always evicts silent instances, so a partition empties the registry although all instances are alive."""
 
     expected = violates(every_peer_lists_the_living, found_at={"peers": 1}, hidden_at={"peers": 1, "partitions": 0})
 
     def trusts_silence(self, p):
-        """Silence is death."""
+        """Always allow eviction."""
         return True

@@ -8,13 +8,13 @@ from quorate_models.paxos import Paxos
 
 
 class FlexiblePaxos(Paxos):
-    """Paxos, in which the quorums of the two phases have sizes of their own; it is enough that q1 + q2 > acceptors.
+    """Paxos with a separate quorum size for each phase, which is safe if q1 + q2 > acceptors.
 
-    A proposer must hear, in phase 1, of every vote that may have chosen a value: so each quorum of phase 1 has to meet
-    each of phase 2. Two quorums of the same phase need not meet (section 3). The default is the paper's first example:
-    with an even number of acceptors, half of them are enough in phase 2, which is the phase of every decision, and the
-    price is paid in phase 1, which is for a new leader only (section 4.1). With `q1` and `q2` both a majority it is
-    `paxos`, state for state.
+    In phase 1, a proposer must learn of any value that may have been chosen, so every phase 1 quorum must intersect
+    every phase 2 quorum. Quorums of the same phase need not intersect (section 3). The default is the paper's first
+    example: with an even number of acceptors, half are enough for phase 2, which runs for every decision. The larger
+    quorum is needed in phase 1, which runs only for a new leader (section 4.1). If `q1` and `q2` are both majorities,
+    the states are exactly those of `paxos`.
 
     `ballots=3` has 2,135,473 states and takes 5 s; `acceptors=5, q1=4, q2=2, ballots=3` takes minutes.
     """
@@ -25,15 +25,15 @@ class FlexiblePaxos(Paxos):
     q1 = Param(3, minimum=1, maximum=64, doc="acceptors that a proposer hears before it proposes: a quorum of phase 1")
     q2 = Param(2, minimum=1, maximum=64, doc="acceptors that must vote for what is chosen: a quorum of phase 2")
 
-    # q1 and q2 are for so many acceptors
+    # q1 and q2 are sized for four acceptors.
     more_acceptors = violates(agreement, found_at={"acceptors": 5})
 
 
 class QuorumsMiss(FlexiblePaxos):
-    """The quorums of the two phases have as many acceptors as there are, but not one more: they can miss each other.
+    """q1 + q2 only equals the number of acceptors, so a phase 1 quorum and a phase 2 quorum can be disjoint.
 
-    "We read one and write two of three" sounds safe: any two quorums of phase 2 do meet. But a proposer that hears one
-    acceptor does not hear of the vote of the two others.
+    "Read one and write two of three" sounds safe, because any two phase 2 quorums intersect. But a proposer that hears
+    from one acceptor can miss the votes of the other two.
     """
 
     acceptors = Param(3, minimum=1, maximum=64, doc="acceptors")

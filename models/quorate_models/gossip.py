@@ -15,18 +15,17 @@ from quorate_invariants.replication import (
 
 
 class Gossip(Model):
-    """Nodes meet in pairs and exchange what they hold, until all hold the same.
+    """Pairs of nodes exchange their entries until all replicas converge.
 
-    Each node owns one entry, which it alone updates, and holds a copy of every other. A version number stands for the
-    pair of value and timestamp of the paper, whose only use is to tell which of two is newer. A conversation is one
-    step, as the paper's ResolveDifference is one procedure. What a node holds is on its disk, and survives a crash
-    (`--faults crash=1`).
+    Each node is the only writer of one entry and holds a copy of every other entry. A version number replaces the
+    paper's (value, timestamp) pair, since only the order of updates matters. An exchange is atomic, like the paper's
+    ResolveDifference. Entries are durable and survive a crash (`--faults crash=1`).
     """
 
     idea = "Gossip and replication"
 
     class Mode(Enum):
-        """Which way entries travel between the node that calls and the one that is called (section 1.3)."""
+        """The direction in which entries travel between caller and callee (section 1.3)."""
 
         PUSH = "push"
         PULL = "pull"
@@ -62,23 +61,23 @@ class Gossip(Model):
             self.learn(i, theirs)
 
     def learn(self, i, offered):
-        """Node i takes over those of the offered entries that are newer than its own."""
+        """Merge the offered entries into node i's, keeping the newer version of each."""
         for k in self.N:
             self.known[i][k] = max(self.known[i][k], offered[k])
 
 
 class OverwritingGossip(Gossip):
-    """A node takes over what it is told of the others' entries, older versions too.
+    """A node overwrites its copies of other nodes' entries with the versions it receives, even older ones.
 
-    It takes a third node, which has not heard of an update, to undo it. Of two, the one that tells is the owner.
+    Undoing an update takes a third node that has missed it. With two nodes, the sender is always the entry's owner.
     """
 
-    # what comes of it; that a conversation brings too much is seen earlier
+    # Omit the refinement property, which would fail first and hide the consequence.
     properties = [versions_monotone, owner_is_ahead, converged]
     expected = violates(versions_monotone, found_at={"nodes": 3}, hidden_at={"nodes": 2})
 
     def learn(self, i, offered):
-        """Node i takes over the offered entries without comparing versions (against section 1.3)."""
+        """Copy the offered entries without comparing versions (violates section 1.3)."""
         for k in self.N:
             if k != i:
                 self.known[i][k] = offered[k]
@@ -125,13 +124,13 @@ class StopsGossiping(Convergence):
     expected = violates(convergence, found_at={"nodes": 2}, hidden_at={"nodes": 2, "max_version": 1})
 
     def resolve_difference(self, i, j):
-        """Node i calls node j only while it lacks an entry (against section 1.3: anti-entropy never stops)."""
+        """Node i calls node j only while it lacks an entry (violates section 1.3: anti-entropy never stops)."""
         require(any(self.known[i][k] == 0 for k in self.N if k != i))
         super().resolve_difference(i, j)
 
 
 class KeepsFirstVersion(Convergence):
-    """A node takes over only the entries that it lacks, and never replaces a version that it holds.
+    """A node copies only the entries that it lacks, and never replaces a version that it holds.
 
     With one update per entry, the first version is the latest.
     """
@@ -139,7 +138,7 @@ class KeepsFirstVersion(Convergence):
     expected = violates(convergence, found_at={"nodes": 2}, hidden_at={"nodes": 2, "max_version": 1})
 
     def learn(self, i, offered):
-        """Node i fills its gaps and ignores newer versions (against section 1.3: the larger timestamp wins)."""
+        """Copy missing entries and ignore newer versions (violates section 1.3: the larger timestamp wins)."""
         for k in self.N:
             if self.known[i][k] == 0:
                 self.known[i][k] = offered[k]
@@ -162,7 +161,7 @@ class NeverRetries(Convergence):
         self.pending[i] = {j for j in self.N if j != i}
 
     def resolve_difference(self, i, j):
-        """Node i makes a scheduled call, and forgets it whether or not it succeeds (against section 1.3)."""
+        """Node i makes a scheduled call, and forgets it whether or not it succeeds (violates section 1.3)."""
         require(j in self.pending[i])
         self.pending[i].discard(j)
         super().resolve_difference(i, j)

@@ -10,16 +10,16 @@ from quorate import Int, Model, Node, Param, Random, Set, action, chance, expect
 
 
 class GossipRounds(Model):
-    """One node has news. In each round every node calls one other, drawn at random.
+    """One node starts with an update. In each round, every node calls one random peer.
 
-    They call at once: what is told is what was known when the round began. So the calls of a round can be steps one
-    after the other. `quorate chance` says after how many rounds all know, and how many messages that takes.
+    Calls in a round are simultaneous: each carries only what was known at the start of the round, so the model can run
+    them in sequence. `quorate chance` computes the rounds and messages needed to inform every node.
     """
 
     idea = "Chance and time"
 
     class Mode(Enum):
-        """Which way the news travels between the node that calls and the one that is called (section 1.3)."""
+        """The direction in which the update travels between caller and callee (section 1.3)."""
 
         PUSH = "push"
         PULL = "pull"
@@ -29,20 +29,20 @@ class GossipRounds(Model):
     mode = Param(Mode.PUSH, doc="which way the news travels in a call")
 
     N = Node(nodes, symmetric=False)
-    # how many have called in this round
+    # The number of nodes that have called in this round
     called = Int(0, nodes, init=0)
     knew = Set(N, init=...)
     knows = Set(N, init=...)
 
     @init()
     def news(self):
-        """The first node has the news."""
+        """Only the first node has the update."""
         self.knew = {i for i in self.N if i.index == 0}
         self.knows = {i for i in self.N if i.index == 0}
 
     @action(i=N, j=Random(N))
     def call(self, i, j):
-        """Node i, whose turn it is, calls a random other."""
+        """Node i, the next in order, calls a random peer."""
         require(i.index == self.called and i != j)
         if self.mode != self.Mode.PULL and i in self.knew:
             self.knows.add(j)
@@ -52,36 +52,36 @@ class GossipRounds(Model):
 
     @action()
     def next_round(self):
-        """All have called, and know what they were told."""
+        """The round ends after every node has called, and newly informed nodes can now spread the update."""
         require(self.called == self.nodes)
         self.called = 0
         self.knew = self.knows
 
     @invariant
     def nothing_is_forgotten(self):
-        """Who knew the news when the round began still knows it."""
+        """Every node that had the update at the start of the round still has it."""
         return self.knew <= self.knows
 
     @reachable
     def everybody_knows(self):
-        """The news has reached all."""
+        """The update reaches every node."""
         return len(self.knew) == self.nodes
 
     def caller_knows(self):
-        """The next to call has the news, and tells it if nodes push."""
+        """Return whether the next caller has the update, and so sends it if nodes push."""
         return any(i.index == self.called and i in self.knew for i in self.N)
 
     @expected(reward=next_round)
     def all_know(self):
-        """Rounds until everybody knows."""
+        """The number of rounds until every node has the update."""
         return len(self.knew) == self.nodes
 
     @chance(within=9, reward=next_round)
     def all_know_in_time(self):
-        """Everybody knows after nine rounds."""
+        """Every node has the update within nine rounds."""
         return len(self.knew) == self.nodes
 
     @expected(reward=caller_knows)
     def calls_with_news(self):
-        """Calls of nodes that have the news, until everybody knows: all but nodes - 1 of them tell nothing new."""
+        """The number of calls by informed nodes until all are informed; in push mode, all but nodes - 1 are wasted."""
         return len(self.knew) == self.nodes

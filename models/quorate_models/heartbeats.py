@@ -8,12 +8,11 @@ from quorate import Map, Model, Node, Param, Timer, action, invariant, require
 
 
 class Heartbeats(Model):
-    """A leader that is well sends heartbeats, and a follower that hears none for a while stands for election.
+    """A healthy leader sends heartbeats, and a follower that receives none before its timeout starts an election.
 
-    Raft asks for broadcastTime << electionTimeout. Here that is a matter of numbers: the next heartbeat comes after
-    `beat` ticks and takes up to `broadcast`, so a follower that waits for more than both together never stands against
-    the leader. One that waits for less may. That costs the cluster its leader, but never gives it two in one term:
-    votes see to that, however late messages are.
+    Raft requires broadcastTime << electionTimeout. Here a heartbeat is sent every `beat` ticks and takes up to
+    `broadcast` ticks, so a follower whose timeout exceeds their sum never challenges the leader. A shorter timeout can
+    depose the leader, but never yields two leaders in one term: voting prevents that, whatever the message delays.
     """
 
     idea = "Chance and time"
@@ -26,15 +25,15 @@ class Heartbeats(Model):
     F = Node(followers)
 
     next_beat = Timer(beat, init=0)
-    # the heartbeat on its way to a follower; a later one does not overtake it, and brings nothing new
+    # The heartbeat in transit to each follower; a later one cannot overtake it and adds no information
     on_its_way = Map(F, Timer(broadcast), init=None)
     patience = Map(F, Timer(timeout), init=timeout)
-    # in the next term
+    # Votes in the next term
     voted_for = Map(F, F | None, init=None)
 
     @action()
     def send(self):
-        """It is time for a heartbeat to all."""
+        """The leader sends a heartbeat to every follower."""
         require(self.next_beat == 0)
         self.next_beat = self.beat
         for f in self.F:
@@ -43,7 +42,7 @@ class Heartbeats(Model):
 
     @action(f=F)
     def hear(self, f):
-        """A heartbeat arrives, now or later, but not after its time."""
+        """A follower receives a heartbeat, at most `broadcast` ticks after it was sent."""
         require(self.on_its_way[f] is not None)
         self.on_its_way[f] = None
         if self.voted_for[f] is None:
@@ -51,28 +50,28 @@ class Heartbeats(Model):
 
     @action(f=F)
     def stand(self, f):
-        """A follower has heard nothing for too long, and begins an election."""
+        """A follower times out and starts an election."""
         require(self.patience[f] == 0)
         self.patience[f] = None
         self.voted_for[f] = f
 
     @action(f=F, g=F)
     def vote(self, f, g):
-        """A follower that hears of the new term votes for who stands, unless it has voted (section 5.2)."""
+        """A follower that has not voted in the new term votes for a candidate (section 5.2)."""
         require(self.voted_for[g] == g and self.voted_for[f] is None)
         self.patience[f] = None
         self.voted_for[f] = g
 
     @invariant
     def leader_stays(self):
-        """Nobody stands against a leader that is well."""
+        """No follower starts an election against the healthy leader."""
         return all(self.voted_for[f] != f for f in self.F)
 
     @invariant
     def one_leader_a_term(self):
-        """At most one follower has the votes of more than half of all servers, the leader among them (section 5.2)."""
+        """At most one candidate has votes from a majority of all servers, counting the old leader (section 5.2)."""
         return all(f == g or not (self.is_chosen(f) and self.is_chosen(g)) for f in self.F for g in self.F)
 
     def is_chosen(self, f):
-        """More than half of all servers have voted for a follower."""
+        """Return whether a majority of all servers has voted for f."""
         return 2 * sum(1 for g in self.F if self.voted_for[g] == f) > self.followers + 1

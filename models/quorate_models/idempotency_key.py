@@ -1,4 +1,4 @@
-"""A customer taps "Pay" again, since no answer came: the key of the payment says that it is the same one.
+"""Idempotency keys: a customer retries a payment after getting no response, and the key identifies the duplicate.
 
 Brandur Leach, Implementing Stripe-like Idempotency Keys in Postgres, 2017.
 """
@@ -9,10 +9,10 @@ from quorate import F, Int, Model, Node, Param, Record, invariant, table, transa
 
 
 class IdempotencyKey(Model):
-    """Each payment has a key that its request brings along, however often it comes. A table has each key once.
+    """Every request for a payment carries the same idempotency key, which is unique in a table.
 
-    Who is first writes the key, and pays in the same transaction. Who comes meanwhile waits at the key until that is
-    over.
+    The first request inserts the key and pays in the same transaction. A concurrent request blocks on the key until
+    that transaction ends.
     """
 
     idea = "Databases"
@@ -27,23 +27,23 @@ class IdempotencyKey(Model):
 
     @transaction(r=Request, key=Key)
     def pay(self, r, key):
-        """A payment is made, if it has not been made."""
+        """A request inserts the key, and pays only if the insert succeeds."""
         if self.keys.create(id=key, written_by=r, on_conflict="nothing"):
             self.accounts.filter(id=key, paid__lt=2).update(paid=F("paid") + 1)
 
     @invariant
     def paid_once(self):
-        """Nobody pays twice."""
+        """No payment is made twice."""
         return all(self.accounts[key].paid <= 1 for key in self.Key)
 
 
 class LooksFirst(IdempotencyKey):
-    """The key is looked for, and written once the payment is made."""
+    """A request checks for the key but inserts it only after paying, so two concurrent requests can both pay."""
 
     expected = violates("paid_once", found_at={"requests": 2}, hidden_at={"requests": 1})
 
     def pay(self, r, key):
-        """A payment is made, if it has not been made."""
+        """A request pays if the key is absent, then inserts the key."""
         if not self.keys.filter(id=key).exists():
             self.accounts.filter(id=key, paid__lt=2).update(paid=F("paid") + 1)
             self.keys.create(id=key, written_by=r, on_conflict="nothing")

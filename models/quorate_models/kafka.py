@@ -1,5 +1,6 @@
-"""Kafka replicates a partition: in-sync replicas, the high watermark, and a leader that the controller elects (KIP-903,
-KIP-966; J. Vanlightly, "The Kafka Replication Protocol with KIP-966")."""
+"""Kafka partition replication: in-sync replicas, the high watermark, and leader election by the controller (KIP-903,
+KIP-966; J. Vanlightly, "The Kafka Replication Protocol with KIP-966").
+"""
 
 from __future__ import annotations
 
@@ -36,16 +37,16 @@ from quorate_invariants.kafka import (
 class Kafka(Model):
     """Followers fetch from the leader, which acknowledges a record when all in-sync replicas (ISR) have it.
 
-    The controller takes a broker that it does not hear out of the ISR, and elects another leader. Brokers learn of that
-    late, so that a deposed leader goes on for a while. This is Kafka in KRaft mode with eligible leader replicas (ELR),
-    as new clusters have it from 4.1 on. A record is the leader epoch in which it was written, and its place in the log
-    is its offset.
+    The controller fences an unresponsive broker, removes it from the ISR, and elects a new leader if needed. Brokers
+    learn of this late, so a deposed leader stays active for a while. The model is Kafka in KRaft mode with eligible
+    leader replicas (ELR), the default for new clusters since 4.1. A record is represented by the leader epoch in which
+    it was written; its log position is its offset.
 
-    The controller, a Raft cluster of its own, is one node that does not fail. A broker that is fenced may be back at
-    once: while it is away, it is one that does nothing. A request that the controller would refuse, since the partition
-    has changed meanwhile, is dropped when that happens. Reassignment, unclean elections and transactions are left out.
+    The controller, really a Raft cluster, is one reliable node. A fenced broker may return immediately; downtime is
+    modeled as taking no steps. A request that the controller would reject because the partition state has changed is
+    dropped at the time of the change. Reassignment, unclean elections and transactions are omitted.
 
-    Leader epochs have no end, and need no bound. The default has 13.6 M states, and takes some seconds.
+    Leader epochs grow without limit but need no bound. The default has 13.6 M states and takes a few seconds.
     """
 
     idea = "Kafka"
@@ -63,28 +64,28 @@ class Kafka(Model):
     Log = Seq(LeaderEpoch, records)
     Fetch = Record(leader_epoch=LeaderEpoch, offset=Offset)
 
-    # A leader asks that a follower joins the ISR; with the broker epoch in which that one has caught up (KIP-903)
+    # A leader's request to add a follower to the ISR, with the broker epoch in which the follower caught up (KIP-903)
     AlterPartition = Message(src=Broker, joins=Broker, broker_epoch=BrokerEpoch)
     network = Network(AlterPartition, duplicates=False, capacity=1)
 
-    # The controller: the eligible leader replicas (ELR) have all that is acknowledged, too (KIP-966)
+    # Controller state. Like the ISR, the ELR hold every acknowledged record (KIP-966).
     leader = Var(Broker | None, init=...)
     leader_epoch = Var(LeaderEpoch, init=0)
     isr = Set(Broker, init=...)
     elr = Set(Broker, init=set())
     broker_epoch = Map(Broker, BrokerEpoch, init=0)
 
-    # The brokers: whom they follow, maybe themselves, and since which epoch
+    # Broker state: the leader that each broker follows (possibly itself), and that leader's epoch
     follows = Map(Broker, Broker | None, init=...)
     epoch = Map(Broker, LeaderEpoch, init=0)
     log = Map(Broker, Log, init=())
-    # Of leaders
+    # Leader state
     known_isr = Map(Broker, Set(Broker), init=set())
     high_watermark = Map(Broker, Offset, init=0)
     # The last fetch of each follower, as its leader knows it
     fetched = Map(Broker, Fetch, init=Fetch(leader_epoch=0, offset=0))
 
-    # What producers were told of: it is on no broker
+    # History variable: the records acknowledged to producers
     acknowledged = Var(Log, init=())
 
     properties = [
@@ -95,12 +96,12 @@ class Kafka(Model):
         deposed_leader,
         nobody_in_sync,
     ]
-    # it is promised if fewer lose their log than must be in sync
+    # The guarantee holds only if fewer than `min_isr` brokers lose their logs.
     too_many_lose = violates(candidate_left, found_at={"losses": 2})
 
     @init(leader=Broker, isr=Set(Broker))
     def established(self, leader, isr):
-        """There is a leader, and the ISR is large enough."""
+        """The partition starts with a leader and an ISR of at least the minimum size."""
         require(leader in isr and len(isr) >= min(self.min_isr, self.replicas))
         self.leader = leader
         self.isr = isr
@@ -111,13 +112,13 @@ class Kafka(Model):
 
     @action(b=Broker)
     def fence(self, b):
-        """The controller has not heard a broker for too long: it leaves the ISR, and leads no more."""
+        """The controller fences an unresponsive broker, which leaves the ISR and loses any leadership."""
         require(b in self.isr)
         self.remove(b, set())
 
     @action(b=Broker)
     def restart_uncleanly(self, b):
-        """A broker comes back without its log, which was not flushed or on a broken disk, and registers anew."""
+        """A broker restarts without its log (unflushed, or on a failed disk) and registers with a new broker epoch."""
         require(sum(self.broker_epoch.values()) < self.losses)
         self.log[b] = ()
         self.broker_epoch[b] += 1
@@ -125,15 +126,14 @@ class Kafka(Model):
         self.follow(b, self.leader, self.leader_epoch)
 
     def remove(self, b, unclean):
-        """A broker leaves the ISR; so it does the ELR, if its log is `unclean`."""
+        """Remove broker b from the ISR and from leadership, and from the ELR if it is in `unclean`."""
         if b in self.isr | self.elr:
             self.change_isr(self.isr - {b}, unclean)
         if self.leader == b:
             self.leader = None
 
     def change_isr(self, isr, unclean):
-        """A broker that leaves an ISR which is too small to acknowledge anything still has all that was acknowledged
-        (KIP-966)."""
+        """Set the ISR. Below `min_isr` nothing is acknowledged, so departing brokers join the ELR (KIP-966)."""
         self.elr = set() if len(isr) >= self.min_isr else (self.elr | self.isr) - isr - unclean
         self.isr = isr
         for m in self.network.of(self.AlterPartition):
@@ -141,7 +141,7 @@ class Kafka(Model):
 
     @action(b=Broker)
     def elect(self, b):
-        """The controller elects one of the ISR, or if there is none, of the ELR."""
+        """The controller elects a leader from the ISR, or from the ELR if the ISR is empty."""
         require(self.leader is None and b in (self.isr if len(self.isr) > 0 else self.elr))
         if b not in self.isr:
             self.change_isr({b}, set())
@@ -152,13 +152,13 @@ class Kafka(Model):
 
     @receive(AlterPartition)
     def alter_partition(self, m):
-        """The controller takes a follower into the ISR, and the leader hears of it."""
+        """The controller adds a follower to the ISR and informs the leader."""
         if self.is_current(m):
             self.change_isr(self.isr | {m.joins}, set())
             self.known_isr[m.src] = self.isr
 
     def is_current(self, m):
-        """True if the follower has not been restarted since it caught up (KIP-903)."""
+        """Return whether the follower has not restarted since it caught up (KIP-903)."""
         return m.broker_epoch == self.broker_epoch[m.joins]
 
     # -- the brokers
@@ -177,14 +177,14 @@ class Kafka(Model):
         self.advance_high_watermark(b)
 
     def follow(self, b, leader, epoch):
-        """A broker follows a leader, which may be itself; what it knew as a leader is void."""
+        """Make broker b follow a leader, possibly itself, and reset its leader state."""
         self.follows[b] = leader
         self.epoch[b] = epoch
         self.known_isr[b] = set()
         self.high_watermark[b] = 0
 
     def leads(self, b):
-        """True if a broker believes that it leads."""
+        """Return whether broker b believes that it is the leader."""
         return self.follows[b] == b
 
     @action(b=Broker)
@@ -196,8 +196,7 @@ class Kafka(Model):
 
     @action(leader=Broker, b=Broker)
     def answer_fetch(self, leader, b):
-        """A follower of the same epoch asks for the record behind its log, and so tells the leader what it has. If its
-        log has departed from the leader's, it is cut there first."""
+        """A follower in the leader's epoch reports its offset and fetches a record, or truncates a diverged log."""
         require(b != leader and self.leads(leader))
         require(self.follows[b] == leader and self.epoch[b] == self.epoch[leader])
         end = len(self.log[b])
@@ -211,7 +210,7 @@ class Kafka(Model):
             self.log[b] = self.log[leader][: end + 1]
 
     def advance_high_watermark(self, b):
-        """Whoever is in the ISR, or may soon be, has the log up to there. It stands still if the ISR is too small."""
+        """Raise the high watermark to the lowest offset among current and joining ISR members, if `min_isr` is met."""
         end = min(self.end_offset(b, f) for f in self.known_isr[b] | self.joining(b))
         if len(self.known_isr[b]) >= self.min_isr and end > self.high_watermark[b]:
             self.high_watermark[b] = end
@@ -219,18 +218,17 @@ class Kafka(Model):
                 self.acknowledged = self.log[b][:end]
 
     def joining(self, b):
-        """For whom a leader has asked that they join the ISR: the controller may have agreed already."""
+        """Return the followers that leader b has asked to add to the ISR; the controller may already have agreed."""
         return {m.joins for m in self.network.of(self.AlterPartition) if m.src == b}
 
     def end_offset(self, leader, b):
-        """Up to where a leader knows that a broker has the log."""
+        """Return broker b's log end offset as known to the leader."""
         if b == leader:
             return len(self.log[b])
         return self.fetched[b].offset if self.fetched[b].leader_epoch == self.epoch[leader] else 0
 
     def may_join(self, leader, b):
-        """True if a follower is in sync, with all records of earlier epochs and those below the high watermark, and the
-        controller would hear of it."""
+        """Return whether b has all records of earlier epochs and below the high watermark, and may join the ISR."""
         inherited = sum(1 for epoch in self.log[leader] if epoch < self.epoch[leader])
         is_in_sync = self.end_offset(leader, b) >= max(inherited, self.high_watermark[leader])
         is_heard = self.leader == leader and self.known_isr[leader] == self.isr and len(self.network) == 0
@@ -238,29 +236,29 @@ class Kafka(Model):
 
 
 class StaleBrokerJoins(Kafka):
-    """A follower catches up, loses its log, and joins the in-sync replicas all the same (KAFKA-14617, KIP-903).
+    """A follower catches up, loses its log, and still joins the ISR (KAFKA-14617, KIP-903).
 
-    The leader had asked for it before, and the controller cannot tell that the broker was started anew since. It may
-    then elect it. From Kafka 3.5 on the request names the broker epoch.
+    The leader's request predates the restart, which the controller cannot detect, so it may later elect the empty
+    broker. Since Kafka 3.5, the request includes the broker epoch.
     """
 
     properties = [acknowledged_kept]
     expected = violates(acknowledged_kept, found_at={"losses": 1}, hidden_at={"losses": 0})
 
     def is_current(self, m):
-        """Any follower may join (against KIP-903)."""
+        """Accept any broker epoch (violates KIP-903)."""
         return True
 
 
 class LastReplicaStanding(Kafka):
-    """The last in-sync replica loses its log, and leads again; others have to drop what they still had (KIP-966).
+    """The last in-sync replica loses its log and is reelected, so the other replicas truncate their records (KIP-966).
 
-    Without ELR the last one stays in the ISR whatever happens, since nobody knows who else is complete.
+    Without ELR, the last replica always stays in the ISR, because no other replica is known to be complete.
     """
 
     properties = [acknowledged_kept]
     expected = violates(acknowledged_kept, found_at={"losses": 1}, hidden_at={"losses": 0})
 
     def change_isr(self, isr, unclean):
-        """The last one stays, and there is no ELR (against KIP-966)."""
+        """Keep the last replica in the ISR, and keep the ELR empty (violates KIP-966)."""
         super().change_isr(isr if len(isr) > 0 else self.isr, self.isr | self.elr)

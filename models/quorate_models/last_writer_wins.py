@@ -1,6 +1,6 @@
-"""The last writer wins: a replicated register in which the larger timestamp decides (Johnson & Thomas, "The Maintenance
-of Duplicate Databases", RFC 677, 1975; Demers et al., PODC 1987, section 1.1; Shapiro et al., "A Comprehensive Study of
-Convergent and Commutative Replicated Data Types", INRIA 7506, 2011, section 3.2.1, specification 8).
+"""A last-writer-wins register, in which the larger timestamp decides (Johnson & Thomas, "The Maintenance of Duplicate
+Databases", RFC 677, 1975; Demers et al., PODC 1987, section 1.1; Shapiro et al., "A Comprehensive Study of Convergent
+and Commutative Replicated Data Types", INRIA 7506, 2011, section 3.2.1, specification 8).
 """
 
 from __future__ import annotations
@@ -12,23 +12,22 @@ from quorate_invariants.convergence import clash_resolved, converges, holds_the_
 
 
 class LastWriterWins(Model):
-    """Replicas write a register, each at its own place, and tell the others, who keep the write that is last.
+    """Replicas write to a register locally and broadcast their writes; each keeps the write with the latest timestamp.
 
-    What is last is a matter of timestamps: the time on the writer's clock, and of two writes at the same time that of
-    the replica with the larger number (RFC 677, "the timestamp": time and the host that made it). A write stands for
-    its value. Clocks may go at any speed, and be set wrongly, as long as each goes forward; so a write may lose to one
-    that was made before it, as soon as clocks differ. That is not excluded, nor is it what this register promises:
+    A timestamp is the time on the writer's clock, with ties going to the higher replica number (RFC 677, "the
+    timestamp": time and originating host). A write stands for its value. Clocks only move forward but may have any skew
+    and drift, so a write can lose to one made earlier in real time. The register allows this. It guarantees only that
     replicas that have received the same writes hold the same value.
 
-    The network keeps every message: a write may arrive late, again, out of order, or never. So at any time each write
-    has reached any replicas at all, and what these hold follows: with a write each, (1 + times * 2^(replicas -
-    1))^replicas states. Larger: writes=2 with times=5 has 5,929,741 states and takes 10 s.
+    The network keeps every message, so writes may be delayed, duplicated, reordered or lost. Each write can have
+    reached any subset of the replicas, which determines their values: with one write per replica, there are (1 + times
+    * 2^(replicas - 1))^replicas states. writes=2 with times=5 has 5,929,741 states and takes 10 s.
     """
 
     idea = "Gossip and replication"
 
     class Clocks(Enum):
-        """What is known of the replicas' clocks."""
+        """The assumption about the replicas' clocks."""
 
         OWN = "own"
         SHARED = "shared"
@@ -50,7 +49,7 @@ class LastWriterWins(Model):
 
     @action(r=Replica, t=Time)
     def write(self, r, t):
-        """A client writes at replica r, which stamps the write with what its clock shows (Demers et al., 1.1)."""
+        """A client writes at replica r, which timestamps the write with its clock (Demers et al., section 1.1)."""
         mine = {w for w in self.received[r] if w.by == r}
         require(len(mine) < self.writes and all(w.time < t for w in mine))
         require(self.clocks == self.Clocks.OWN or all(w.time != t for w in self.network.of(self.Write)))
@@ -60,29 +59,29 @@ class LastWriterWins(Model):
 
     @receive(Write, r=Replica)
     def hear(self, m, r):
-        """Replica r hears of a write, made by itself or another (RFC 677)."""
+        """Replica r receives a write, possibly its own (RFC 677)."""
         self.take(r, m)
 
     def take(self, r, w):
-        """Replica r keeps the write if it is later than what it holds (Shapiro et al., specification 8)."""
+        """Store the write at replica r if it is later than the current one (Shapiro et al., specification 8)."""
         self.received[r].add(w)
         mine = self.holds[r]
         if mine is None or self.later(w, mine):
             self.holds[r] = w
 
     def later(self, w, other):
-        """Whether one write is later than another: by time, and at the same time by writer (RFC 677)."""
+        """Return whether w is later than `other`, comparing times and then writers (RFC 677)."""
         return w.time > other.time or (w.time == other.time and w.by > other.by)
 
 
 class TiedTimestamps(LastWriterWins):
-    """Timestamps are times only. Of two writes at the same time a replica keeps the one that it has.
+    """Timestamps have no tiebreaker, so a replica keeps the first of two writes with the same time.
 
-    Which that is depends on what it heard first, and so two replicas differ for good, although each has heard of both.
-    Cassandra has a rule for the case (the larger value wins); clocks that count seconds make it common.
+    Two replicas that receive both writes in different orders diverge permanently. Cassandra breaks such ties in favor
+    of the larger value; clocks with a resolution of seconds make them common.
     """
 
-    # what comes of it; that a replica does not hold the latest write is seen earlier
+    # Omit holds_the_latest, which would fail first and hide the divergence.
     properties = [converges, takes_what_is_newer, clash_resolved]
     expected = violates(
         converges,
@@ -91,5 +90,5 @@ class TiedTimestamps(LastWriterWins):
     )
 
     def later(self, w, other):
-        """Whether one write has the larger time (against RFC 677)."""
+        """Compare times only (violates RFC 677)."""
         return w.time > other.time

@@ -1,6 +1,6 @@
-"""Jobs with a lease: whoever takes too long loses the job to somebody else, and does not know it.
+"""Job leases: a slow worker loses its job to another worker without noticing.
 
-Kleppmann, How to do distributed locking, 2016, has the pause that makes it go wrong.
+Kleppmann, How to do distributed locking, 2016, describes the process pause that causes this.
 """
 
 from __future__ import annotations
@@ -9,10 +9,10 @@ from quorate import Int, Map, Model, Node, Param, Postgres, Record, autocommit, 
 
 
 class Lease(Model):
-    """Workers take jobs from a table, work, and write down the result.
+    """Workers lease jobs from a table, run them, and record the results.
 
-    A lease may run out at any moment: a worker can be late for any reason. So any job that is not finished can be
-    taken, and each time its lease has another number. A result counts only if the lease is still the same.
+    A worker can be arbitrarily slow, so a lease may expire at any time and any unfinished job can be leased again. Each
+    lease has a new number (a fencing token), and a result is accepted only under the current lease.
     """
 
     idea = "Databases"
@@ -30,7 +30,7 @@ class Lease(Model):
 
     @autocommit(w=Worker)
     def work(self, w):
-        """A worker takes a job, does it, and writes down that it is done."""
+        """A worker leases a job, runs it, and records the result if its lease is still current."""
         with self.db.atomic():
             job = self.queue.filter(by=None, lease__lt=self.leases).select_for_update(skip_locked=True).first()
             if job is None:
@@ -48,12 +48,12 @@ class Lease(Model):
 
 
 class Late(Lease):
-    """A worker does not ask whether its lease is still good."""
+    """A worker records its result without checking that its lease is still current."""
 
     expected = violates("one_result", found_at={"workers": 2, "leases": 2}, hidden_at={"leases": 1})
 
     def work(self, w):
-        """A worker takes a job, does it, and writes down that it is done."""
+        """A worker leases a job, runs it, and records the result unconditionally."""
         with self.db.atomic():
             job = self.queue.filter(by=None, lease__lt=self.leases).select_for_update(skip_locked=True).first()
             if job is None:

@@ -1,5 +1,5 @@
 """A lock server (Wilcox et al., "Verdi: A Framework for Implementing and Formally Verifying Distributed Systems", PLDI
-2015, section 2): the smallest protocol whose safety has to be argued about messages on their way.
+2015, section 2): a minimal protocol whose safety proof must reason about messages in transit.
 """
 
 from __future__ import annotations
@@ -10,9 +10,9 @@ from quorate_invariants.locks import all_ask, lock_comes_back, lock_held, one_re
 
 
 class LockServer(Model):
-    """Clients ask a server for a lock, and it grants it to one at a time.
+    """Clients request a lock from a server, which grants it to one client at a time.
 
-    Requests are answered in any order. Every message is delivered once, and any may overtake another.
+    Requests are served in any order. Messages are delivered once and may be reordered.
     """
 
     idea = "Mutual exclusion"
@@ -26,7 +26,7 @@ class LockServer(Model):
     Grant = Message(dst=Client)
     Unlock = Message(src=Client)
 
-    # Whether the server has the lock to give, and which clients believe that they have it
+    # The server's view of the lock, and the clients that believe they hold it
     free = Var(Bool(), init=True)
     holds = Set(Client, init=set())
     network = Network(Lock, Grant, Unlock, duplicates=False, capacity=clients + 1)
@@ -36,26 +36,26 @@ class LockServer(Model):
 
     @action(c=Client)
     def ask(self, c):
-        """A client that has no request on its way asks for the lock (section 2.1, Lock)."""
+        """A client with no request in transit requests the lock (section 2.1, Lock)."""
         require(self.Lock(src=c) not in self.network)
         require(len(self.network) < self.clients + 1)
         self.network.send(self.Lock(src=c))
 
     @receive(Lock)
     def grant(self, m):
-        """The server grants the lock, if it has it (section 2.1, Grant)."""
+        """The server grants the lock if it is free (section 2.1, Grant)."""
         require(self.free)
         self.free = False
         self.network.send(self.Grant(dst=m.src))
 
     @receive(Grant)
     def enter(self, m):
-        """A client gets the lock."""
+        """A client receives the grant and holds the lock."""
         self.holds.add(m.dst)
 
     @action(c=Client)
     def leave(self, c):
-        """A client gives the lock back (section 2.1, Unlock)."""
+        """A client releases the lock (section 2.1, Unlock)."""
         require(c in self.holds)
         require(len(self.network) < self.clients + 1)
         self.holds.discard(c)
@@ -63,20 +63,20 @@ class LockServer(Model):
 
     @receive(Unlock)
     def release(self, m):
-        """The server has the lock again."""
+        """The server receives Unlock and marks the lock as free."""
         self.free = True
 
 
 class ImpatientServer(LockServer):
-    """The server loses patience while a client holds the lock, takes it for given back, and grants it anew.
+    """The server times out while a client holds the lock, assumes that it was released, and grants it again.
 
-    A single client that gets the lock twice shares it with nobody.
+    A violation needs two clients: granting the lock twice to the same client is harmless.
     """
 
     expected = violates("mutual_exclusion", found_at={"clients": 2}, hidden_at={"clients": 1})
 
     def grant(self, m):
-        """The server grants the lock though it may not have it (against section 2.1)."""
+        """The server grants the lock even while a client holds it (violates section 2.1)."""
         require(self.free or len(self.holds) > 0)
         self.free = False
         self.network.send(self.Grant(dst=m.src))

@@ -1,6 +1,5 @@
-"""Generals without a traitor who elect a leader: the simple form in which textbooks tell the story of the Byzantine
-generals, to explain Raft (Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014,
-section 5.2).
+"""Leader election among loyal generals: the simplified Byzantine generals story that textbooks use to introduce Raft
+(Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014, section 5.2).
 """
 
 from __future__ import annotations
@@ -10,11 +9,11 @@ from quorate_invariants.generals import all_obey, obey_the_elected
 
 
 class LoyalGenerals(Model):
-    """A general who has waited long enough stands for leader. Whoever wins most votes gives the order, and all obey.
+    """A general who times out becomes a candidate. The candidate who wins a majority gives the order, and all obey.
 
-    Messengers may be killed: a request for a vote may never arrive, and an order is sent again until it does. So the
-    votes may be split, and nobody wins. Then all vote again, in a new term. Each waits for a random time, so that at
-    last one of them stands long before the others, and wins.
+    Messengers may be killed: a vote request may be lost, and an order is resent until it arrives. After a split vote,
+    the generals vote again in a new term. Timeouts are random, so eventually one general times out well before the
+    others and wins.
     """
 
     idea = "Generals without a traitor"
@@ -31,25 +30,25 @@ class LoyalGenerals(Model):
 
     @action(fair="weak", fair_per=("g",), g=General)
     def stand(self, g):
-        """General g has waited long enough. He stands, and votes for himself."""
+        """General g times out, becomes a candidate, and votes for himself."""
         require(self.leader is None and self.vote[g] is None)
         self.cast(g, g)
 
     @action(g=General, voter=General)
     def ask(self, g, voter):
-        """A messenger of candidate g reaches a general who has not voted, and comes back with his vote."""
+        """Candidate g requests and receives the vote of a general who has not voted."""
         require(self.leader is None and self.vote[g] == g and self.vote[voter] is None)
         self.cast(voter, g)
 
     @action(fair="strong", g=General)
     def stand_early(self, g):
-        """General g stands long before the others, and his messengers come back with all votes."""
+        """General g times out well before the others and collects every vote."""
         require(self.leader is None and all(self.vote[voter] is None for voter in self.General))
         for voter in self.General:
             self.cast(voter, g)
 
     def cast(self, voter, g):
-        """A general votes for g, who leads if that makes a majority."""
+        """Record a vote for g, who becomes leader on reaching a majority."""
         self.vote[voter] = g
         if 2 * sum(self.vote[other] == g for other in self.General) > self.generals:
             self.leader = g
@@ -63,21 +62,21 @@ class LoyalGenerals(Model):
 
     @action(fair="weak")
     def vote_again(self):
-        """All have voted and nobody has won: a new term begins."""
+        """A new term begins after a split vote."""
         require(self.has_terms() and self.leader is None and all(self.vote[g] is not None for g in self.General))
         for g in self.General:
             self.vote[g] = None
 
     def has_terms(self):
-        """Whether there is another vote when nobody has won."""
+        """Return whether a split vote is followed by a new term."""
         return True
 
 
 class VotesOnce(LoyalGenerals):
-    """A general has one vote, once and for all. If the votes are split, nobody ever leads."""
+    """Each general votes only once, so after a split vote no leader is ever elected."""
 
     expected = violates(all_obey, found_at={"generals": 2}, hidden_at={"generals": 1})
 
     def has_terms(self):
-        """There is one vote."""
+        """Never start a new term."""
         return False

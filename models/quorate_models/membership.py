@@ -17,17 +17,16 @@ from quorate_invariants.membership import (
 
 
 class Membership(Model):
-    """Every node keeps a list of the members, and exchanges it with others, as in anti-entropy.
+    """Each node keeps a membership list and merges it with other nodes' lists by anti-entropy.
 
-    An entry has an incarnation, which grows with each start of its node, and says whether the node has left since; of
-    two entries for a node that of the later incarnation counts, and of one incarnation the one that says it has left
-    (SWIM, section 4.2). A node that leaves tells one other; one that crashes tells nobody, and loses its list, but not
-    what is on its disk: how often it has started. A node that starts knows itself only. Whom to call it is told: the
-    addresses of all are known, who is a member is not.
+    An entry has an incarnation number, which increases each time the node starts, and a flag that marks a departure.
+    The higher incarnation wins; within one incarnation, the departure wins (SWIM, section 4.2). A leaving node notifies
+    one peer. A crashing node notifies none and loses its list, but keeps its start count on disk. A starting node lists
+    only itself. All addresses are known in advance; membership is not.
 
-    Who crashes stays on the lists, as there is no failure detector. Starts, leaves and crashes are steps of the model's
-    own, because a start counts; so the faults of the language are not needed here. Each two that are up exchange their
-    lists at last.
+    There is no failure detector, so crashed nodes stay listed. Because starts are counted, starting, leaving and
+    crashing are actions of the model rather than injected faults. Every pair of nodes that stay up eventually exchanges
+    lists.
 
     Larger: nodes=4 has 2,354,847 states and takes 30 s.
     """
@@ -35,7 +34,7 @@ class Membership(Model):
     idea = "Gossip and replication"
 
     class Status(Enum):
-        """What a node truly is."""
+        """The actual status of a node."""
 
         OUT = "out"
         UP = "up"
@@ -56,30 +55,30 @@ class Membership(Model):
 
     @action(i=N)
     def join(self, i):
-        """Node i, which is none or has left, becomes a member (van Renesse et al., section 2)."""
+        """Node i joins, for the first time or after leaving (van Renesse et al., section 2)."""
         require(self.status[i] == self.Status.OUT)
         self.start(i)
 
     @action(i=N)
     def restart(self, i):
-        """Node i comes back after a crash (van Renesse et al., section 2: with a later version of itself)."""
+        """Node i restarts after a crash, in a later incarnation (van Renesse et al., section 2)."""
         require(self.status[i] == self.Status.DOWN)
         self.start(i)
 
     def start(self, i):
-        """Node i runs, in a new incarnation, and has everything to learn."""
+        """Start node i in a new incarnation, listing only itself."""
         require(self.started[i] < self.starts)
         self.started[i] += 1
         self.status[i] = self.Status.UP
         self.view[i][i] = self.Entry(incarnation=self.incarnation(i), left=False)
 
     def incarnation(self, i):
-        """The incarnation in which node i starts (SWIM, section 4.2)."""
+        """Return the incarnation number of node i (SWIM, section 4.2)."""
         return self.started[i]
 
     @action(i=N, j=N)
     def leave(self, i, j):
-        """Node i leaves, and tells node j (SWIM, section 4: a voluntary departure is spread as news)."""
+        """Node i leaves and notifies node j (SWIM, section 4: voluntary departures are disseminated)."""
         require(i != j and self.status[i] == self.Status.UP and self.status[j] == self.Status.UP)
         self.view[i][i] = self.Entry(incarnation=self.incarnation(i), left=True)
         self.learn(j, self.view[i])
@@ -87,12 +86,12 @@ class Membership(Model):
 
     @action(i=N)
     def crash(self, i):
-        """Node i crashes, and nobody is told."""
+        """Node i crashes without notifying any other node."""
         require(self.status[i] == self.Status.UP)
         self.stop(i, self.Status.DOWN)
 
     def stop(self, i, status):
-        """Node i runs no more, and its list is lost."""
+        """Stop node i and clear its list."""
         self.status[i] = status
         for k in self.N:
             self.view[i][k] = None
@@ -107,18 +106,18 @@ class Membership(Model):
         self.learn(i, theirs)
 
     def learn(self, i, offered):
-        """Node i takes over the entries that are later than its own."""
+        """Merge the offered entries into node i's list, keeping the later of each."""
         for k in self.N:
             if self.later(offered[k], self.view[i][k]):
                 self.view[i][k] = offered[k]
 
     def listed(self, i, k):
-        """Whether node i has node k for a member."""
+        """Return whether node i lists node k as a member."""
         entry = self.view[i][k]
         return entry is not None and not entry.left
 
     def later(self, e, other):
-        """Whether an entry overrides another for the same node (SWIM, section 4.2)."""
+        """Return whether entry e overrides another entry for the same node (SWIM, section 4.2)."""
         if e is None or other is None:
             return e is not None
         if e.incarnation != other.incarnation:
@@ -127,16 +126,16 @@ class Membership(Model):
 
 
 class ForgetsIncarnation(Membership):
-    """A node does not keep on disk how often it has started, and is in its first incarnation each time.
+    """A node does not persist its incarnation number, so it always starts in incarnation 1.
 
-    When it has left and joins again, the others have an entry that says that this incarnation has left, and by their
-    rules that overrides whatever the node says of itself: it cannot get back in, and learns itself that it has left.
+    When it leaves and rejoins, its peers still record that incarnation 1 has left, which overrides the node's own
+    entry. The node cannot rejoin, and even learns from its peers that it has left.
     """
 
-    # what comes of it; that it starts in no new incarnation is seen earlier
+    # Omit the refinement property, which would fail first and hide the consequence.
     properties = [news_of_oneself, view_monotone, known_at_last, all_are_up]
     expected = violates(news_of_oneself, found_at={"nodes": 2, "starts": 2}, hidden_at={"nodes": 2, "starts": 1})
 
     def incarnation(self, i):
-        """Always the first (against SWIM, section 4.2)."""
+        """Always return the first incarnation (violates SWIM, section 4.2)."""
         return 1

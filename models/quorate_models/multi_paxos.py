@@ -1,6 +1,6 @@
 """Multi-Paxos: a log of commands, each chosen by an instance of Paxos, with one phase 1 for all of them.
 
-Lamport, "Paxos Made Simple", 2001, section 3 (sections without a name below are of it); van Renesse & Altinbuken,
+Lamport, "Paxos Made Simple", 2001, section 3 (the source of unqualified section numbers); van Renesse & Altinbuken,
 "Paxos Made Moderately Complex", ACM Computing Surveys 47(3), 2015.
 """
 
@@ -35,17 +35,16 @@ from quorate_invariants.instances import (
 
 
 class MultiPaxos(Model):
-    """Servers agree on a log of commands; one that becomes leader takes over what earlier leaders have left unfinished.
+    """Servers agree on a log of commands; a new leader completes the instances that earlier leaders left unfinished.
 
-    Each server is acceptor, learner and would-be leader at once, as in section 3. A leader goes through phase 1 once,
-    for all instances, and then needs only phase 2 for each command. A new one knows some instances to be chosen: its
-    log. In each other it proposes again the latest vote reported to it, and a no-op in a gap, which is an instance
-    without a vote before one that is used. What else is chosen the servers are told by the leader.
+    Each server is an acceptor, a learner and a potential leader, as in section 3. A leader runs phase 1 once for all
+    instances, then only phase 2 for each command. A new leader skips the instances that its log records as chosen. In
+    the others it proposes the latest reported vote, or a no-op in a gap (an instance without votes that precedes a used
+    one). The leader announces chosen commands to the other servers.
 
-    Clients are not modelled: any command may come to any leader, and one that a deposed leader has proposed may be
-    proposed again, and be chosen twice; telling such duplicates apart is up to the state machine (Paxos Made Moderately
-    Complex, section 2.1). A server does not crash: it may only be slow, which is the same to the others, since what it
-    promised and voted is durable.
+    Clients are not modeled: any leader may propose any command, so a deposed leader's command may be proposed again and
+    chosen twice. Deduplication is left to the state machine (Paxos Made Moderately Complex, section 2.1). Servers do
+    not crash: promises and votes are durable, so the others cannot distinguish a crashed server from a slow one.
 
     The default has 4,606,549 states and takes 5 s; `commands=2` has 22,823,959 and takes half a minute.
     """
@@ -61,7 +60,7 @@ class MultiPaxos(Model):
     NO_OP = 0
 
     class Role(Enum):
-        """What a server is in the highest ballot that it knows (Paxos Made Moderately Complex, section 2.3)."""
+        """A server's role in the highest ballot that it knows (Paxos Made Moderately Complex, section 2.3)."""
 
         FOLLOWER = "follower"
         CANDIDATE = "candidate"
@@ -74,13 +73,13 @@ class MultiPaxos(Model):
     Quorum = Set(Server)
     Vote = Record(bal=Ballot, cmd=Command)
 
-    # Phase 1, once for all instances: a candidate asks, a server promises and tells its latest vote in each instance.
+    # Phase 1, once for all instances: a promise carries the server's latest vote in each instance.
     Prepare = Message(bal=Ballot)
     Promise = Message(src=Server, bal=Ballot, votes=Map(Instance, Vote | None))
-    # Phase 2, for each instance: the leader asks for votes, a server votes.
+    # Phase 2, once per instance
     Accept = Message(bal=Ballot, ins=Instance, cmd=Command)
     Accepted = Message(src=Server, bal=Ballot, ins=Instance, cmd=Command)
-    # The leader tells what is chosen.
+    # The leader's announcement of a chosen command
     Chosen = Message(ins=Instance, cmd=Command)
 
     promised = Map(Server, Int(-1, ballots - 1), init=-1, durable=True)
@@ -101,7 +100,7 @@ class MultiPaxos(Model):
 
     @action(i=Server, b=Ballot)
     def stand(self, i, b):
-        """A server begins a ballot of its own, for all instances, and is the first to promise (section 3)."""
+        """A server starts a new ballot for all instances, and sends the first promise itself (section 3)."""
         require(b > self.promised[i] and self.Prepare(bal=b) not in self.network)
         self.network.send(self.Prepare(bal=b))
         self.promised[i] = b
@@ -110,7 +109,7 @@ class MultiPaxos(Model):
 
     @receive(Prepare, i=Server)
     def promise(self, m, i):
-        """A server promises to vote in no lower ballot, and tells its latest vote in each instance (section 3)."""
+        """A server promises not to vote in a lower ballot, and reports its latest vote in each instance (section 3)."""
         require(m.bal > self.promised[i])
         self.promised[i] = m.bal
         self.role[i] = self.Role.FOLLOWER
@@ -118,7 +117,7 @@ class MultiPaxos(Model):
 
     @action(i=Server, quorum=Quorum)
     def lead(self, i, quorum):
-        """A candidate that a quorum has promised leads, and takes over the instances begun before (section 3)."""
+        """A candidate with promises from a quorum becomes leader and takes over unfinished instances (section 3)."""
         require(self.role[i] == self.Role.CANDIDATE and len(quorum) == self.majority)
         require(
             all(any(p.bal == self.promised[i] and p.src == j for p in self.network.of(self.Promise)) for j in quorum)
@@ -129,25 +128,25 @@ class MultiPaxos(Model):
                 self.take_over(i, quorum, n)
 
     def take_over(self, i, quorum, n):
-        """A new leader proposes the latest vote reported in an instance, or a no-op in a gap (section 3)."""
+        """Propose the latest reported vote in instance n, or a no-op if n is a gap (section 3)."""
         if self.latest(i, quorum, n) >= 0:
             self.propose(i, n, self.reported(i, quorum, n))
         elif self.is_before_another(i, quorum, n):
             self.propose(i, n, self.NO_OP)
 
     def is_before_another(self, i, quorum, n):
-        """Whether a candidate knows a later instance to be chosen, or hears of a vote in one."""
+        """Return whether an instance after n is in candidate i's log or has a reported vote."""
         return any(self.log[i][k] is not None or self.latest(i, quorum, k) >= 0 for k in self.Instance if k > n)
 
     def latest(self, i, quorum, n):
-        """The ballot of the latest vote in an instance that a quorum reports to a candidate, or -1."""
+        """Return the highest ballot of a vote that the quorum reports for instance n, or -1."""
         return max(
             (p.votes[n].bal for p in self.network.of(self.Promise) if self.reports(p, i, quorum, n)),
             default=-1,
         )
 
     def reported(self, i, quorum, n):
-        """The command of the latest vote in an instance that a quorum reports to a candidate."""
+        """Return the command of the latest vote that the quorum reports for instance n."""
         latest = self.latest(i, quorum, n)
         return max(
             p.votes[n].cmd
@@ -156,31 +155,31 @@ class MultiPaxos(Model):
         )
 
     def reports(self, p, i, quorum, n):
-        """Whether a promise is one of a quorum to a candidate, and reports a vote in the instance."""
+        """Return whether p is a quorum member's promise to candidate i that reports a vote in instance n."""
         return p.bal == self.promised[i] and p.src in quorum and p.votes[n] is not None
 
     def propose(self, i, n, c):
-        """A leader asks for votes for a command in an instance (phase 2a)."""
+        """Send leader i's Accept for command c in instance n (phase 2a)."""
         self.network.send(self.Accept(bal=self.promised[i], ins=n, cmd=c))
 
     @action(i=Server, n=Instance, c=Command)
     def serve(self, i, n, c):
-        """A leader proposes a client's command in the first instance that has not been begun (section 3)."""
+        """A leader proposes a client command in the first free instance (section 3)."""
         require(self.role[i] == self.Role.LEADER and c != self.NO_OP)
         require(self.is_free(i, n) and not any(self.is_free(i, k) for k in self.Instance if k < n))
         self.propose(i, n, c)
 
     def is_free(self, i, n):
-        """Whether a leader neither knows what is chosen in an instance nor has proposed anything there."""
+        """Return whether leader i has neither learned nor proposed a command in instance n."""
         return self.log[i][n] is None and not self.proposes(i, n)
 
     def proposes(self, i, n):
-        """Whether a leader has proposed anything in an instance."""
+        """Return whether leader i has proposed a command in instance n."""
         return any(a.bal == self.promised[i] and a.ins == n for a in self.network.of(self.Accept))
 
     @receive(Accept, i=Server)
     def accept(self, m, i):
-        """A server votes in an instance, unless it has promised not to (phase 2b)."""
+        """A server votes in an instance unless it has promised a higher ballot (phase 2b)."""
         require(m.bal >= self.promised[i])
         if m.bal > self.promised[i]:
             self.promised[i] = m.bal
@@ -190,24 +189,24 @@ class MultiPaxos(Model):
 
     @receive(Accept, i=Server)
     def decide(self, m, i):
-        """A leader hears that a quorum has voted as it asked, and tells what is chosen (sections 2.3 and 3)."""
+        """A leader with votes from a quorum logs the command and announces it as chosen (sections 2.3 and 3)."""
         require(self.role[i] == self.Role.LEADER and m.bal == self.promised[i] and self.log[i][m.ins] is None)
         require(len(self.voters(m)) >= self.majority)
         self.log[i][m.ins] = m.cmd
         self.network.send(self.Chosen(ins=m.ins, cmd=m.cmd))
 
     def voters(self, m):
-        """The servers that have voted as a leader asked."""
+        """Return the servers that have voted for the Accept message m."""
         return {v.src for v in self.network.of(self.Accepted) if v.bal == m.bal and v.ins == m.ins and v.cmd == m.cmd}
 
     @receive(Chosen, i=Server)
     def catch_up(self, m, i):
-        """A server learns what is chosen in an instance; a leader-to-be needs not propose there again (section 3)."""
+        """A server learns a chosen command, and need not propose in that instance if it becomes leader (section 3)."""
         require(self.log[i][m.ins] is None)
         self.log[i][m.ins] = m.cmd
 
     def chosen(self, n, c):
-        """Whether a quorum has voted for the command in one ballot."""
+        """Return whether a quorum has voted for command c in instance n in a single ballot."""
         return any(
             sum(1 for i in self.Server if self.Accepted(src=i, bal=b, ins=n, cmd=c) in self.network) >= self.majority
             for b in self.Ballot
@@ -215,17 +214,17 @@ class MultiPaxos(Model):
 
 
 class FillsGapsBlindly(MultiPaxos):
-    """A new leader looks for gaps in its own log, and fills them with no-ops before it looks at what was reported.
+    """A new leader fills the gaps in its own log with no-ops, ignoring the votes reported for them.
 
-    What it does not know to be chosen may be chosen all the same: that is what phase 1 is for. A single server shows it
-    too. With one instance nothing can be a gap.
+    A command may be chosen without the leader knowing; phase 1 exists to discover it. The bug appears even with a
+    single server, but a gap needs at least two instances.
     """
 
     properties = [instances_agree, logs_agree, logs_hold_what_is_chosen, log_filled]
     expected = violates(instances_agree, found_at={"instances": 2, "ballots": 2}, hidden_at={"instances": 1})
 
     def take_over(self, i, quorum, n):
-        """A no-op before any later instance, a reported vote in the last only (against section 3)."""
+        """Propose a no-op in every instance before the last used one, even if it has votes (violates section 3)."""
         if self.is_before_another(i, quorum, n):
             self.propose(i, n, self.NO_OP)
         elif self.latest(i, quorum, n) >= 0:
@@ -233,10 +232,10 @@ class FillsGapsBlindly(MultiPaxos):
 
 
 class CountsStaleVotes(MultiPaxos):
-    """A leader counts who has voted in an instance, and does not look at the ballot that the vote is of.
+    """A leader counts all votes in an instance, regardless of their ballot.
 
-    Answers that are told apart by the instance alone do that: a late answer to a deposed leader counts for the new one,
-    whose command need not be the same. Within one ballot all votes in an instance are for the same command.
+    This happens when replies are matched by instance alone: a late reply to a deposed leader counts for the new leader,
+    whose command may differ. Within one ballot, all votes in an instance are for the same command.
     """
 
     properties = [instances_agree, logs_agree, log_filled]
@@ -245,5 +244,5 @@ class CountsStaleVotes(MultiPaxos):
     )
 
     def voters(self, m):
-        """The servers that have ever voted in an instance (against section 2.3)."""
+        """Return the servers that have voted in the instance in any ballot (violates section 2.3)."""
         return {v.src for v in self.network.of(self.Accepted) if v.ins == m.ins}

@@ -1,8 +1,8 @@
 """Multi-Paxos as a replicated state machine (Guanzhou Hu's PlusCal specification `MultiPaxos` in the TLA+ Examples,
-MultiPaxos-SMR; the protocol is that of Lamport, "Paxos Made Simple", 2001, section 3).
+MultiPaxos-SMR; the protocol is from Lamport, "Paxos Made Simple", 2001, section 3).
 
-Action for action the PlusCal text, so that a reader can lay one beside the other. TLC's published count is one of
-states up to permuted replicas; this is the count of them all.
+The actions correspond one-to-one to the PlusCal specification. TLC's published state count uses symmetry reduction over
+replicas; the count here is the unreduced one.
 """
 
 from __future__ import annotations
@@ -31,21 +31,20 @@ from quorate_invariants.slots import all_ended, slot_taken_over
 
 
 class MultiPaxosSMR(Model):
-    """Replicas keep a log of commands, apply what is committed to a register, and clients observe the answers.
+    """Replicas keep a log of commands and apply committed ones to a register; clients observe the responses.
 
-    Commands are writes, each of a value of its own, and reads; a write answers with the old value. They come in a fixed
-    order, and a leader takes the first that is not in its log. Ballot 0, command 0 and value 0 mean none ("nil");
-    writes are numbered first, then reads. It differs from `multi-paxos` in that a leader proposes and votes in one
-    step, reads all answers to its prepare that there are, commits slot by slot, and fills a gap with the next command,
-    not with a no-op.
+    Commands are reads and writes. Each write has a distinct value and returns the old one. Commands arrive in a fixed
+    order, and a leader takes the first that is not in its log. Ballot 0, command 0 and value 0 mean "nil"; writes are
+    numbered before reads. Unlike in `multi-paxos`, a leader proposes and votes in one step, reads all available prepare
+    replies, commits slots in order, and fills a gap with the next command instead of a no-op.
 
-    A notice that a slot is committed does not say in which ballot, so that a follower may commit what it had accepted
-    there in an earlier one. With two ballots nobody asks it afterwards. With `max_ballot=3` it may become leader, and
-    answer a read with a value that was overwritten before the read was requested: the specification is not linearizable
-    then. That takes a run of 20 states.
+    A commit notice carries no ballot, so a follower may commit a command that it accepted in an earlier ballot. With
+    two ballots, clients never observe this. With `max_ballot=3`, the follower may become leader and answer a read with
+    a value that was overwritten before the read was requested, so the specification is not linearizable. The
+    counterexample has 20 states.
 
-    The default is the specification's small configuration. `writes=2` is the recommended one, of which its README says
-    that TLC takes 8 minutes on 40 cores.
+    The default is the specification's small configuration. Its recommended one is `writes=2`, which takes TLC 8 minutes
+    on 40 cores according to its README.
     """
 
     idea = "Paxos"
@@ -57,11 +56,11 @@ class MultiPaxosSMR(Model):
 
     majority = replicas // 2 + 1
     commands = writes + reads
-    # the most that can be sent: a ballot has one leader, and each message is kept once
+    # An upper bound on distinct messages, given one leader per ballot
     messages = max_ballot * (1 + replicas + commands + replicas * commands) + commands
 
     class Status(Enum):
-        """How far an instance is (Statuses)."""
+        """The status of an instance (Statuses)."""
 
         EMPTY = "empty"
         PREPARING = "preparing"
@@ -69,7 +68,7 @@ class MultiPaxosSMR(Model):
         COMMITTED = "committed"
 
     class Kind(Enum):
-        """What a client observes of a command (ClientEvents)."""
+        """The kind of event that a client observes (ClientEvents)."""
 
         REQ = "req"
         ACK = "ack"
@@ -89,17 +88,17 @@ class MultiPaxosSMR(Model):
     AcceptReply = Message(src=Replica, bal=Ballot, slot=Slot)
     CommitNotice = Message(upto=Slot)
 
-    # node[r] of the specification, a variable for each of its fields
+    # The specification's node[r], with one variable per field
     leader = Map(Replica, Replica | None, init=None)
     kvalue = Map(Replica, Value, init=0)
     commit_up_to = Map(Replica, Int(0, commands), init=0)
     bal_prepared = Map(Replica, Ballot, init=0)
     bal_max_known = Map(Replica, Ballot, init=0)
     insts = Map(Replica, Map(Slot, Inst), init=...)
-    # the commands that still wait for an answer, in order: pending; and what the clients saw
+    # The unanswered commands, in order, and the events that clients have observed
     pending = Map(Slot, Bool(), init=True)
     observed = Seq(Event, 2 * commands, init=())
-    # whether a replica's process has come to its end: pc[r] = "Done"
+    # True once a replica's process has terminated: pc[r] = "Done"
     done = Map(Replica, Bool(), init=False)
     network = Network(Prepare, PrepareReply, Accept, AcceptReply, CommitNotice, capacity=messages)
 
@@ -107,16 +106,16 @@ class MultiPaxosSMR(Model):
 
     @init()
     def start(self):
-        """No replica has anything in its log (NullNode)."""
+        """Every replica starts with an empty log (NullNode)."""
         self.insts = {r: {s: self.nothing() for s in self.Slot} for r in self.Replica}
 
     def nothing(self):
-        """An instance of which a replica knows nothing (NullInst)."""
+        """Return an empty instance (NullInst)."""
         return self.Inst(status=self.Status.EMPTY, cmd=0, voted=self.Voted(bal=0, cmd=0))
 
     @action(r=Replica, b=Ballot)
     def become_leader(self, r, b):
-        """A replica steps up as leader with a greater ballot, and answers itself (BecomeLeader)."""
+        """A replica becomes leader with a higher ballot, and replies to its own Prepare (BecomeLeader)."""
         self.require_running(r)
         require(self.leader[r] != r and b > self.bal_max_known[r])
         require(not any(m.bal == b for m in self.network.of(self.Prepare)))
@@ -126,13 +125,13 @@ class MultiPaxosSMR(Model):
 
     @receive(Prepare, r=Replica)
     def handle_prepare(self, m, r):
-        """A replica hears of a greater ballot, and tells all its votes (HandlePrepare)."""
+        """A replica joins a higher ballot and reports all its votes (HandlePrepare)."""
         self.require_running(r)
         require(m.bal > self.bal_max_known[r])
         self.join(r, m.src, m.bal)
 
     def join(self, r, leader, b):
-        """A replica joins a ballot: what was accepting is to be prepared again."""
+        """Move replica r to ballot b, return its accepting instances to preparing, and send its PrepareReply."""
         self.leader[r] = leader
         self.bal_max_known[r] = b
         for s in self.Slot:
@@ -143,7 +142,7 @@ class MultiPaxosSMR(Model):
 
     @action(r=Replica)
     def handle_prepare_replies(self, r):
-        """A leader with enough answers takes up the latest votes, and asks for them (HandlePrepareReplies)."""
+        """A leader with a quorum of replies proposes the latest reported votes again (HandlePrepareReplies)."""
         self.require_running(r)
         require(self.leader[r] == r and self.bal_prepared[r] == 0)
         b = self.bal_max_known[r]
@@ -159,7 +158,7 @@ class MultiPaxosSMR(Model):
                 self.network.send(self.Accept(src=r, bal=b, slot=s, cmd=cmd))
 
     def peak_voted(self, b, s):
-        """The command of the latest vote in a slot that the answers report, 0 if there is none (PeakVotedCmd)."""
+        """Return the command of the latest vote reported for slot s, or 0 if there is none (PeakVotedCmd)."""
         latest = max(m.votes[s].bal for m in self.network.of(self.PrepareReply) if m.bal == b)
         return max(
             m.votes[s].cmd for m in self.network.of(self.PrepareReply) if m.bal == b and m.votes[s].bal == latest
@@ -179,16 +178,16 @@ class MultiPaxosSMR(Model):
         self.observe(self.Event(kind=self.Kind.REQ, cmd=c, val=0))
 
     def is_empty(self, r, s):
-        """Whether a replica has nothing in a slot."""
+        """Return whether slot s of replica r is empty."""
         return self.insts[r][s].status == self.Status.EMPTY
 
     def is_unseen(self, r, c):
-        """Whether a command waits for an answer and is not in a replica's log (UnseenPending)."""
+        """Return whether command c is pending and not in replica r's log (UnseenPending)."""
         return self.pending[c] and not any(self.insts[r][s].cmd == c for s in self.Slot)
 
     @receive(Accept, r=Replica)
     def handle_accept(self, m, r):
-        """A replica votes, unless it knows of a greater ballot (HandleAccept)."""
+        """A replica votes unless it knows of a higher ballot (HandleAccept)."""
         self.require_running(r)
         require(m.bal >= self.bal_max_known[r] and m.bal > self.insts[r][m.slot].voted.bal)
         self.leader[r] = m.src
@@ -213,58 +212,58 @@ class MultiPaxosSMR(Model):
         self.network.send(self.CommitNotice(upto=s))
 
     def is_enough(self, votes):
-        """Whether so many votes commit a slot."""
+        """Return whether this number of votes commits a slot."""
         return votes >= self.majority
 
     def is_vote(self, m, r, s):
-        """Whether a message is a vote in a slot of the leader's ballot."""
+        """Return whether m is a vote for slot s in leader r's ballot."""
         return m.slot == s and m.bal == self.bal_prepared[r]
 
     @receive(CommitNotice, r=Replica)
     def handle_commit_notice(self, m, r):
-        """A follower is told that its next slot is committed (HandleCommitNotice)."""
+        """A follower commits its next slot on receiving a commit notice (HandleCommitNotice)."""
         self.require_running(r)
         require(self.leader[r] != r and m.upto == self.commit_up_to[r] + 1)
         require(self.insts[r][m.upto].status == self.Status.ACCEPTING)
         self.commit(r, m.upto)
 
     def commit(self, r, s):
-        """A replica commits a slot and applies its command."""
+        """Commit slot s at replica r and apply its command."""
         self.insts[r][s].status = self.Status.COMMITTED
         self.commit_up_to[r] = s
         if self.insts[r][s].cmd <= self.writes:
             self.kvalue[r] = self.insts[r][s].cmd
 
     def observe(self, event):
-        """The clients observe an event, once (Observe)."""
+        """Record a client event unless it is already recorded (Observe)."""
         if event not in self.observed:
             self.observed.append(event)
 
     @action(r=Replica)
     def end(self, r):
-        """All commands are answered: a replica's process ends (the while loop of Replica)."""
+        """A replica's process terminates once all commands are answered (the while loop of Replica)."""
         require(not self.done[r] and self.terminated())
         self.done[r] = True
 
     def require_running(self, r):
-        """A replica goes on until all commands are answered."""
+        """Require that replica r is running and some command is unanswered."""
         require(not self.done[r] and not self.terminated())
 
     def terminated(self):
-        """Whether all commands have been requested and answered (terminated)."""
+        """Return whether all commands have been requested and answered (terminated)."""
         return not any(self.pending[c] for c in self.Slot) and all(
             any(e.kind == kind and e.cmd == c for e in self.observed) for c in self.Slot for kind in self.Kind
         )
 
 
 class CommitsEarly(MultiPaxosSMR):
-    """A leader commits with one vote less than a majority, as the specification's README suggests to try.
+    """A leader commits with one vote less than a majority, an experiment that the specification's README suggests.
 
-    The next leader may hear nothing of what was committed. With a single ballot there is no next one.
+    The next leader's quorum may miss the committed command. With a single ballot there is no next leader.
     """
 
     expected = violates(answers_linearizable, found_at={"max_ballot": 2}, hidden_at={"max_ballot": 1})
 
     def is_enough(self, votes):
-        """Any vote at all is enough, of three replicas (against HandleAcceptReplies)."""
+        """Accept one vote less than a majority: a single vote with three replicas (violates HandleAcceptReplies)."""
         return votes >= self.majority - 1

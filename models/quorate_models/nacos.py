@@ -1,5 +1,5 @@
-"""Nacos keeps instances of services in two ways (Alibaba, documentation of Nacos 2, "Nacos Architecture": Raft for
-persistent instances, Distro for ephemeral ones).
+"""The two consistency modes of the Nacos service registry (Alibaba, documentation of Nacos 2, "Nacos Architecture":
+Raft for persistent instances, Distro for ephemeral ones).
 """
 
 from __future__ import annotations
@@ -11,15 +11,15 @@ from quorate_models.consistency import Consistency
 
 
 class Nacos(Consistency):
-    """Servers keep the address of a service: in `cp` mode a majority takes part, in `ap` mode any server answers alone.
+    """Servers store a service's address. In `cp` mode a request needs a majority; in `ap` mode any server answers.
 
-    So it is `consistency` with two modes. What holds in one fails in the other.
+    This is `consistency` with two modes: `cp` gives up availability, and `ap` gives up fresh reads.
     """
 
     idea = "Registries"
 
     class Mode(Enum):
-        """How an instance is kept: persistent instances (`cp`) or ephemeral ones (`ap`)."""
+        """The storage mode: `cp` for persistent instances, `ap` for ephemeral ones."""
 
         CP = "cp"
         AP = "ap"
@@ -27,9 +27,9 @@ class Nacos(Consistency):
     mode = Param(Mode.AP, doc="whether a majority takes part (cp), or any server answers alone (ap)")
 
     def needs_majority(self):
-        """Persistent instances go through Raft."""
+        """Require a majority for persistent instances, which use Raft."""
         return self.mode == self.Mode.CP
 
     def tells_others(self):
-        """A server that was not reached is told later, in either mode."""
+        """Propagate missed writes in both modes."""
         return True

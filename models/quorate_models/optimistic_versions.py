@@ -1,4 +1,4 @@
-"""Two people edit one page, and nobody locks it: the version that each of them has read says who comes too late.
+"""Optimistic concurrency control: users edit a page without locks, and a version check detects conflicting saves.
 
 Kung and Robinson, On Optimistic Methods for Concurrency Control, 1981.
 """
@@ -9,9 +9,9 @@ from quorate import Int, Model, Node, Param, Record, Var, autocommit, invariant,
 
 
 class OptimisticVersions(Model):
-    """An editor reads a page, takes their time, and saves it if its version is still the one that was read.
+    """An editor reads a page, edits it, and saves it only if its version has not changed.
 
-    No transaction is open while somebody thinks. Who comes too late is told so, and has to look at the page again.
+    No transaction stays open during editing. A conflicting save is rejected, and the editor must reload the page.
     """
 
     idea = "Databases"
@@ -26,7 +26,7 @@ class OptimisticVersions(Model):
 
     @autocommit(e=Editor)
     def edit(self, e):
-        """A page is read, edited and saved."""
+        """An editor reads the page, and saves it if the version is unchanged."""
         page = self.pages.filter(version__lt=self.edits).first()
         if page is None:
             return
@@ -35,17 +35,17 @@ class OptimisticVersions(Model):
 
     @invariant
     def no_edit_is_lost(self):
-        """Each edit that was accepted is in the page."""
+        """The page reflects every accepted edit."""
         return not self.pages.filter(version__lt=self.saved).exists()
 
 
 class LastOneWins(OptimisticVersions):
-    """A page is saved whatever has become of it."""
+    """An editor saves without checking the version, and overwrites concurrent edits."""
 
     expected = violates("no_edit_is_lost", found_at={"editors": 2, "edits": 2}, hidden_at={"editors": 1})
 
     def edit(self, e):
-        """A page is read, edited and saved."""
+        """An editor reads the page and saves it unconditionally."""
         page = self.pages.filter(version__lt=self.edits).first()
         if page is not None:
             page.update(version=page.version + 1)

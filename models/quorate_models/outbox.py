@@ -1,6 +1,6 @@
-"""What a transaction cannot take back: a mail, a message in a queue, a request to somebody else's server.
+"""Side effects that a transaction cannot roll back: an email, a queued message, a request to an external server.
 
-The cure is the *transactional outbox* (Richardson, Microservices Patterns, 2018, section 3.3.7).
+The solution is the *transactional outbox* (Richardson, Microservices Patterns, 2018, section 3.3.7).
 """
 
 from __future__ import annotations
@@ -9,11 +9,11 @@ from quorate import Bool, Int, Map, Model, Node, Param, Postgres, Record, invari
 
 
 class Outbox(Model):
-    """A shop keeps an order, and tells the customer of it.
+    """A shop stores an order and emails the customer a confirmation.
 
-    The mail is not sent where the order is placed, but noted in the same transaction. So there is a note for each order
-    that is kept, and for no other. Somebody else sends the mail, and crosses the note out. The answer to a COMMIT may
-    get lost: then a mail is sent again.
+    The transaction that stores the order inserts an outbox row instead of sending the email, so exactly the committed
+    orders get a row. A separate transaction sends the email and deletes the row. If the connection breaks during its
+    COMMIT, the email may be sent again.
     """
 
     idea = "Databases"
@@ -32,13 +32,13 @@ class Outbox(Model):
 
     @transaction(p=Process, o=Order)
     def place(self, p, o):
-        """An order is kept, with a note that there is a mail to be sent."""
+        """A process stores an order and its outbox row in one transaction."""
         if self.placed.filter(id=o, kept=False).update(kept=True):
             self.notes.create(order=o)
 
     @transaction(p=Process)
     def send(self, p):
-        """The mail of a note is sent."""
+        """A process sends the email for an outbox row and deletes the row."""
         note = self.notes.select_for_update(skip_locked=True).first()
         if note is not None:
             self.mails[note.order] += 1
@@ -46,21 +46,21 @@ class Outbox(Model):
 
     @invariant
     def mails_are_true(self):
-        """Who got a mail has an order."""
+        """An email is sent only for a committed order."""
         return all(self.placed[o].kept for o in self.Order if self.mails[o] > 0)
 
     @invariant
     def no_order_is_forgotten(self):
-        """Who has an order got a mail, or there is a note of it."""
+        """Every committed order has a sent email or an outbox row."""
         return all(self.mails[o] > 0 or self.notes.filter(order=o).exists() for o in self.Order if self.placed[o].kept)
 
 
 class SendsAtOnce(Outbox):
-    """The mail is sent where the order is placed: before the COMMIT, which may fail."""
+    """The email is sent inside the order's transaction, before a COMMIT that may fail."""
 
     expected = violates("mails_are_true", found_at={"orders": 1, "processes": 1})
 
     def place(self, p, o):
-        """An order is kept, and its mail sent."""
+        """A process stores an order and sends its email before committing."""
         if self.placed.filter(id=o, kept=False).update(kept=True):
             self.mails[o] += 1

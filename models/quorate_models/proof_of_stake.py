@@ -1,4 +1,4 @@
-"""What a vote costs in a proof of stake (Buterin & Griffith, "Casper the Friendly Finality Gadget", 2017, sections 2.2
+"""Accountable safety in proof of stake (Buterin & Griffith, "Casper the Friendly Finality Gadget", 2017, sections 2.2
 and 4.1).
 """
 
@@ -9,10 +9,10 @@ from quorate_invariants.blockchain import accountable, both_can_be_final, one_br
 
 
 class ProofOfStake(Model):
-    """A chain has forked. Validators vote for a branch, each with the same stake, and two thirds make it final.
+    """Validators with equal stakes vote on the two branches of a fork; two thirds of the votes finalize a branch.
 
-    A validator that votes for both branches breaks the rules, and loses its stake if it is found out. That does not
-    prevent two final branches, but it has a price: at least a third of all validators can be punished.
+    A validator caught voting for both branches is slashed: it loses its stake. Both branches can still be finalized,
+    but then at least a third of the validators can be slashed.
     """
 
     idea = "Chains of blocks"
@@ -35,23 +35,23 @@ class ProofOfStake(Model):
         self.votes[b].add(v)
 
     def is_final(self, b):
-        """Whether two thirds have voted for a branch (section 2.1)."""
+        """Return whether two thirds of the validators have voted for branch b (section 2.1)."""
         return 3 * len(self.votes[b]) >= 2 * self.validators
 
     def at_stake(self):
-        """The validators that have something to lose."""
+        """Return the validators that can be slashed."""
         return set(self.Validator)
 
 
 class NothingAtStake(ProofOfStake):
-    """Someone takes a final branch for the only one. But a vote costs nothing, so validators vote for both."""
+    """Only one branch is assumed to become final, but voting costs nothing, so validators vote for both."""
 
     properties = [one_branch_is_final]
     expected = violates(one_branch_is_final, found_at={"liars": 2}, hidden_at={"liars": 1})
 
 
 class LongRangeAttack(ProofOfStake):
-    """Validators take back their stake, and vote for the other branch with their old keys. Nobody can punish them."""
+    """Validators withdraw their stake, then vote for the other branch with their old keys and cannot be slashed."""
 
     staked = Set(ProofOfStake.Validator, init=...)
 
@@ -60,15 +60,15 @@ class LongRangeAttack(ProofOfStake):
 
     @init()
     def all_stake(self):
-        """Every validator has paid its stake."""
+        """Every validator has deposited its stake."""
         self.staked = set(self.Validator)
 
     @action(v=ProofOfStake.Validator)
     def withdraw(self, v):
-        """A branch is final. A validator that has voted takes back its stake (section 4.1)."""
+        """A validator that voted for a finalized branch withdraws its stake (section 4.1)."""
         require(v in self.staked and any(self.is_final(b) and v in self.votes[b] for b in self.Branch))
         self.staked.discard(v)
 
     def at_stake(self):
-        """Those that have not taken back their stake."""
+        """Return the validators that have not withdrawn their stake."""
         return self.staked

@@ -1,4 +1,4 @@
-"""How many confirmations a payment needs (Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, sections 5
+"""Payment confirmations in proof of work (Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System", 2008, sections 5
 and 11).
 """
 
@@ -9,14 +9,14 @@ from quorate_invariants.blockchain import a_fork_wins, payment_stays
 
 
 class ProofOfWork(Model):
-    """A merchant waits until a payment has some confirmations. An attacker mines another chain, without the payment.
+    """A merchant waits for confirmations of a payment, while an attacker mines a competing chain without it.
 
-    Nodes take the longest chain for the true one. The attacker keeps his blocks secret, may have begun before he paid,
-    and publishes them when they are more. Then the payment is gone.
+    Nodes follow the longest chain. The attacker mines in secret, possibly starting before he pays, and publishes his
+    chain once it is longer, which reverses the payment.
 
-    This reverses a delivered payment exactly if the attacker can mine more blocks than the merchant waits for. How
-    likely that is depends on the computing power of both, and a search does not say. So no number of confirmations is
-    final; each makes the attack dearer.
+    The attacker can reverse a payment after delivery if and only if he can mine more blocks than the merchant waits
+    for. The probability depends on the hash rates, and is not modeled here. No number of confirmations is final; each
+    one only makes the attack more expensive.
     """
 
     idea = "Chains of blocks"
@@ -24,10 +24,10 @@ class ProofOfWork(Model):
     confirmations = Param(6, minimum=1, maximum=24, doc="blocks that the merchant waits for, with the payment's own")
     attack = Param(6, minimum=0, maximum=24, doc="blocks that the attacker can mine")
 
-    # With more blocks than this nobody can overtake the public chain, and the model stops
+    # The attacker cannot overtake a public chain of this length, so the model stops there.
     most = confirmations + attack
 
-    # the blocks from the payment on
+    # Chain lengths, counted from the payment's block
     public = Int(0, most, init=0)
     secret = Int(0, attack, init=0)
     published = Bool(init=False)
@@ -51,20 +51,20 @@ class ProofOfWork(Model):
 
     @action()
     def publish(self):
-        """The attacker shows his chain, which is longer (section 5)."""
+        """The attacker publishes his longer chain (section 5)."""
         require(not self.published and self.secret > self.public)
         self.published = True
 
     def delivered(self):
-        """Whether the merchant has waited long enough, and delivered."""
+        """Return whether the payment has enough confirmations for the merchant to deliver."""
         return self.public >= self.confirmations
 
 
 class DeliversAtOnce(ProofOfWork):
-    """The merchant delivers as soon as the payment is in a block. Two blocks in secret are enough to take it back."""
+    """The merchant delivers as soon as the payment is in a block, so two secret blocks are enough to reverse it."""
 
     expected = violates(payment_stays, found_at={"attack": 2}, hidden_at={"attack": 1})
 
     def delivered(self):
-        """One block is enough."""
+        """Deliver after one confirmation."""
         return self.public >= 1
