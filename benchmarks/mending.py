@@ -32,17 +32,17 @@ from quorate.language.referenced_names import names_used_by_actions, referenced_
 SECONDS = 60.0
 TEXT = (FunctionType, ActionDeclaration, Process, BinaryExpression, Param)
 HEAD = f"""\
-# Mended variants
+# Automatic repair results
 
-`quorate mend` was given each broken variant of the shipped protocols, as a model of its own. After {SECONDS:.0f}
-seconds of processor time at most it had to show what it had. The table has the first proposal, and the place of one
-that does what the unbroken text does: both reach the same states by the same steps.
+`quorate mend` ran on each broken variant of the shipped protocols as a standalone model, with a limit of {SECONDS:.0f}
+seconds of CPU time. The table shows the number of proposed repairs and the first proposal.
 
-The unbroken text is the variant with everything that it overrides as the sound protocol has it: methods, and the values
-of parameters. What the variant adds, such as a crash, stays, and so do its promises. Some variants promise what the
-sound protocol does not keep either; these have a – in that column, since a proposal that does the same is none.
+The *reference* is the variant with its overridden methods and parameters restored from the correct protocol. It keeps
+the variant's properties and additions, such as a crash action. *Reference rank* is the position of the first proposal
+with the same states and steps as the reference. The cell is empty if no proposal matches. It shows – if the reference
+itself does not satisfy the variant's properties, so that a matching proposal would not be a repair.
 
-`python benchmarks/mending.py results.jsonl` measures the table."""
+`python benchmarks/mending.py results.jsonl` prints this page. The hardware was not recorded."""
 
 
 def alone(variant: type[Model]) -> type[Model]:
@@ -86,7 +86,7 @@ def mended(spec: str) -> dict[str, Any]:
         result = mend(model(**point), max_time=3600, interrupted=lambda: time.process_time() - began > SECONDS)
     except QuorateError as error:
         return {**row, "seconds": time.process_time() - began, "why_not": error.message}
-    row["seconds"], row["why_not"] = time.process_time() - began, result.stopped and "the time was up"
+    row["seconds"], row["why_not"] = time.process_time() - began, result.stopped and "time limit reached"
     row["proposals"] = [f"{one.places[0].method}: `{one.text}`" for one in result.changes]
     try:
         sound = unbroken(variant, model, point)
@@ -118,11 +118,17 @@ def table(rows: list[dict[str, Any]]) -> str:
     found = [one for one in rows if one["proposals"]]
     among = [one for one in found if one["place"] is not None and one["place"] <= 3]
     possible = [one for one in found if one["keeps"]]
-    lines = [HEAD, "", "| variant | seconds | proposals | as unbroken | the first |", "|---|---:|---:|---:|---|"]
+    lines = [
+        HEAD,
+        "",
+        "| variant | seconds | proposals | reference rank | first proposal |",
+        "|---|---:|---:|---:|---|",
+    ]
     lines += [table_row(one) for one in sorted(rows, key=lambda one: one["spec"])]
     said = (
-        f"{len(found)} of {len(rows)} are mended. For {len(among)} of these one of the first three proposals does what "
-        f"the unbroken text does; the unbroken text keeps the promises of {len(possible)}."
+        f"Repairs were proposed for {len(found)} of {len(rows)} variants. For {len(among)} of these, one of the first "
+        "three proposals matches the reference. "
+        f"The reference satisfies the properties of {len(possible)} of the {len(found)}."
     )
     return "\n".join([*lines, "", said])
 

@@ -21,18 +21,19 @@ FOLDER = Path(__file__).parent / "survivors"
 HEAD = """\
 # Mutation scores of the shipped models
 
-`quorate mutate` changes the text of a model a little, many times over, and asks whether its properties notice
-([how to read them](../how-to/would-they-notice.md)). The score is the share of the valid, not equivalent mutants that
-are killed, of fifteen at most for each model.
+[Mutation testing](../docs/how-to/mutation-testing.md) makes small changes to a model and checks whether its properties
+detect them. The score is the share of valid, non-equivalent mutants that are killed, in a sample of at most 15 mutants
+per model.
 
-The shipped models state what their papers promise, not what each step does. So a mutant that keeps the promises
-survives: it is another protocol that is right too, or one whose harm needs larger bounds. A score below 100 % is
-therefore no fault of a model. `python benchmarks/mutation.py` measures the table.
+The shipped models state the properties from their papers and do not specify every step. A surviving mutant can be
+another correct protocol, or a bug that needs larger bounds. A score below 100 % therefore does not imply a defect.
+
+`python benchmarks/mutation.py` prints this page. The hardware was not recorded.
 
 | model | score | mutants | parameters |
 |---|---:|---|---|"""
 TEACHING = """
-## Survivors that teach something
+## Surviving mutants explained
 
 For `raft`, `paxos` and `gossip`, all mutants were run against the checks of their shipped suites, and every survivor is
 listed. The explanations are model-written arguments, not proofs."""
