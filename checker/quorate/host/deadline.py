@@ -54,7 +54,7 @@ class Deadline:
             _ACTIVE_DEADLINE.reset(token)
 
 
-_ACTIVE_DEADLINE: ContextVar[Deadline | None] = ContextVar("patience", default=None)
+_ACTIVE_DEADLINE: ContextVar[Deadline | None] = ContextVar("deadline", default=None)
 
 
 def clear_deadline() -> None:

@@ -97,12 +97,11 @@ class LogLines:
         """Yield lines, holding back an incomplete last line while the file may still grow."""
         partial = ""
         while True:
-            line = lines.readline(MAX_INPUT_BYTES)
-            if line and (line.endswith("\n") or len(line) == MAX_INPUT_BYTES):
-                yield partial + line
-                partial = ""
-                continue
+            line = lines.readline(MAX_INPUT_BYTES - len(partial))
             partial += line
+            if line.endswith("\n") or len(partial) == MAX_INPUT_BYTES:
+                yield partial
+                partial = ""
             if not line and self.should_stop():
                 if partial:
                     yield partial

@@ -17,7 +17,7 @@ class DeferredInterrupt:
 
     def __init__(self) -> None:
         self.pressed = False
-        self._before: Any = None
+        self._previous_handler: Any = None
 
     def __call__(self) -> bool:
         """Return whether Ctrl-C was pressed."""
@@ -25,12 +25,12 @@ class DeferredInterrupt:
 
     def __enter__(self) -> Self:
         if threading.current_thread() is threading.main_thread():
-            self._before = signal.signal(signal.SIGINT, self._handle_sigint)
+            self._previous_handler = signal.signal(signal.SIGINT, self._handle_sigint)
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._before is not None:
-            signal.signal(signal.SIGINT, self._before)
+        if self._previous_handler is not None:
+            signal.signal(signal.SIGINT, self._previous_handler)
 
     def _handle_sigint(self, signum: int, frame: FrameType | None) -> None:
         if self.pressed:

@@ -230,15 +230,8 @@ def _reduce_class(cls: type) -> Reduction:
 def _reduce_enum_member(member: enum.Enum) -> Reduction:
     base = next(base for base in type(member).__mro__ if base.__flags__ & unpickler.IMMUTABLE_TYPE_FLAG)
     arguments = base.__getnewargs__(member) if hasattr(base, "__getnewargs__") else ()
-    state: Reduction = dict(vars(member)), {}
-    return (
-        unpickler.make_enum_member,
-        (type(member), base, arguments, member._name_),
-        state,
-        None,
-        None,
-        unpickler.fill_slots,
-    )
+    identity = type(member), base, arguments, member._name_
+    return unpickler.make_enum_member, identity, (dict(vars(member)), {}), None, None, unpickler.fill_slots
 
 
 def _reduce_builtin(value: Any) -> Reduction | None:

@@ -47,7 +47,7 @@ def within(condition: object) -> None:
         raise StepPruned
 
 
-_IGNORE_BOUNDS: ContextVar[bool] = ContextVar("lifted", default=False)
+_IGNORE_BOUNDS: ContextVar[bool] = ContextVar("ignore_bounds", default=False)
 
 
 @contextmanager

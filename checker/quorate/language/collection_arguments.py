@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate.data.errors import DeclarationError
 from quorate.language.collections import Bag, Map, Seq, Set
-from quorate.language.declarations import Bool, Declaration, Int, Members, Option, Var
+from quorate.language.declarations import Bool, Declaration, Int, Members, Option, unwrap_var
 from quorate.language.types import Type
 
 COLLECTIONS = (Set, Seq, Bag)
@@ -28,7 +28,7 @@ class StateDomain:
     @property
     def type_source(self) -> str:
         """The variable's type as source code, with `...` for unnamed parts."""
-        kind = _unwrap_var(self.variable)
+        kind = unwrap_var(self.variable)
         if not kind.is_variable and kind.name:
             return str(kind.name)
         return f"{type(kind).__name__}({kind.element.name or '...'}{'' if isinstance(kind, Set) else ', ...'})"
@@ -40,9 +40,9 @@ class StateDomain:
     @property
     def element(self) -> Declaration | None:
         """The element type, or None if the variable or map entry is not a collection."""
-        kind: Any = _unwrap_var(self.variable)
+        kind: Any = unwrap_var(self.variable)
         for _ in self.keys:
-            kind = _unwrap_var(kind.value_type) if isinstance(kind, Map) else None
+            kind = unwrap_var(kind.value_type) if isinstance(kind, Map) else None
         return kind.element if isinstance(kind, COLLECTIONS) else None
 
     def values(self, state: Mapping[str, Any], kind: Type, arguments: Mapping[str, Any]) -> Iterator[Any]:
@@ -116,7 +116,7 @@ def as_domain(kind: Any, *, has_state: bool = True) -> StateDomain | TableDomain
     if not has_state:
         return None
     is_variable = isinstance(kind, Declaration) and kind.is_variable
-    return StateDomain(kind, is_implicit=True) if is_variable and isinstance(_unwrap_var(kind), COLLECTIONS) else None
+    return StateDomain(kind, is_implicit=True) if is_variable and isinstance(unwrap_var(kind), COLLECTIONS) else None
 
 
 def elements(variable: Any) -> StateDomain:
@@ -129,9 +129,3 @@ def elements(variable: Any) -> StateDomain:
         hint = "write elements(queue), with a state variable that is a Set, Seq or Bag"
         raise DeclarationError("Q003", "elements takes a collection in the state", hint)
     return StateDomain(domain.variable)
-
-
-def _unwrap_var(kind: Any) -> Any:
-    while isinstance(kind, Var):
-        kind = kind.of
-    return kind

@@ -197,15 +197,10 @@ def type_error(kind: Any) -> DeclarationError:
 
 def _suggest_type(kind: Any, origin: Any) -> str | None:
     """Suggest the Quorate type that replaces a Python type or literal."""
-    collections = {
-        set: "Set(T)",
-        frozenset: "Set(T)",
-        dict: "Map(K, V)",
-        list: "Seq(T, max_len)",
-        tuple: "Seq(T, max_len)",
-    }
-    if origin in list(collections):
-        return f"write {collections[origin]}"
+    collections = {(set, frozenset): "Set(T)", (dict,): "Map(K, V)", (list, tuple): "Seq(T, max_len)"}
+    for builtins, replacement in collections.items():
+        if origin in builtins:
+            return f"write {replacement}"
     if isinstance(kind, type) and kind.__name__ in USAGE and kind.__module__.startswith("quorate."):
         return f"write {USAGE[kind.__name__].replace(', init=...', '').replace('init=...', '')}"
     fields = field_names(kind)
@@ -220,11 +215,9 @@ def _suggest_type(kind: Any, origin: Any) -> str | None:
 
 def field_names(kind: Any) -> list[str]:
     """Return the field names of a dataclass or named tuple, or an empty list for anything else."""
-    return (
-        [field.name for field in dataclasses.fields(kind)]
-        if dataclasses.is_dataclass(kind)
-        else [*getattr(kind, "_fields", ())]
-    )
+    if dataclasses.is_dataclass(kind):
+        return [field.name for field in dataclasses.fields(kind)]
+    return [*getattr(kind, "_fields", ())]
 
 
 def suggest_declaration(value: Any) -> str:

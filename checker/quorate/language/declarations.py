@@ -17,6 +17,7 @@ from quorate.language.declaration_hints import UsageHintMeta, type_error
 from quorate.language.params import Constant, Expression, NodeCount, evaluate_constant
 from quorate.language.types import (
     UNSET,
+    WIDE_INT,
     BoolType,
     EndlessType,
     EnumType,
@@ -66,7 +67,7 @@ class Resolver:
         lo, hi = (self.resolve_int(end, "the bound of an Int") for end in (declaration.lo, declaration.hi))
         if lo > hi:
             raise ParameterError(f"{name} is empty: {lo}..{hi}", hint="raise its upper bound")
-        if lo < -(2**61) or hi > 2**61:
+        if lo < WIDE_INT.lo or hi > WIDE_INT.hi:
             raise ParameterError(f"{name} is too wide: {lo}..{hi}")
         return IntType(lo, hi)
 
@@ -84,7 +85,7 @@ class Declaration(metaclass=UsageHintMeta):
 
     `init` is the initial value: for a `Map`, one value for all keys or a dict. `init=...` (an ellipsis) leaves it to an
     `@init` method. A `durable` variable survives a crash of its node. A `hidden` variable is omitted from traces and
-    diagrams.
+    diagrams; `Record` and `Timer` take no `hidden=`, so wrap them in `Var`.
     """
 
     def __init__(self, *, init: Any = UNSET, durable: bool = False, hidden: bool = False) -> None:
@@ -264,6 +265,11 @@ class Var(Declaration):
 
     def resolve(self, resolver: Resolver) -> Type:
         return resolver.type(self.of)
+
+
+def unwrap_var(kind: Any) -> Any:
+    """Return the declaration inside any `Var` wrappers."""
+    return unwrap_var(kind.of) if isinstance(kind, Var) else kind
 
 
 class Record(Declaration):

@@ -237,9 +237,8 @@ class _GuardBuilder:
         inner = self.callee_builder(helper, call)
         guard = parse_expr(self.bind_constant(f"can_{helper.function.__name__}", inner.build()), node)
         receiver = [] if helper.receiver is None else [parse_expr(helper.receiver, node)]
-        test = _exit_unless(
-            ast.copy_location(ast.Call(guard, [*receiver, *call.args], call.keywords), call), False, node
-        )
+        guard_call = ast.copy_location(ast.Call(guard, [*receiver, *call.args], call.keywords), call)
+        test = _exit_unless(guard_call, False, node)
         self.has_require |= inner.has_require
         return [*test, *self.stop_at_write(node)] if inner.has_written else test
 

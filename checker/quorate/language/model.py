@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.data.errors import DeclarationError, LoadError, ParameterError, UsageError
 from quorate.data.trace import Fault
+from quorate.language import versions
 from quorate.language.actions import Action, ActionDeclaration, StepDisabled, StepPruned
 from quorate.language.argument_ranges import disambiguate_ranges
 from quorate.language.collection_arguments import StateDomain, TableDomain
@@ -48,7 +49,6 @@ from quorate.language.types import (
     version_types,
 )
 from quorate.language.types.versions import init_version_counters, live_values
-from quorate.language.versions import Given, Version, VersionAllocator, check_slots, counters, find_misuse, find_unnamed
 
 if TYPE_CHECKING:
     from random import Random
@@ -104,7 +104,7 @@ class Model:
             build_processes(cls)
         add_tick_action(cls)
         check_template_variables(cls)
-        for name, counter in counters(cls._declarations(Version)):
+        for name, counter in versions.counters(cls._declarations(versions.Version)):
             if getattr(vars(cls).get(name), "of", None) is not counter.of:
                 setattr(cls, name, counter)
 
@@ -167,9 +167,9 @@ class Model:
         put(self, "types", self._resolve_types(resolver))
         variables = {name: self.types[name] for name, entry in self._declared.items() if entry.is_variable}
         # Version counters must come last (see `has_versions`).
-        ordered = sorted(variables, key=lambda name: isinstance(self._declared[name], Given))
+        ordered = sorted(variables, key=lambda name: isinstance(self._declared[name], versions.VersionCounter))
         put(self, "variables", {name: variables[name] for name in ordered})
-        if (problem := find_unnamed(self.variables)) is not None:
+        if (problem := versions.find_unnamed(self.variables)) is not None:
             raise error_at(type(self), "Q015", f"{problem[0]} has versions without a name", *problem)
         put(self, "_guards", {})
         put(self, "actions", self._resolve_actions(resolver))
@@ -228,9 +228,8 @@ class Model:
         Raises LoadError if the list contains anything but properties.
         """
         props = [p for p in cls._attribute_properties() if p.kind != "constraint"]
-        return tuple(
-            p for p in dict.fromkeys([*props, *cls._property_list("properties")]) if not isinstance(p, MdpQuery)
-        )
+        props += cls._property_list("properties")
+        return tuple(p for p in dict.fromkeys(props) if not isinstance(p, MdpQuery))
 
     @classmethod
     def _probabilistic_queries(cls) -> tuple[MdpQuery, ...]:
@@ -272,13 +271,9 @@ class Model:
         """Suggest how to declare a state variable in a model that has none."""
         cls = type(self)
         attributes = {name: value for name, value in vars(cls).items() if not is_dunder(name)}
-        names = [
-            name
-            for name, value in attributes.items()
-            if isinstance(value, bool | int | str | list | dict | set | enum.Enum | None)
-        ]
-        if names:
-            return f"write {names[0]} = {suggest_declaration(attributes[names[0]])}"
+        for name, value in attributes.items():
+            if isinstance(value, bool | int | str | list | dict | set | enum.Enum | None):
+                return f"write {name} = {suggest_declaration(value)}"
         for name, kind in self.types.items():
             if name[:1].islower() and (fixed := suggest_init(cls, name, kind)) is not None:
                 return f"write {fixed}: without an init= it names a type"
@@ -327,7 +322,7 @@ class Model:
         except DeclarationError as error:
             raise error_at(type(self), error.code, str(error), "fairness", error.hint or "") from None
         for action in resolved:
-            if (problem := find_misuse(action)) is not None:
+            if (problem := versions.find_misuse(action)) is not None:
                 is_listed = action.fair_as and (action.fair_per or action.fair_filter)
                 raise error_at(type(self), "Q011", problem[0], "fairness" if is_listed else action.name, problem[1])
         for rewrite in self._action_rewrites:
@@ -382,7 +377,7 @@ class Model:
         if name not in self.variables:
             kind = self.types[name]
             if isinstance(kind, VersionType) and self._working is not None and not self._frozen:
-                return VersionAllocator(kind, self._working, self._before, self._arguments)
+                return versions.VersionAllocator(kind, self._working, self._before, self._arguments)
             return kind
         if self._working is None:
             raise AttributeError(f"{name} is state: use initial_states(), successors(state) or at(state)")
@@ -468,7 +463,11 @@ class Model:
 
     def _check_version_slots(self, step: Transition) -> Transition:
         """Return an initial transition, or raise LoadError if its state uses more versions than there are slots."""
-        if step.state is not None and step.state._has_versions and (msg := check_slots(step.state)) is not None:
+        if (
+            step.state is not None
+            and step.state._has_versions
+            and (msg := versions.check_slots(step.state)) is not None
+        ):
             raise LoadError(msg, hint="raise the number in Version(...)")
         return step
 
@@ -534,9 +533,8 @@ class Model:
         for name, kind in self.variables.items():
             if not isinstance(kind, NetworkType):
                 continue
-            for message in (
-                msg for carried in kind.carried_types(action.message) for msg in kind.receivable(state[name], carried)
-            ):
+            carried = kind.carried_types(action.message)
+            for message in (msg for option in carried for msg in kind.receivable(state[name], option)):
                 before = self._make_state(dict(state) | {name: kind.consume(state[name], message)})
                 for arguments in self._argument_choices(action, state):
                     yield {action.arg_names[0]: message} | arguments, before

@@ -43,9 +43,8 @@ def rebind_fairness(model: type, declared: Any) -> Any:
     def rebind(entry: Any) -> Any:
         if not isinstance(entry, FairnessSpec) or entry.where is None:
             return entry
-        return replace(
-            entry, where=_overrides(model, _declaring_class(model, entry), [entry.where]).get(entry.where, entry.where)
-        )
+        overrides = _overrides(model, _declaring_class(model, entry), [entry.where])
+        return replace(entry, where=overrides.get(entry.where, entry.where))
 
     if isinstance(declared, FairnessSpec):
         return [rebind(declared)]

@@ -17,7 +17,7 @@ from typing import Any, ParamSpec
 
 from quorate.data.errors import DeclarationError, Span
 from quorate.language.collections import Map
-from quorate.language.declarations import Declaration, Var
+from quorate.language.declarations import Declaration, unwrap_var
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
 from quorate.language.source.locations import find_declaration
@@ -164,19 +164,18 @@ def check_template_variables(model: Any) -> None:
 
 def _assumed_shape(takes: Takes, variable: Declaration) -> tuple[int, bool, bool]:
     """Return everything that the generated predicate assumes about a variable's type."""
-    return _nesting(takes, variable), takes.members and isinstance(_unwrap_var(variable), Map), takes.matches(variable)
+    return _nesting(takes, variable), takes.members and isinstance(unwrap_var(variable), Map), takes.matches(variable)
 
 
 def _check_argument(rule: str, name: str, takes: Takes, argument: Any) -> None:
     """Raise DeclarationError unless `argument` is a named method or a variable of an accepted type."""
     if isinstance(argument, FunctionType) and argument.__name__.isidentifier():
         return
+    hint = f"give it {takes.description}, or a method that returns one"
     if not isinstance(argument, Declaration) or not argument.is_variable:
-        hint = f"give it {takes.description}, or a method that returns one"
         raise DeclarationError("Q020", f"{rule} is given what is no variable for {name}: {argument!r}", hint)
     if not takes.matches(argument):
-        msg = f"{rule} is given a variable of another type for {name}"
-        raise DeclarationError("Q020", msg, f"give it {takes.description}, or a method that returns one")
+        raise DeclarationError("Q020", f"{rule} is given a variable of another type for {name}", hint)
 
 
 def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:
@@ -186,7 +185,7 @@ def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:
     value = load(state, argument.name)
     for level in range(_nesting(takes, argument)):
         value = subscript(value, load(f"k{level}"))
-    if takes.members and not takes.each and isinstance(_unwrap_var(argument), Map):
+    if takes.members and not takes.each and isinstance(unwrap_var(argument), Map):
         return templates.true_keys.expression(MAP=value)
     return value
 
@@ -210,21 +209,17 @@ def _doc_summary(rule: Callable[..., bool]) -> str:
 
 def _matches_pattern(declared: Declaration, pattern: Any) -> bool:
     """Return True if a declaration matches a class or a `(Map, value pattern)` pair."""
-    inner = _unwrap_var(declared)
+    inner = unwrap_var(declared)
     if isinstance(pattern, tuple):
         return isinstance(inner, pattern[0]) and _matches_pattern(inner.value_type, pattern[1])
     return isinstance(inner, pattern)
 
 
-def _unwrap_var(declared: Declaration) -> Declaration:
-    return _unwrap_var(declared.of) if isinstance(declared, Var) else declared
-
-
 def _leaf_type(declared: Declaration) -> Declaration:
-    inner = _unwrap_var(declared)
+    inner = unwrap_var(declared)
     return _leaf_type(inner.value_type) if isinstance(inner, Map) else inner
 
 
 def _map_depth(declared: Declaration) -> int:
-    inner = _unwrap_var(declared)
+    inner = unwrap_var(declared)
     return 1 + _map_depth(inner.value_type) if isinstance(inner, Map) else 0

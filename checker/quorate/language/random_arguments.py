@@ -32,7 +32,7 @@ class Random:
 
     def __init__(self, of: Any, weights: Mapping[Any, Any] | None = None) -> None:
         self.of: Declaration = as_declaration(of)
-        # User input, validated in `evaluate_constant`.
+        # User input, validated in `resolve`.
         self.weights: Any = weights
 
     def __repr__(self) -> str:

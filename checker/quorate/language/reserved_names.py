@@ -35,7 +35,13 @@ def error_at(model: type, code: str, message: str, name: str | None, hint: str) 
     """Build a LoadError located at the declaration of `name`, or at the class if there is no such declaration."""
     assignment = None if name is None else find_declaration(model, name)
     span = class_span(model) if assignment is None else assignment.span()
-    return LoadError(f"{model.__name__} has 1 mistake", diagnostics=(Diagnostic(code, message, span, hint),))
+    return load_error(model, [Diagnostic(code, message, span, hint)])
+
+
+def load_error(model: type, diagnostics: list[Diagnostic]) -> LoadError:
+    """Build the LoadError that reports the distinct `diagnostics` of a model class."""
+    unique = tuple(dict.fromkeys(diagnostics))
+    return LoadError(f"{model.__name__} has {len(unique)} mistake{'s' * (len(unique) > 1)}", diagnostics=unique)
 
 
 def is_dunder(name: str) -> bool:

@@ -35,9 +35,8 @@ class State(Mapping[str, Any]):
     def _normalized(self) -> tuple[Any, ...]:
         """The values with each version replaced by its rank."""
         if self._ranks is None:
-            object.__setattr__(
-                self, "_ranks", rank_versions(self._types, self._values) if self._has_versions else self._values
-            )
+            ranks = rank_versions(self._types, self._values) if self._has_versions else self._values
+            object.__setattr__(self, "_ranks", ranks)
         return self._ranks  # type: ignore[return-value]
 
     @property
@@ -94,9 +93,8 @@ class State(Mapping[str, Any]):
 
     def to_data(self) -> dict[str, Any]:
         """Convert the state to the JSON-compatible format of `quorate.data.trace`."""
-        return {
-            name: kind.to_data(value) for (name, kind), value in zip(self._types.items(), self._values, strict=True)
-        }
+        items = zip(self._types.items(), self._values, strict=True)
+        return {name: kind.to_data(value) for (name, kind), value in items}
 
 
 @dataclass(frozen=True)

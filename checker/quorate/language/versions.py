@@ -38,12 +38,12 @@ class Version(Declaration):
             raise DeclarationError("Q015", "a Version type is declared with how many are in use at once", hint)
         self.slots, self.plus = slots, plus
 
-    def __add__(self, offset: int) -> Later:
+    def __add__(self, offset: int) -> OffsetVersion:
         """Return the type of these versions with up to `offset` added."""
         if not 1 <= offset <= self.plus:
             hint = f"write Version(..., plus={offset})" if offset > 0 else "write Ver + 1"
             raise DeclarationError("Q015", f"nothing said that {offset} may be added to this Version", hint)
-        return Later(self, offset)
+        return OffsetVersion(self, offset)
 
     def resolve(self, resolver: Resolver) -> Type:
         slots = resolver.resolve_int(self.slots, "the number of versions in use")
@@ -53,7 +53,7 @@ class Version(Declaration):
         return VersionType(slots, self.plus)
 
 
-class Later(Declaration):
+class OffsetVersion(Declaration):
     """The type of versions with an offset added, written `Ver + 1`."""
 
     def __init__(self, of: Version, offset: int) -> None:
@@ -66,7 +66,7 @@ class Later(Declaration):
         return LaterType(of, self.offset)
 
 
-class Given(Declaration):
+class VersionCounter(Declaration):
     """The hidden variable that counts the allocated versions of a type."""
 
     def __init__(self, of: Version) -> None:
@@ -83,10 +83,10 @@ def version_counter_name(kind: Declaration | Type) -> str:
     return f"{VERSION_COUNTER_PREFIX}{kind.name}"
 
 
-def counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, Given]]:
+def counters(declared: Mapping[str, Version]) -> Iterator[tuple[str, VersionCounter]]:
     """Yield the name and declaration of a counter variable for each version type."""
     for version in dict.fromkeys(declared.values()):
-        counter = Given(version)
+        counter = VersionCounter(version)
         counter.name = version_counter_name(version)
         yield counter.name, counter
 
@@ -125,11 +125,9 @@ def find_unnamed(variables: Mapping[str, Type]) -> tuple[str, str] | None:
 
 def check_slots(state: State) -> str | None:
     """Return an error message if an initial state uses more versions than there are slots."""
-    for kind in state._types.values():
-        if (
-            isinstance(kind, GivenType)
-            and len(live_versions(state._types, state._values, kind.of, sums=True)) > kind.hi
-        ):
+    types, values = state._types, state._values
+    for kind in types.values():
+        if isinstance(kind, GivenType) and len(live_versions(types, values, kind.of, sums=True)) > kind.hi:
             return f"there are more than {kind.of.slots} different ones of {kind.of.describe()} at the start"
     return None
 
@@ -147,9 +145,8 @@ class VersionAllocator:
         used = live_versions(self._before._types, self._before._values, self._kind, sums=True)
         for value in self._arguments.values():
             # A received message may hold versions that are no longer in any variable.
-            used |= (
-                set(iter_versions(value._type, value, self._kind, sums=True)) if isinstance(value, Compound) else set()
-            )
+            if isinstance(value, Compound):
+                used.update(iter_versions(value._type, value, self._kind, sums=True))
         _, start_rank = assign_ranks(self._kind, used, self._before[name])
         if start_rank + version - self._before[name] >= self._kind.cardinality - self._kind.plus:
             raise StepPruned

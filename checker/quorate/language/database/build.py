@@ -6,7 +6,7 @@ import ast
 from types import FunctionType
 from typing import Any
 
-from quorate.data.errors import DeclarationError, Diagnostic, LoadError
+from quorate.data.errors import DeclarationError, Diagnostic
 from quorate.language.actions import action, require, within
 from quorate.language.database.clients import DatabaseClients
 from quorate.language.database.declarations import Database, DatabaseTable, Postgres, Transaction
@@ -22,7 +22,7 @@ from quorate.language.database.variables import DatabaseVariables, declare, decl
 from quorate.language.declarations import Bool, Int, Record
 from quorate.language.display_hints import record_sql, title
 from quorate.language.properties.base import Property
-from quorate.language.reserved_names import error_at
+from quorate.language.reserved_names import error_at, load_error
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_statements
@@ -32,8 +32,7 @@ STEP_GLOBALS = {"require_": require, "within_": within, "title_": title, "in_sql
 
 
 def build_database(model: type) -> None:
-    """Add the variables and actions for its tables and transactions to a class. Raises LoadError with all
-    diagnostics."""
+    """Lower the tables and transactions of a class to variables and actions. Raises LoadError with all diagnostics."""
     schema = DeclaredDatabase(model)
     if not schema.needs_build:
         return
@@ -47,31 +46,25 @@ def build_database(model: type) -> None:
         _save_table_declarations(model)
         for table in schema.tables.values():
             declare_committed_table(model, table)
-        _raise_if_any(model, [*check_table_access(model, schema.tables), *_lower_properties(model, schema.tables)])
+        _check_and_lower(model, schema.tables, [])
 
 
 def _save_table_declarations(model: type) -> None:
     """Save the table declarations for subclasses, before state variables replace them."""
-    declare(
-        model, "_database", {name: value for name, value in vars(model).items() if isinstance(value, DatabaseTable)}
-    )
+    tables = {name: value for name, value in vars(model).items() if isinstance(value, DatabaseTable)}
+    declare(model, "_database", tables)
 
 
-def _lower_properties(model: type, tables: dict[str, DatabaseTable]) -> list[Diagnostic]:
-    """Lower the queries in the properties of a class body, and return the diagnostics."""
-    diagnostics = []
+def _check_and_lower(model: type, tables: dict[str, DatabaseTable], earlier: list[Diagnostic]) -> None:
+    """Check a class's ordinary actions and lower the queries in its properties. Raise LoadError for any diagnostic."""
+    diagnostics = [*earlier, *check_table_access(model, tables)]
     for name, prop in [(name, value) for name, value in vars(model).items() if isinstance(value, Property)]:
         try:
             declare(model, name, lower_property_queries(prop, tables))
         except TransformError as error:
             diagnostics.append(error.diagnostic)
-    return diagnostics
-
-
-def _raise_if_any(model: type, diagnostics: list[Diagnostic]) -> None:
     if diagnostics:
-        unique = tuple(dict.fromkeys(diagnostics))
-        raise LoadError(f"{model.__name__} has {len(unique)} mistake{'s' * (len(unique) > 1)}", diagnostics=unique)
+        raise load_error(model, diagnostics)
 
 
 class DeclaredDatabase:
@@ -142,13 +135,11 @@ class _DatabaseBuilder:
             variables.declare_table(table)
         for splitter in splitters:
             for name, local in splitter.locals.items():
-                variables.name(f"_{splitter.name}_{name}", local)
+                variables.declare_local(f"_{splitter.name}_{name}", local)
         for name, parameters, source in helper_methods(self.schema.tables, references, traits):
             origin = _first_line_node(self.first_method)
             body = parse_statements(source, origin)
-            declare(
-                self.model, name, self._compile_method(name, f"self, {parameters}", body, origin, {}, self.first_method)
-            )
+            declare(self.model, name, _compile_method(name, f"self, {parameters}", body, origin, {}, self.first_method))
         for splitter, step in steps:
             self._add_action(splitter, step)
         declare(self.model, "_made_steps", {step.name: (splitter.name, splitter.client) for splitter, step in steps})
@@ -162,41 +153,33 @@ class _DatabaseBuilder:
                     self.model, name, method, self.schema.tables, self.schema.db, self.clients
                 )
                 diagnostics += [problem.diagnostic for problem in splitter.normalizer.errors]
-                steps += (
-                    [(splitter, step) for step in generate_steps(splitter)] if not splitter.normalizer.errors else []
-                )
+                if not splitter.normalizer.errors:
+                    steps += [(splitter, step) for step in generate_steps(splitter)]
             except TransformError as problem:
                 diagnostics.append(problem.diagnostic)
             except DeclarationError as error:
                 # The isolation level belongs to a different database system.
                 raise error_at(self.model, error.code, str(error), name, error.hint or "") from None
-        diagnostics += check_table_access(self.model, self.schema.tables)
-        _raise_if_any(self.model, diagnostics + _lower_properties(self.model, self.schema.tables))
+        _check_and_lower(self.model, self.schema.tables, diagnostics)
         return steps
 
     def _add_action(self, splitter: TransactionSplitter, step: TransactionStep) -> None:
         types = {**splitter.method.arguments, "done": Bool()}
         arguments = {name: types[name] for name in (splitter.client, *step.arguments)}
         parameters, names = ", ".join([splitter.self_name, *arguments]), splitter.parser.constants
-        body = self._compile_method(step.name, parameters, step.body, step.node, names, splitter.method.body)
+        body = _compile_method(step.name, parameters, step.body, step.node, names, splitter.method.body)
         fair = splitter.method.fair
-        declare(
-            self.model, step.name, action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)(body)
-        )
+        decorator = action(fair=fair, fair_per=(splitter.client,) if fair else (), **arguments)
+        declare(self.model, step.name, decorator(body))
 
-    def _compile_method(
-        self,
-        name: str,
-        parameters: str,
-        body: list[ast.stmt],
-        origin: ast.AST,
-        names: dict[str, Any],
-        original: FunctionType,
-    ) -> FunctionType:
-        [tree] = parse_statements(f"def {name}({parameters}): pass", origin)
-        assert isinstance(tree, ast.FunctionDef)
-        tree.body = body
-        return compile_function(tree, original, STEP_GLOBALS | names)
+
+def _compile_method(
+    name: str, parameters: str, body: list[ast.stmt], origin: ast.AST, names: dict[str, Any], original: FunctionType
+) -> FunctionType:
+    [tree] = parse_statements(f"def {name}({parameters}): pass", origin)
+    assert isinstance(tree, ast.FunctionDef)
+    tree.body = body
+    return compile_function(tree, original, STEP_GLOBALS | names)
 
 
 def _first_line_node(function: FunctionType) -> ast.stmt:

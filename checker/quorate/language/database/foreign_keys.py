@@ -57,13 +57,12 @@ for v_ in self._Client:
 
 class ForeignKeys:
     def __init__(self, tables: Mapping[str, DatabaseTable]) -> None:
-        edges = [
-            (child.name, column, parent)
+        self._edges = [
+            (child.name, column, key.table.name)
             for child in tables.values()
             for column, kind in child.columns.items()
-            if (parent := _referenced_table(kind)) in tables
+            if (key := as_foreign_key(kind)) is not None and key.table.name in tables
         ]
-        self._edges: list[tuple[str, str, str]] = edges
 
     def parents(self, table: str) -> Iterator[tuple[str, str]]:
         """Yield (column, parent table) for each foreign key of `table`."""
@@ -77,6 +76,6 @@ class ForeignKeys:
         return any(self.children(table))
 
 
-def _referenced_table(kind: Declaration) -> str:
+def as_foreign_key(kind: Declaration) -> RowReference | None:
     inner = kind.of if isinstance(kind, Option) else kind
-    return inner.table.name if isinstance(inner, RowReference) else ""
+    return inner if isinstance(inner, RowReference) else None

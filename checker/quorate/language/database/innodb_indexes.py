@@ -10,7 +10,8 @@ import ast
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from quorate.language.database.declarations import DatabaseTable, RowReference
+from quorate.language.database.declarations import DatabaseTable
+from quorate.language.database.foreign_keys import as_foreign_key
 from quorate.language.declarations import Declaration, Int, Members, Node, Option
 
 
@@ -42,7 +43,7 @@ def table_indexes(table: DatabaseTable) -> list[TableIndex]:
     indexes = [TableIndex("id", _enumerable_type(table.id) or table.id, is_unique=True)]
     for column, kind in table.columns.items():
         values = _enumerable_type(kind)
-        if values is not None and (column in unique or _as_foreign_key(kind) is not None):
+        if values is not None and (column in unique or as_foreign_key(kind) is not None):
             indexes.append(TableIndex(column, values, is_unique=column in unique))
     return sorted(indexes, key=lambda index: not index.is_unique)
 
@@ -71,13 +72,8 @@ def _can_use_index(comparison: ast.Compare, index: TableIndex) -> bool:
     return False
 
 
-def _as_foreign_key(kind: Declaration) -> RowReference | None:
-    inner = kind.of if isinstance(kind, Option) else kind
-    return inner if isinstance(inner, RowReference) else None
-
-
 def _enumerable_type(kind: Declaration) -> Declaration | None:
     """Return the type of a column's non-null values, or None if they cannot be enumerated."""
-    reference = _as_foreign_key(kind)
+    reference = as_foreign_key(kind)
     inner = reference.table.id if reference is not None else kind.of if isinstance(kind, Option) else kind
     return inner if isinstance(inner, Int | Members | Node) else None

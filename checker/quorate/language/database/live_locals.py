@@ -63,7 +63,7 @@ class TransactionMethod:
         self.inferrer = LocalTypeInferrer(self.parser, owner, body)
         self.normalizer = QueryNormalizer(self.parser, _querying_methods(owner, tables))
         has_docstring = ast.get_docstring(self.tree) is not None
-        self.body = self.normalizer.body(self.tree.body[has_docstring:])
+        self.body = self.normalizer.normalize(self.tree.body[has_docstring:])
 
     def _check_arguments(self, parameters: list[str]) -> None:
         """Check that the method and its decorator name the same arguments."""
@@ -164,12 +164,12 @@ class _LocalRewriter(ast.NodeTransformer):
 
     def visit_Compare(self, node: ast.Compare) -> Any:
         if (column := self._as_column(node.left)) is not None:
-            node.comparators = [self.method.parser.value(*column, operand) for operand in node.comparators]
+            node.comparators = [self.method.parser.lower_operand(*column, operand) for operand in node.comparators]
         return self.generic_visit(node)
 
     def visit_Assign(self, node: ast.Assign) -> Any:
         if (column := self._as_column(node.targets[0])) is not None:
-            node.value = self.method.parser.value(*column, node.value)
+            node.value = self.method.parser.lower_operand(*column, node.value)
         return self.generic_visit(node)
 
     def _as_column(self, node: ast.expr) -> tuple[DatabaseTable, str] | None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import enum
-from collections.abc import Mapping
 from types import FunctionType
 from typing import Any
 
@@ -21,13 +20,13 @@ class LocalTypeInferrer:
         cells = zip(method.__code__.co_freevars, method.__closure__ or (), strict=True)
         self.namespace = method.__globals__ | {name: cell.cell_contents for name, cell in cells}
 
-    def of(self, node: ast.expr) -> Declaration | None:
+    def infer(self, node: ast.expr) -> Declaration | None:
         """Return the type of an expression, or None if it cannot be inferred."""
         match node:
             case ast.Compare() | ast.UnaryOp(ast.Not()):
                 return Bool()
             case ast.BoolOp(_, values):
-                return Bool() if all(isinstance(self.of(value), Bool) for value in values) else None
+                return Bool() if all(isinstance(self.infer(value), Bool) for value in values) else None
             case ast.Constant(bool()) | ast.Call(ast.Name("any" | "all")):
                 return Bool()
             case ast.Call(ast.Name("min" | "max"), [_, _, *_] as args):
@@ -47,28 +46,28 @@ class LocalTypeInferrer:
             case ast.Attribute(ast.Name("self"), name) if isinstance(getattr(self.owner, name, None), Declaration):
                 return _unwrap_var(getattr(self.owner, name))
             case ast.Attribute(inner, name):
-                record = self.of(inner)
+                record = self.infer(inner)
                 if isinstance(record, Record):
                     return record.fields.get(name)
             case ast.Subscript(inner):
-                container = self.of(inner)
+                container = self.infer(inner)
                 return _unwrap_var(container.value_type) if isinstance(container, Map) else None
         value = self._static_value(node)
         return Members(type(value)) if isinstance(value, enum.Enum) else None
 
     def join(self, nodes: list[ast.expr]) -> Declaration | None:
         """Return a type that covers all the expressions, or None if there is none."""
-        kinds = [self.of(node) for node in nodes]
+        kinds = [self.infer(node) for node in nodes]
         ranges = [(kind.lo, kind.hi) for kind in kinds if isinstance(kind, Int)]
         if len(ranges) == len(kinds) and all(isinstance(bound, int) for pair in ranges for bound in pair):
             return Int(min(lo for lo, _ in ranges), max(hi for _, hi in ranges))  # type: ignore[type-var]
-        all_same = all(_is_same_type(kinds[0], kind) for kind in kinds)
-        return kinds[0] if all_same else None
+        return kinds[0] if all(_is_same_type(kinds[0], kind) for kind in kinds) else None
 
     def eval_annotation(self, node: ast.expr) -> Declaration | None:
         """Return the model type that an annotation denotes, or None if it is not one."""
+        attributes = {name: value for base in reversed(self.owner.__mro__) for name, value in vars(base).items()}
         try:
-            return as_declaration(eval(ast.unparse(node), self.namespace, _ClassNamespace(self.owner)))
+            return as_declaration(eval(ast.unparse(node), self.namespace, attributes))
         except (TypeError, NameError, AttributeError):
             return None
 
@@ -101,7 +100,7 @@ class LocalTypeInferrer:
 
     def _bounds(self, node: ast.expr) -> tuple[Any, Any] | None:
         """Return the (lo, hi) bounds of an integer expression. They may depend on parameters."""
-        kind = self.of(node)
+        kind = self.infer(node)
         return (kind.lo, kind.hi) if isinstance(kind, Int) else None
 
 
@@ -113,22 +112,3 @@ def _is_same_type(left: Declaration | None, right: Declaration | None) -> bool:
 
 def _unwrap_var(kind: Declaration) -> Declaration:
     return kind.of if isinstance(kind, Var) else kind
-
-
-class _ClassNamespace(Mapping[str, Any]):
-    """A read-only mapping of the attributes of a class and its bases, for use as the locals of `eval`."""
-
-    def __init__(self, owner: type) -> None:
-        self.owner = owner
-
-    def __getitem__(self, name: str) -> Any:
-        for base in self.owner.__mro__:
-            if name in vars(base):
-                return vars(base)[name]
-        raise KeyError(name)
-
-    def __iter__(self) -> Any:
-        return iter(dir(self.owner))
-
-    def __len__(self) -> int:
-        return len(dir(self.owner))

@@ -40,33 +40,34 @@ class QueryNormalizer:
     """A pass that hoists queries out of expressions and records the locals that receive their results."""
 
     def __init__(self, parser: QueryParser, querying_methods: Container[str]) -> None:
-        self.parser, self.answers, self.querying_methods = parser, 0, querying_methods
+        self.parser, self.temp_count, self.querying_methods = parser, 0, querying_methods
         self.atomic_depth = 0
         """The number of enclosing transaction and savepoint blocks."""
+        self.try_depth = 0
         self.stale: set[str] = set()
         """The locals that hold a row read in a transaction that has ended."""
         self.errors: list[TransformError] = []
         """The errors so far, collected so that one does not hide the others."""
 
-    def body(self, statements: list[ast.stmt]) -> list[ast.stmt]:
+    def normalize(self, statements: list[ast.stmt]) -> list[ast.stmt]:
         """Return the normalized form of a block. The tree is modified in place."""
         normalized: list[ast.stmt] = []
         for statement in statements:
             try:
-                normalized += self._normalize(statement)
+                normalized += self._normalize_statement(statement)
             except TransformError as error:
                 self.errors.append(error)
         return normalized
 
-    def _normalize(self, node: ast.stmt) -> list[ast.stmt]:
+    def _normalize_statement(self, node: ast.stmt) -> list[ast.stmt]:
         error = self.parser.error
         self._reject_stale_rows(node)
         match node:
             case ast.Expr(ast.Call(ast.Attribute(ast.Call() as inner, "update" | "delete" | "save") as method)) if (
                 _method_name(inner) in ("first", "get") and (query := self.parser.parse(inner)) is not None
             ):
-                assignment, method.value = self.answer(inner, query)
-                return [assignment, *self._normalize(node)]
+                assignment, method.value = self.bind_result(inner, query)
+                return [assignment, *self._normalize_statement(node)]
             case ast.Assign([ast.Name(name)], value) if self.parser.is_queryset(value):
                 self.parser.bind_queryset(name, value)
                 return []
@@ -83,13 +84,17 @@ class QueryNormalizer:
             case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)) if (
                 len(targets) == len(values) and next(self._find_queries(node), None) is not None
             ):
+                self._check_sequential(targets, values, node)
                 pairs = zip(targets, values, strict=True)
-                return self.body([ast.copy_location(ast.Assign([target], value), node) for target, value in pairs])
+                return self.normalize([ast.copy_location(ast.Assign([target], value), node) for target, value in pairs])
             case ast.Expr(value) if self.parser.parse(value) is not None:
                 return [*self._hoist_nested(value), node]
             case ast.While():
                 hoisted, node.test = self._hoist_condition(node.test)
-                node.body = self.body(node.body)
+                node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
+                if hoisted and node.orelse:
+                    hint = "write while True:, and move the else block into an if that ends with break"
+                    raise error("Q706", "a while loop with a query in its condition cannot have an else", node, hint)
                 if hoisted:
                     # Rerun the condition's queries in every iteration.
                     stop = ast.copy_location(ast.If(ast.UnaryOp(ast.Not(), node.test), [ast.Break()], []), node)
@@ -97,14 +102,14 @@ class QueryNormalizer:
                 return [ast.fix_missing_locations(node)]
             case ast.If():
                 hoisted, node.test = self._hoist_condition(node.test)
-                node.body, node.orelse = self.body(node.body), self.body(node.orelse)
+                node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
                 return [*hoisted, node]
             case ast.With():
                 if not all(_is_atomic(item.context_expr) for item in node.items):
                     hint = "write with self.db.atomic():, or take it away"
                     raise error("Q706", "this with is no transaction", node.items[0].context_expr, hint)
                 self.atomic_depth += 1
-                node.body = self.body(node.body)
+                node.body = self.normalize(node.body)
                 self.atomic_depth -= 1
                 if not self.atomic_depth:
                     self.stale |= {name for name in _assigned_names(node) if self._is_row(name)}
@@ -112,9 +117,11 @@ class QueryNormalizer:
             case ast.Try():
                 if node.finalbody or node.orelse:
                     raise error("Q706", "this try has an else or a finally", node, "write what follows behind the try")
-                node.body = self.body(node.body)
+                self.try_depth += 1
+                node.body = self.normalize(node.body)
+                self.try_depth -= 1
                 for handler in node.handlers:
-                    handler.body = self.body(handler.body)
+                    handler.body = self.normalize(handler.body)
                 return [node]
             case ast.For(ast.Name(name), _) if self.parser.is_queryset(node.iter):
                 return self._lower_row_loop(name, node)
@@ -136,20 +143,37 @@ class QueryNormalizer:
         rewritten: Any = hoister.visit(node)
         return [*hoister.hoisted, rewritten]
 
+    def _check_sequential(self, targets: list[ast.expr], values: list[ast.expr], node: ast.stmt) -> None:
+        """Raise TransformError unless `a, b = x, y` is equivalent to `a = x` followed by `b = y`."""
+        for position, target in enumerate(targets[:-1], start=1):
+            later = ast.Tuple(values[position:], ast.Load())
+            is_read = any(isinstance(n, ast.Name) and n.id in _written_names(target) for n in ast.walk(later))
+            # During a later query, other clients would see an early write to the state, and a handler one to a local.
+            is_visible = not isinstance(target, ast.Name) or self.try_depth > 0
+            if is_read or (is_visible and any(self._find_queries(later))):
+                message = f"a tuple assignment with a query would set {ast.unparse(target)} before computing all values"
+                raise self.parser.error("Q706", message, node, "assign each query to its own local first")
+
     def _lower_row_loop(self, name: str, node: ast.For) -> list[ast.stmt]:
         """Rewrite a `for` over a query as one fetch of all its rows, followed by a `while` loop."""
         fetch, rows = self.fetch_rows(node.iter, name)
         table = self.parser.locals[ast.unparse(rows)].table
         self._declare_local(name, LiveLocal("row", table), node)
         source = ROW_LOOP.replace("TABLE", table).replace("NAME", name)
-        loop = parse_statements(source, node, {"ROWS": rows, "BODY": self.body(node.body)})
-        return [fetch, *loop]
+        return [fetch, *self._emit_loop(source, node, ROWS=rows)]
 
     def _lower_range_loop(self, name: str, count: int, node: ast.For) -> list[ast.stmt]:
         """Rewrite `for name in range(count)` as a `while` loop with an explicit counter."""
         self._declare_local(name, LiveLocal("value", type=Int(-1, max(count, 1) - 1)), node)
         source = RANGE_LOOP.replace("NAME", name).replace("LAST", str(count - 1))
-        return parse_statements(source, node, {"BODY": self.body(node.body)})
+        return self._emit_loop(source, node)
+
+    def _emit_loop(self, source: str, node: ast.For, **parts: ast.expr) -> list[ast.stmt]:
+        """Instantiate a template that ends in a `while`, with the body and the `else` block of `node`."""
+        *setup, loop = parse_statements(source, node, {**parts, "BODY": self.normalize(node.body)})
+        assert isinstance(loop, ast.While)
+        loop.orelse = self.normalize(node.orelse)
+        return [*setup, loop]
 
     def _hoist_nested(self, query: ast.expr) -> list[ast.stmt]:
         """Hoist the queries in the arguments of `query`, and return their assignments."""
@@ -205,14 +229,14 @@ class QueryNormalizer:
         call = parse_expr("list(ROWS)", node, {"ROWS": node})
         query = self.parser.parse(call)
         assert query is not None
-        assignment, rows = self.answer(call, query)
+        assignment, rows = self.bind_result(call, query)
         self.parser.loop_vars[ast.unparse(rows)] = loop_var
         return assignment, rows
 
-    def answer(self, call: ast.expr, query: TableQuery) -> tuple[ast.stmt, ast.expr]:
+    def bind_result(self, call: ast.expr, query: TableQuery) -> tuple[ast.stmt, ast.expr]:
         """Return an assignment of a query's result to a fresh temporary, and an expression that reads it."""
-        self.answers += 1
-        name = f"answer{self.answers}_"
+        self.temp_count += 1
+        name = f"answer{self.temp_count}_"
         assignment = ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], call), call)
         self._declare_result(name, query, assignment)
         return ast.fix_missing_locations(assignment), ast.copy_location(ast.Name(name, ast.Load()), call)
@@ -231,6 +255,13 @@ def _is_atomic(node: ast.expr) -> bool:
 
 def _assigned_names(node: ast.AST) -> set[str]:
     return {child.id for child in ast.walk(node) if isinstance(child, ast.Name) and isinstance(child.ctx, ast.Store)}
+
+
+def _written_names(target: ast.expr) -> set[str]:
+    """Return the names whose values an assignment to `target` changes, such as `job` for `job.status`."""
+    while isinstance(target, ast.Attribute | ast.Subscript):
+        target = target.value
+    return {child.id for child in ast.walk(target) if isinstance(child, ast.Name)}
 
 
 class _QueryHoister(ast.NodeTransformer):
@@ -290,6 +321,6 @@ class _QueryHoister(ast.NodeTransformer):
             hint = "write it on a line of its own, under an if where it is not always wanted"
             raise parser.error("Q707", "whether this statement is sent depends on what stands beside it", node, hint)
         self.hoist_arguments(node)
-        assignment, result = self.normalizer.answer(node, query)
+        assignment, result = self.normalizer.bind_result(node, query)
         self.hoisted.append(assignment)
         return result

@@ -11,7 +11,7 @@ from typing import Any
 from quorate.language.database.declarations import DatabaseTable
 from quorate.language.database.query_parser import QueryParser
 from quorate.language.properties.base import Property
-from quorate.language.source.parse_cache import find_function_def
+from quorate.language.source.parse_cache import find_function_def, referenced_names
 from quorate.language.transform.generated_functions import compile_function
 from quorate.language.transform.text_templates import parse_expr
 
@@ -25,19 +25,9 @@ def lower_property_queries(prop: Property, tables: Mapping[str, DatabaseTable]) 
     lowered: dict[Callable[..., bool], Callable[..., Any]] = {
         condition: _lower_predicate(condition, tables)
         for condition in prop.conditions
-        if isinstance(condition, FunctionType) and not tables.keys().isdisjoint(_referenced_names(condition))
+        if isinstance(condition, FunctionType) and not tables.keys().isdisjoint(referenced_names(condition.__code__))
     }
     return prop.with_conditions(lowered) if lowered else prop
-
-
-def _referenced_names(function: FunctionType) -> set[str]:
-    """Return the global and attribute names used by a function, including in its nested scopes."""
-    names, stack = set[str](), [function.__code__]
-    while stack:
-        code = stack.pop()
-        names |= {*code.co_names}
-        stack += [const for const in code.co_consts if isinstance(const, type(code))]
-    return names
 
 
 def _lower_predicate(condition: FunctionType, tables: Mapping[str, DatabaseTable]) -> Callable[..., Any]:

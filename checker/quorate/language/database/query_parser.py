@@ -194,7 +194,8 @@ class QueryParser:
             raise self.error("Q704", "this database has no advisory locks", call, hint)
         if len(call.args) != 1:
             raise self.error("Q704", "an advisory lock has a key", call, f"write self.db.{name}(1)")
-        where = parse_expr("(r_) == KEY", call, {"KEY": self.value(self.tables[ADVISORY_TABLE], "id", call.args[0])})
+        key = self.lower_operand(self.tables[ADVISORY_TABLE], "id", call.args[0])
+        where = parse_expr("(r_) == KEY", call, {"KEY": key})
         return TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
 
     def _parse_row_method(self, row: str, name: str, call: ast.Call) -> TableQuery | None:
@@ -216,10 +217,9 @@ class QueryParser:
                 return replace(query, op="delete")
             case "refresh_from_db":
                 return replace(query, op="get")
-        hint = did_you_mean(name, ("save", "update", "delete", "refresh_from_db"))
-        raise self.error(
-            "Q704", f"a row has no .{name}()", call, hint or "it has save, update, delete, refresh_from_db"
-        )
+        methods = ("save", "update", "delete", "refresh_from_db")
+        hint = did_you_mean(name, methods) or f"it has {', '.join(methods)}"
+        raise self.error("Q704", f"a row has no .{name}()", call, hint)
 
     # -- columns and values
 
@@ -233,14 +233,11 @@ class QueryParser:
             if operator == "isnull" and isinstance(value, ast.Constant):
                 operator, value = ("" if value.value else "ne"), ast.copy_location(ast.Constant(None), value)
             if operator not in LOOKUPS:
-                hint = (
-                    did_you_mean(operator, [lookup for lookup in LOOKUPS if lookup])
-                    or "there are gt, gte, lt, lte, ne, in and isnull"
-                )
+                hint = did_you_mean(operator, [*filter(None, LOOKUPS)]) or "use gt, gte, lt, lte, ne, in or isnull"
                 raise self.error("Q705", f"there is no condition __{operator}", call, hint)
             self._check_column(table, column, call)
             operand = "r_" if column in ID_COLUMNS else f"row_.{column}"
-            parts = {"VALUE": self.value(table, column, value)}
+            parts = {"VALUE": self.lower_operand(table, column, value)}
             tests.append(parse_expr(f"({operand}) {LOOKUPS[operator]} VALUE", value, parts))
         if not tests:
             return query.where
@@ -253,14 +250,14 @@ class QueryParser:
     ) -> dict[str, ast.expr]:
         for column in kwargs:
             self._check_column(table, column, call)
-        return {column: self.value(table, column, value) for column, value in kwargs.items()}
+        return {column: self.lower_operand(table, column, value) for column, value in kwargs.items()}
 
     def _check_column(self, table: DatabaseTable, column: str, call: ast.Call) -> None:
         if column not in table.columns and column not in ID_COLUMNS:
             hint = did_you_mean(column, table.columns) or f"it has {join_names([*table.columns])}"
             raise self.error("Q705", f"{table.name} has no column {column}", call, hint)
 
-    def value(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
+    def lower_operand(self, table: DatabaseTable, column: str, node: ast.expr) -> ast.expr:
         """Lower a column operand: a string becomes its enum member, a row its id, and `F("stock")` that column."""
         kind = table.columns.get(column)
         members = kind.of if isinstance(kind, Option) else kind

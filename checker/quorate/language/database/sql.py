@@ -30,12 +30,13 @@ def sql_parts(query: TableQuery, table: DatabaseTable, *, is_mysql: bool) -> lis
         return [f"SELECT {name}(", query.where.comparators[0], ")"]
     match query.op:
         case "update":
-            changes = [[f"{', ' * (i > 0)}{name} = ", *_to_sql(value)] for i, (name, value) in _enumerate_values(query)]
+            assignments = enumerate(query.values.items())
+            changes = [[f"{', ' * (i > 0)}{name} = ", *_to_sql(value)] for i, (name, value) in assignments]
             return [f"UPDATE {table.name} SET ", *(part for change in changes for part in change), *where]
         case "delete":
             return [f"DELETE FROM {table.name}", *where]
         case "create":
-            values = [part for i, (_, value) in _enumerate_values(query) for part in (", ", value)]
+            values = [part for value in query.values.values() for part in (", ", value)]
             verb, conflict = (_mysql_insert_clauses if is_mysql else _postgres_insert_clauses)(query, table)
             names = ", ".join(["id", *query.values])
             return [f"{verb} INTO {table.name} ({names}) VALUES (", ast.Name("r_", ast.Load()), *values, f"){conflict}"]
@@ -69,7 +70,7 @@ def _postgres_insert_clauses(query: TableQuery, table: DatabaseTable) -> tuple[s
 
 
 def alternate_parts(parts: Iterable[SqlPart]) -> list[ast.expr]:
-    """Return the arguments of `in_sql`: strings and expressions in strict alternation, starting with a string."""
+    """Return the arguments of `record_sql`: strings and expressions in strict alternation, starting with a string."""
     arguments: list[ast.expr] = [ast.Constant("")]
     for part in parts:
         last = arguments[-1]
@@ -81,10 +82,6 @@ def alternate_parts(parts: Iterable[SqlPart]) -> list[ast.expr]:
         else:
             arguments += [part] if len(arguments) % 2 else [ast.Constant(""), part]
     return arguments
-
-
-def _enumerate_values(query: TableQuery) -> Iterable[tuple[int, tuple[str, ast.expr]]]:
-    return enumerate(query.values.items())
 
 
 def _to_sql(node: ast.expr) -> list[SqlPart]:

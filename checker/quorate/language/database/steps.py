@@ -52,7 +52,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
     else:
         point = splitter.point_before(block, query, first)
         splitter.first_query = first
-        writer = _writer(splitter, point)
+        writer = _make_writer(splitter, point)
         done.add(point.label)
     while pending := [point for point in splitter.points.values() if point.label not in done]:
         done |= {point.label for point in pending}
@@ -62,7 +62,7 @@ def _try_split(splitter: TransactionSplitter) -> list[TransactionStep]:
     return steps
 
 
-def _writer(splitter: TransactionSplitter, point: ProgramPoint) -> StatementWriter:
+def _make_writer(splitter: TransactionSplitter, point: ProgramPoint) -> StatementWriter:
     return (InnodbWriter if splitter.isolation.locks_scans else StatementWriter)(splitter, point)
 
 
@@ -114,7 +114,7 @@ def _pc_guard(point: ProgramPoint) -> str:
 
 def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> TransactionStep:
     if isinstance(point.op, TableQuery):
-        return _writer(splitter, point).build_step(None, has_predecessor=True)
+        return _make_writer(splitter, point).build_step(None, has_predecessor=True)
     guard = splitter.emit(_pc_guard(point), point.node)
     if point.op == "commit":
         assert point.block.outer is not None
@@ -127,7 +127,4 @@ def _normal_step(splitter: TransactionSplitter, point: ProgramPoint) -> Transact
         return TransactionStep(point.label, (), [*guard, *body], point.node)
     if point.op == "turn":
         guard += splitter.emit('title_(self, "next turn")', point.node)
-        return TransactionStep(
-            point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node
-        )
     return TransactionStep(point.label, (), [*guard, *splitter.lower_rest(point.block, has_queried=False)], point.node)

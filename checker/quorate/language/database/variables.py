@@ -52,8 +52,7 @@ class DatabaseVariables:
         self.declare(f"_{name}_change", change)
         self.declare_server_var(f"_{name}_new", Map(table.id, Option(change), init=None))
         self.declare_server_var(f"_{name}_lock", Map(table.id, Option(self.client), init=None))
-        row_sets = ["todo", *(("read", "watched", "risky") if self.traits.is_serializable else ())]
-        for suffix in row_sets:
+        for suffix in ("todo", "read", "watched", "risky") if self.traits.is_serializable else ("todo",):
             self.declare_server_var(f"_{name}_{suffix}", Map(self.client, Set(table.id), init=set()))
         if self.references.is_referenced(name):
             self.declare_server_var(f"_{name}_strong", Map(table.id, Bool(), init=False))
@@ -69,9 +68,8 @@ class DatabaseVariables:
                 gap: Declaration = Set(index.type) if index.is_unique else Map(index.type, Set(table.id))
                 self.declare_server_var(f"_{name}_gap_{index.column}", Map(self.client, gap, init=set()))
                 if index.has_key_locks:
-                    self.declare_server_var(
-                        f"_{name}_keys_{index.column}", Map(self.client, Set(index.type), init=set())
-                    )
+                    keys = Map(self.client, Set(index.type), init=set())
+                    self.declare_server_var(f"_{name}_keys_{index.column}", keys)
         if self.traits.savepoints:
             saved = Record(change=Option(change))
             self.declare(f"_{name}_kept", saved)
@@ -82,7 +80,7 @@ class DatabaseVariables:
             self.declare(f"_{name}_version", version)
             self.declare_server_var(f"_{name}_old", Map(self.client, Map(table.id, Option(version)), init=None))
 
-    def name(self, variable: str, local: LiveLocal) -> None:
+    def declare_local(self, variable: str, local: LiveLocal) -> None:
         """Declare the per-client state variable that holds a live local between steps."""
         if local.kind == "row":
             kind: Declaration = Option(getattr(self.model, f"_{local.table}_seen_row"))

@@ -82,7 +82,7 @@ class FaultGuards:
         self.has_network = any(isinstance(kind, NetworkType) for kind in example.variables.values())
         self.party_count = sum(kind.is_party for kind in node_types(example.types.values()))
 
-    def of(self, action: Action, message: str | None = None) -> list[ast.stmt]:
+    def for_action(self, action: Action, message: str | None = None) -> list[ast.stmt]:
         """Return the guard of an action. `message` overrides the parameter name of the received message."""
         names = action.arg_names[action.message is not None :]
         nodes = [load(name) for name in names if action.arguments.get(name) == self.node_type]

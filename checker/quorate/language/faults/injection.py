@@ -113,7 +113,7 @@ class _FaultInjector:
 
     def _guard_actions(self) -> None:
         actions = [action for action in self.example.actions if action.kind != "init"]
-        guards, uses = {action.name: self.guards.of(action) for action in actions}, self.subclass.uses
+        guards, uses = {action.name: self.guards.for_action(action) for action in actions}, self.subclass.uses
         for action in actions:
             name, guard = action.name, guards[action.name]
             if not guard:
@@ -277,7 +277,7 @@ class _FaultInjector:
             ARGUMENTS=tuple(arguments),
             QUEUED=fold(ast.Add(), counts),
             CAPACITY=capacity,
-            GUARD=self.guards.of(action, m),
+            GUARD=self.guards.for_action(action, m),
             DELIVER=call_inherited.statements(ACTION=action.name, ARGUMENTS=(m, *arguments)),
             NETWORK=network,
         )

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
 
-from quorate.data.errors import Diagnostic, LoadError
+from quorate.data.errors import Diagnostic
 from quorate.language.actions import ActionDeclaration, action, receive, require
 from quorate.language.collection_arguments import StateDomain, as_domain
 from quorate.language.declarations import Declaration, Message, Union
@@ -18,7 +18,7 @@ from quorate.language.processes.declarations import DONE, Process, make_label_en
 from quorate.language.processes.split_generator import GeneratorSplitter, label_variable
 from quorate.language.processes.yield_points import YieldPoint
 from quorate.language.random_arguments import Random
-from quorate.language.reserved_names import error_at
+from quorate.language.reserved_names import error_at, load_error
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform import process_templates as templates
 from quorate.language.transform.errors import TransformError
@@ -36,8 +36,7 @@ def build_processes(model: type) -> None:
             except TransformError as error:
                 diagnostics.append(error.diagnostic)
     if diagnostics:
-        unique = tuple(dict.fromkeys(diagnostics))
-        raise LoadError(f"{model.__name__} has {len(unique)} mistake{'s' * (len(unique) > 1)}", diagnostics=unique)
+        raise load_error(model, diagnostics)
 
 
 def _is_built(model: type, process: Process) -> bool:
@@ -169,10 +168,8 @@ class _ProcessBuilder:
             raise TransformError("Q611", "the choice has no name here", point.node, self.path, hint)
         received = [name for name, kind in domains.items() if message_types(kind)]
         if received not in ([], [*domains][:1]):
-            hint = "choose only one message, and choose it first"
-            raise TransformError(
-                "Q611", f"{received[-1]} is a message, and must come first", point.node, self.path, hint
-            )
+            problem = f"{received[-1]} is a message, and must come first"
+            raise TransformError("Q611", problem, point.node, self.path, "choose only one message, and choose it first")
         self_name, *index = self.parameters
         parameters = (self_name, *received, *index, *(name for name in domains if name not in received))
         arguments: dict[str, Any] = {**self.process.arguments, **domains}

@@ -59,9 +59,9 @@ class Process(Declaration):
             pc_type = Map(key, pc_type)
         return resolver.type(pc_type)
 
-    def overridden_by(self, body: FunctionType, **said: Any) -> Process:
+    def overridden_by(self, body: FunctionType, **changes: Any) -> Process:
         """Return a copy with the body, and optionally the fairness, that a subclass provides."""
-        return Process(body, self.arguments, said.get("fair", self.fair), durable=self.durable)
+        return Process(body, self.arguments, changes.get("fair", self.fair), durable=self.durable)
 
 
 def process(

@@ -16,8 +16,7 @@ NETWORK_FULL = "the network is full"
 
 
 class NetworkType(Type):
-    """The type of a network. `contents` is its storage type, and `form` is "set", "bag" or "fifo" (a queue per
-    link)."""
+    """The type of a network. `form` is "set", "bag" or "fifo" (a queue per link), and `contents` its storage."""
 
     def __init__(self, messages: tuple[MessageType, ...], form: str, contents: Type, *, loss: bool) -> None:
         self.messages, self.form, self.contents, self.loss = messages, form, contents, loss

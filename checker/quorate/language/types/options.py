@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 from quorate.language.types.base import Type
@@ -65,9 +64,6 @@ class NothingType(Type):
     @property
     def cardinality(self) -> int:
         return 0
-
-    def values(self) -> Iterator[Any]:
-        return iter(())
 
 
 def describe_collection(collection: str, element: Type) -> str:

@@ -91,7 +91,7 @@ class EndlessType(IntType):
     """The unbounded integers, for proofs only. Engines that use machine words limit them to `WIDE_INT`."""
 
     def __init__(self) -> None:
-        super().__init__(-(2**61), 2**61)
+        super().__init__(WIDE_INT.lo, WIDE_INT.hi)
 
     def key(self) -> tuple[Any, ...]:
         return ()

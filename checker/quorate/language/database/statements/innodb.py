@@ -73,7 +73,7 @@ class InnodbWriter(StatementWriter):
             LOCK_MATCH="pass" if keeps_lock else lock,
             BUSY=on_locked,
             CHANGED=self.check_unchanged(),
-            EFFECT=self.effect(),
+            EFFECT=self.row_effect(),
         )
         parts: dict[str, Part] = dict(self.new_row()) if query.op == "update" else {}
         parts["ENTRY"] = ast.Constant(True)
@@ -92,11 +92,11 @@ class InnodbWriter(StatementWriter):
                 source = innodb_templates.LOCK_MATCHING_GAPS.replace("COLUMN", column) + source
         return self.emit(source, **parts)
 
-    def effect(self) -> str:
+    def row_effect(self) -> str:
         """Return source for the effect on a locked, matching row. A DELETE first checks key locks and child rows."""
         if self.query.op == "delete":
-            return "\n".join([self.per_index(innodb_templates.WAIT_FOR_KEY), self.check_orphans(), super().effect()])
-        return super().effect()
+            return f"{self.per_index(innodb_templates.WAIT_FOR_KEY)}\n{self.check_orphans()}\n{super().row_effect()}"
+        return super().row_effect()
 
     def new_values(self) -> dict[str, ast.expr]:
         """Return the new column values. MySQL assigns left to right, so later expressions see earlier assignments."""
@@ -120,9 +120,6 @@ class InnodbWriter(StatementWriter):
             CHANGED=self.check_unchanged(),
             TAKEN=self.on_conflict("r_"),
         )
-        result = "pass"
-        if self.answer:
-            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.result_row()}"
         undo = ""
         if query.on_conflict:
             undo, self.splitter.needs_undo = innodb_templates.UNDO_INSERT, True
@@ -130,10 +127,10 @@ class InnodbWriter(StatementWriter):
             innodb_templates.INSERT,
             FREE=claim_id,
             PUT=INSERT_ROW,
-            CLASH=self.clash(self.table.unique, undo + self.on_conflict("s_")),
+            CLASH=self.check_unique(self.table.unique, undo + self.on_conflict("s_")),
             REFERRING=self.check_parents(),
             TOLD=f"title_(self, {', '.join(['r_', *self.write_title()])})",
-            RESULT=result,
+            RESULT=self.insert_result(),
         )
         source = fill_lines(
             innodb_templates.GIVEN_ID if query.key is not None else innodb_templates.FREE_ID, WRITE=write
@@ -147,7 +144,7 @@ class InnodbWriter(StatementWriter):
             innodb_templates.UPSERT,
             WAIT_FOR_ROW=self.wait_for_row(writes=True).replace("row=r_", f"row={row}"),
             OLD_VALUES=self.per_index(key_wait),
-            CLASH=self.clash(self.table.unique, "UNIQUE") if row == "r_" else "",
+            CLASH=self.check_unique(self.table.unique, "UNIQUE") if row == "r_" else "",
             REFERRING=self.check_parents(),
         )
 
@@ -167,11 +164,10 @@ class InnodbWriter(StatementWriter):
             and (index.has_key_locks or "key_holder" not in template)
         )
 
-    def clash(self, constraints: Any, on_duplicate: str) -> str:
+    def check_unique(self, constraints: Any, on_duplicate: str) -> str:
         """Return the unique checks, preceded in an UPDATE by waits for locks on the old key values."""
-        return (self.per_index(innodb_templates.WAIT_FOR_KEY) if self.query.op == "update" else "") + super().clash(
-            constraints, on_duplicate
-        )
+        waits = self.per_index(innodb_templates.WAIT_FOR_KEY) if self.query.op == "update" else ""
+        return waits + super().check_unique(constraints, on_duplicate)
 
     def unique_template(self, columns: tuple[str, ...]) -> str:
         [column, *others] = columns
@@ -192,10 +188,8 @@ class InnodbWriter(StatementWriter):
                 checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
         return "\n".join([*checks, self.per_index(innodb_templates.WAIT_FOR_GAP)])
 
-    def check_orphans(self) -> str:
-        source = fill_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
-        children = self.splitter.references.children(self.table.name)
-        return "\n".join(source.replace("CHILD", child).replace("COLUMN", column) for child, column in children)
+    def orphan_template(self) -> str:
+        return fill_lines(innodb_templates.CHECK_ORPHANS, WAIT=self.wait_for_holder)
 
 
 class _AssignmentInliner(ast.NodeTransformer):

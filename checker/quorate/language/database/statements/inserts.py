@@ -32,16 +32,13 @@ class InsertWriter(LockingWriter):
     def emit_insert(self) -> list[ast.stmt]:
         """Emit an INSERT with the given id, or else with the first free one."""
         query = self.query
-        result = "pass"
-        if self.answer:
-            result = f"{self.answer} = 1" if query.on_conflict else f"row_ = new_\n{self.answer} = {self.result_row()}"
         title = ", ".join(["r_", *self.write_title()])
         # ON CONFLICT DO UPDATE targets one constraint: the primary key, if an id is given.
         on_clash = "UNIQUE" if query.on_conflict == "update" and query.key is not None else self.on_conflict("s_")
         if query.on_conflict == "update" and query.key is None and len(self.table.unique) != 1:
             hint = "give the id, or unique= with one constraint"
             raise self.splitter.parser.error("Q704", "which conflict is meant is not plain", self.node, hint)
-        checks = f"{self.clash(self.table.unique, on_clash)}\n{self.check_parents()}"
+        checks = f"{self.check_unique(self.table.unique, on_clash)}\n{self.check_parents()}"
         # Without ON CONFLICT, reserve the id first, so that it stays taken while waiting on another constraint.
         reserve = f"{INSERT_ROW}\nself._TABLE_todo[W].add(r_)"
         first, last = (
@@ -52,7 +49,7 @@ new_ = NEW
 {first}
 {last}
 title_(self, {title})
-{result}
+{self.insert_result()}
 """
         if query.key is not None:
             text = """
@@ -80,13 +77,19 @@ for r_ in self.TABLE_id:
 """
         return self.emit(fill_lines(text, WRITE=write), IN_SQL=self.emit_sql_hint(), **self.new_row())
 
+    def insert_result(self) -> str:
+        """Return source that stores the new row, or a count of 1 with ON CONFLICT, if the method uses the result."""
+        if not self.result:
+            return "pass"
+        return f"{self.result} = 1" if self.query.on_conflict else f"row_ = new_\n{self.result} = {self.result_row()}"
+
     def sets_unique_column(self) -> bool:
         """Return True if a unique column is assigned. ON CONFLICT then locks exclusively, even for an equal value."""
         return any(column in self.query.values for key in self.table.unique for column in key)
 
     def upsert(self, row: str) -> str:
         """Return source that updates the conflicting `row` instead of inserting."""
-        check = self.clash(self.table.unique, "UNIQUE") if row == "r_" else ""
+        check = self.check_unique(self.table.unique, "UNIQUE") if row == "r_" else ""
         shared = strong = ""
         if self.splitter.references.is_referenced(self.table.name) and self.sets_unique_column():
             shared = WAIT_FOR_SHARE.replace("LABEL", self.point.label).replace("r_]", "ROW]")
@@ -103,7 +106,7 @@ for r_ in self.TABLE_id:
                 f"{name}={'new_' if name in self.query.values else 'found_'}.{name}" for name in self.table.columns
             )
             conflict = self.upsert(row).replace("FIELDS", ", ".join(fields)).replace("ROW", row)
-            conflict += f"\n{self.answer} = 1" if self.answer else ""
+            conflict += f"\n{self.result} = 1" if self.result else ""
             conflict += f'\ntitle_(self, "→ conflict: UPDATE", {", ".join([row, *self.write_title()])})\nDONE'
         if not self.splitter.isolation.first_updater_wins:
             return conflict

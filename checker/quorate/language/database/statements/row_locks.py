@@ -40,20 +40,20 @@ self._TABLE_new[r_] = self._TABLE_change(row=new_, fresh=fresh_GONE)
 class LockingWriter(BaseStatementWriter):
     """Code generation for a statement that locks its rows one by one."""
 
-    def effect(self) -> str:
+    def row_effect(self) -> str:
         """Return source for the statement's effect on a row that matches and is locked."""
         op = self.query.op
-        count = f"{self.answer} += 1" if self.answer else "pass"
+        count = f"{self.result} += 1" if self.result else "pass"
         if op == "update":
             unique = [key for key in self.table.unique if {*key} & {*self.query.values}]
             changes = ", ".join(self.write_title())
-            write = f"new_ = NEW\n{self.clash(unique, 'UNIQUE')}\n{self.check_parents()}\n{WRITE_ROW}"
+            write = f"new_ = NEW\n{self.check_unique(unique, 'UNIQUE')}\n{self.check_parents()}\n{WRITE_ROW}"
             return f"{write}\n{count}\nfound_ = True\ntitle_(self, {changes})"
         if op == "delete":
             return f"{WRITE_ROW.replace('row=new_', 'row=None')}\n{count}\nfound_ = True\ntitle_(self, r_)"
         if op in ("first", "get", "exists"):
             result = "True" if op == "exists" else self.result_row()
-            store = f"{self.answer} = {result}" if self.answer else "pass"
+            store = f"{self.result} = {result}" if self.result else "pass"
             title = f'found_ = True\ntitle_(self, "→", {self.result_title("row_")})'
             if self.table.name == ADVISORY_TABLE:
                 title = "found_ = True\ntitle_(self, r_)"
@@ -66,7 +66,7 @@ class LockingWriter(BaseStatementWriter):
             self.query.lock or "", self.wait_source("r_")
         )
         check = CHECK_UNCHANGED.replace("ROW", "r_") if self.splitter.isolation.first_updater_wins else "pass"
-        source = fill_lines(self.lock_loop(on_locked), CHANGED=check, BUSY=on_locked, EFFECT=self.effect())
+        source = fill_lines(self.lock_loop(on_locked), CHANGED=check, BUSY=on_locked, EFFECT=self.row_effect())
         orphans = self.check_orphans() if self.query.op == "delete" else ""
         return self.emit(f"found_ = False\n{source}\n{orphans}", **self.new_row() if self.query.op == "update" else {})
 
@@ -109,8 +109,10 @@ class LockingWriter(BaseStatementWriter):
                 checks.append(source.replace("PARENT", parent).replace("COLUMN", column))
         return "\n".join(checks)
 
+    def orphan_template(self) -> str:
+        return fill_lines(CHECK_ORPHANS, WAIT=self.wait_source("c_", "CHILD"))
+
     def check_orphans(self) -> str:
         """Return source that fails if a child row references a deleted row."""
-        source = fill_lines(CHECK_ORPHANS, WAIT=self.wait_source("c_", "CHILD"))
-        children = self.splitter.references.children(self.table.name)
+        source, children = self.orphan_template(), self.splitter.references.children(self.table.name)
         return "\n".join(source.replace("CHILD", child).replace("COLUMN", column) for child, column in children)

@@ -47,7 +47,7 @@ class BaseStatementWriter:
         if query.op == "get" and query.row:
             # `refresh_from_db()` stores its result in the row it was called on.
             self.target = query.row
-        self.answer = splitter.state_var(self.target) if self.target else ""
+        self.result = splitter.state_var(self.target) if self.target else ""
         self.can_wait = self.needs_write_lock or (not query.is_read_only and query.lock in (None, "wait", "share"))
         autocommit = point.block.transaction is None
         commit = splitter.emit("self._commit(W)", self.node) if autocommit else []
@@ -124,7 +124,7 @@ return
 
     def collect_row(self) -> str:
         """Return source that adds the current row to the statement's result set."""
-        return f'{self.answer}[r_] = {self.result_row()}\nfound_ = True\ntitle_(self, "→", {self.result_title("row_")})'
+        return f'{self.result}[r_] = {self.result_row()}\nfound_ = True\ntitle_(self, "→", {self.result_title("row_")})'
 
     def write_title(self) -> list[str]:
         """Return the title arguments for a written row: the new values, except those that are the client itself."""
@@ -142,7 +142,6 @@ return
 
     def new_row(self) -> dict[str, Part]:
         """Return the template part NEW: an expression for the row that the statement writes."""
-        is_insert = self.query.op == "create"
         values: dict[str, Part] = {}
         fields = []
         assigned = self.new_values()
@@ -151,7 +150,7 @@ return
                 values[f"VALUE{index}"] = self.splitter.lower_locals(assigned[column])
                 fields.append(f"{column}=VALUE{index}")
             else:
-                assert not is_insert
+                assert self.query.op != "create"
                 fields.append(f"{column}=row_.{column}")
         [constructor] = self.emit(f"self._TABLE_row({', '.join(fields)})", **values)
         assert isinstance(constructor, ast.Expr)
@@ -160,20 +159,13 @@ return
     def unique_template(self, columns: tuple[str, ...]) -> str:
         return UNIQUE_CHECK
 
-    def clash(self, constraints: Any, on_duplicate: str) -> str:
+    def check_unique(self, constraints: Any, on_duplicate: str) -> str:
         """Return source that runs `on_duplicate` on a unique violation, first waiting for uncommitted duplicates."""
         checks = []
+        rows = {"SAME_AS_OLD": "self.TABLE[s_]", "SAME_AS_NEW": "self._TABLE_new[s_].row", "SAME": "other_"}
         for columns in constraints:
-
-            def same_key(row: str, columns: tuple[str, ...] = columns) -> str:
-                return " and ".join(f"{row}.{column} == new_.{column}" for column in columns)
-
-            old, new = same_key("self.TABLE[s_]"), same_key("self._TABLE_new[s_].row")
-            source = (
-                self.unique_template(columns)
-                .replace("SAME_AS_OLD", old)
-                .replace("SAME_AS_NEW", new)
-                .replace("SAME", same_key("other_"))
-            )
+            source = self.unique_template(columns)
+            for placeholder, row in rows.items():
+                source = source.replace(placeholder, " and ".join(f"{row}.{name} == new_.{name}" for name in columns))
             checks.append(fill_lines(source, WAIT=self.wait_source("s_"), TAKEN=on_duplicate))
         return "\n".join(checks)

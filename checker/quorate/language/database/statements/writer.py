@@ -26,13 +26,12 @@ class StatementWriter(InsertWriter):
     def build_step(self, prologue: list[ast.stmt] | None, *, has_predecessor: bool) -> TransactionStep:
         """Return the step that starts the statement or resumes it after a lock wait. A first step has a `prologue`."""
         label, splitter = self.point.label, self.splitter
-        setup = self.emit_setup(prologue)
+        setup = self.emit_setup()
         body, pc_tests = self.body(), list[str]()
         if prologue is not None:
             pc_tests.append(f"self._doing[W] == self._Place.{IDLE}")
-            setup = [*prologue, *setup] if not has_predecessor else [
-                *self.emit(f"if {pc_tests[0]}:\n    BEFORE", BEFORE=prologue), *setup
-            ]  # fmt: skip
+            entry = self.emit(f"if {pc_tests[0]}:\n    BEFORE", BEFORE=prologue) if has_predecessor else prologue
+            setup = [*entry, *setup]
         if prologue is None or has_predecessor:
             pc_tests.append(f"self._doing[W] == self._Place.{label}")
         if self.can_wait:
@@ -50,12 +49,12 @@ class StatementWriter(InsertWriter):
         statements = [*self.emit(guards), *title, *setup, *body, *self.emit("DONE")]
         return TransactionStep(label, arguments, statements, self.node)
 
-    def emit_setup(self, prologue: list[ast.stmt] | None) -> list[ast.stmt]:
+    def emit_setup(self) -> list[ast.stmt]:
         """Emit the code that runs once when the statement starts, and not again after a lock wait."""
         snapshot = "self._snapshot.add(W)" if self.uses_snapshot() else "pass"
         # A row being refreshed is not cleared, because the query needs its id.
-        keeps_result = not self.answer or self.target == self.query.row
-        reset = "pass" if keeps_result else f"{self.answer} = {self.splitter.default_of(self.target)}"
+        keeps_result = not self.result or self.target == self.query.row
+        reset = "pass" if keeps_result else f"{self.result} = {self.splitter.default_of(self.target)}"
         mark = "pass" if self.needs_write_lock else self.mark_rows()
         read = RECORD_READ if self.splitter.isolation.is_serializable and self.query.op != "create" else "pass"
         id_condition = _id_condition(self.parts["WHERE"])
@@ -87,7 +86,7 @@ class StatementWriter(InsertWriter):
         """Return source that titles the step with a scalar result, or handles the case that no row matched."""
         op = self.query.op
         if op in ("count", "exists", "len"):
-            return f'title_(self, "→", {self.answer})' if self.answer else "pass"
+            return f'title_(self, "→", {self.result})' if self.result else "pass"
         if op in ("update", "delete"):
             return 'if not found_:\n    title_(self, "→ no row")'
         missing = "MISSING" if op == "get" else 'title_(self, "→ nothing")'
@@ -96,11 +95,11 @@ class StatementWriter(InsertWriter):
     def emit_select(self) -> list[ast.stmt]:
         op = self.query.op
         if op in ("first", "get"):
-            store = f"{self.answer} = {self.result_row()}" if self.answer else "pass"
+            store = f"{self.result} = {self.result_row()}" if self.result else "pass"
             effect = f'{store}\nfound_ = True\ntitle_(self, "→", {self.result_title("row_")})\nbreak'
         else:
-            effects = {"exists": f"{self.answer} = True\nbreak", "rows": self.collect_row()}
-            effect = effects.get(op, f"{self.answer} += 1") if self.answer else "pass"
+            effects = {"exists": f"{self.result} = True\nbreak", "rows": self.collect_row()}
+            effect = effects.get(op, f"{self.result} += 1") if self.result else "pass"
         return self.emit(f"found_ = False\n{fill_lines(SCAN_MATCHES, EFFECT=effect)}")
 
 

@@ -1,0 +1,21 @@
+"""Tests reading a log that is still being written."""
+
+import pytest
+
+from quorate.data.errors import UsageError
+from quorate.host.input import LogLines
+
+
+def test_line_that_arrives_in_pieces_is_limited(tmp_path, monkeypatch):
+    monkeypatch.setattr("quorate.host.input.MAX_INPUT_BYTES", 10)
+    monkeypatch.setattr("quorate.host.input.POLL_SECONDS", 0)
+    path, pieces = tmp_path / "log", ["", "ghijkl\n"]
+    path.write_text("abcdef")
+
+    def grow():
+        with path.open("a") as file:
+            file.write(pieces.pop())
+        return not pieces
+
+    with pytest.raises(UsageError, match="line 1"):
+        list(LogLines(path, grow))

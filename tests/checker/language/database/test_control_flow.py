@@ -1,0 +1,58 @@
+"""Tests that loops with `else` and tuple assignments in a transaction behave as in Python, or are rejected."""
+
+import textwrap
+
+import pytest
+
+from quorate.data.errors import LoadError
+from quorate.language.loading.finder import find_model
+
+HEAD = """\
+from quorate import Bool, DoesNotExist, Int, Model, Node, Postgres, Record, autocommit, table
+
+
+class Shop(Model):
+    Worker = Node(1)
+    db = Postgres()
+    jobs = table(Record(taken=Bool()), count=2)
+    done = Int(0, 2, init=0)
+
+    @autocommit(w=Worker)
+    def work(self, w):
+"""
+LOOPS = ["for job in self.jobs.all():", "for i in range(2):", "while self.done == 0:"]
+
+
+def load(tmp_path, body):
+    path = tmp_path / "shop.py"
+    path.write_text(HEAD + textwrap.indent(body, " " * 8))
+    return find_model(str(path))
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize(("last", "expected"), [("pass", 2), ("break", 1)])
+def test_else_runs_unless_the_loop_breaks(tmp_path, loop, last, expected):
+    body = f"{loop}\n    self.jobs.count()\n    self.done = 1\n    {last}\nelse:\n    self.done = self.jobs.count()"
+    model = load(tmp_path, body)()
+    [state] = model.initial_states()
+    for _ in range(20):
+        [step] = model.successors(state)
+        state = step.state
+        if all(point.name == "idle" for point in state["_doing"].values()):
+            break
+    assert state.done == expected
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "while self.jobs.exists():\n    self.jobs.delete()\nelse:\n    self.done = 1",
+        "a = self.jobs.count()\nself.jobs.delete()\na, self.done = self.jobs.count(), a",
+        "self.done, n = 1, self.jobs.count()",
+        "a = 0\ntry:\n    a, job = 1, self.jobs.get(taken=True)\nexcept DoesNotExist:\n    self.done = a",
+    ],
+)
+def test_construct_that_would_change_meaning_is_rejected(tmp_path, body):
+    with pytest.raises(LoadError) as refused:
+        load(tmp_path, body)
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == ["Q706"]
