@@ -90,7 +90,7 @@ class LogLines:
             lines = io.TextIOWrapper(file, encoding, errors)
             for number, line in enumerate(self._follow(lines), start=1):
                 if len(line) == MAX_INPUT_BYTES:
-                    raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} letters")
+                    raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} characters")
                 yield line if line.isascii() and "\0" not in line else self._clean_line(line, number)
 
     def _follow(self, lines: io.TextIOWrapper) -> Iterator[str]:
@@ -134,7 +134,7 @@ def _read_limited(path: Path, limit: int) -> bytes:
         fits = path == STDIN_PATH or resolve_unicode_path(path).stat().st_size <= limit
         content = file.read(limit + 1) if fits else b""
     if not fits or len(content) > limit:
-        raise UsageError(f"{path} is larger than {limit // 1_000_000} MB, which is the most that is read")
+        raise UsageError(f"{path} is larger than {limit // 1_000_000} MB, the limit for an input file")
     return content
 
 
@@ -161,7 +161,7 @@ def _open_decompressed(path: Path) -> Iterator[BinaryIO]:
     except FileNotFoundError:
         raise UsageError(f"there is no file {path}") from None
     except EOFError:
-        raise UsageError(f"{path} ends too early: it was packed, and a part is missing") from None
+        raise UsageError(f"{path} is truncated: the compressed data is incomplete") from None
     except Exception as error:  # noqa: BLE001 - each decompression module has its own exception types
         raise UsageError(f"{path} cannot be read: {getattr(error, 'strerror', None) or error}") from None
 

@@ -13,7 +13,7 @@ from quorate.host import cgroups
 
 HUGE_PAGE = 1 << 21
 BROWSER_RESERVE_BYTES = 1 << 27
-"""The most that a search may reserve in a browser, where reserved memory is allocated immediately."""
+"""The maximum that a search may reserve in a browser, where reserved memory is allocated immediately."""
 _FALLBACK_MEMORY_BYTES = 1 << 36
 """The physical memory assumed for a machine that does not report it."""
 
@@ -123,7 +123,7 @@ class ReservedMemory:
         try:
             self._pages = _Pages(size)
         except (OSError, OverflowError, ValueError) as error:
-            raise MemoryError(f"the system gives no {size:,} bytes of address space: {error}") from error
+            raise MemoryError(f"cannot reserve {size:,} bytes of address space: {error}") from error
         self.address = self._pages.address
         if size >= HUGE_PAGE:
             self._pages.advise("MADV_HUGEPAGE", huge_offset)
@@ -137,7 +137,7 @@ class ReservedMemory:
             try:
                 self._pages.commit(self.committed, end)
             except OSError as error:
-                raise MemoryError(f"the system gives no {end:,} bytes: {error}") from error
+                raise MemoryError(f"cannot allocate {end:,} bytes: {error}") from error
             self.committed = end
 
     def view(self, typecode: str) -> memoryview:
@@ -161,5 +161,5 @@ def zeroed_array(ctype: Any, count: int) -> Any:
         pages = _Pages(size)
         pages.commit(0, size)
     except OSError as error:
-        raise MemoryError(f"the system gives no {size:,} bytes: {error}") from error
+        raise MemoryError(f"cannot allocate {size:,} bytes: {error}") from error
     return array_type.from_buffer(pages.buffer)

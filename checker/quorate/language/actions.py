@@ -75,8 +75,8 @@ class _StepMethod:
 
     def __post_init__(self) -> None:
         if inspect.iscoroutinefunction(self.body):
-            hint = "write def; where the code awaits, one action ends and another begins"
-            raise DeclarationError("Q101", f"{self.name} is async, and a step happens at once", hint)
+            hint = "write def, and split the method into one action per await"
+            raise DeclarationError("Q101", f"{self.name} cannot be async, because an action is atomic", hint)
 
     @property
     def name(self) -> str:
@@ -158,7 +158,7 @@ class ActionDeclaration(_StepMethod):
         is_default = type(self.rate) is int and self.rate == 1
         rate = 1 if is_default else resolve_fraction(self.rate, resolver, f"the rate of {self.name}")
         if not rate:
-            raise ProbabilityError(f"the rate of {self.name} is 0", hint="an action that never happens needs a require")
+            raise ProbabilityError(f"the rate of {self.name} is 0", hint="use require(...) to disable an action")
         rest = drawn, rate, self.contents, self.fair_as
         return Action(self.kind, self.body, self.fair, self.fair_per, arguments, message, *rest)
 
@@ -216,9 +216,8 @@ def receive(
     may also name the message parameter.
     """
     if not all(isinstance(kind, Message) for kind in (message.options if isinstance(message, Union) else [message])):
-        raise DeclarationError(
-            "Q010", "@receive is given the message that it receives", "write @receive(Vote), with Vote = Message(...)"
-        )
+        hint = "write @receive(Vote), with Vote = Message(...)"
+        raise DeclarationError("Q010", "@receive needs a message type", hint)
     validate_fairness(fair, fair_per)
     return lambda body: _validated(
         ActionDeclaration("receive", body, fair, tuple(fair_per), message=message, rate=rate, **_arg_fields(arguments))
@@ -241,19 +240,17 @@ def init(method: Callable[..., None] | None = None, /, *misused: Any, **argument
 def _reject_positional(decorator: str, method: object, extra: tuple[Any, ...]) -> None:
     """Raise DeclarationError if a decorator received any positional argument other than the method."""
     if extra or not (method is None or isinstance(method, types.FunctionType)):
-        raise DeclarationError("Q011", "the types of arguments are given by name", f"write @{decorator}(w=Worker)")
+        raise DeclarationError("Q011", "argument types must be passed by keyword", f"write @{decorator}(w=Worker)")
 
 
 def validate_fairness(fair: object, fair_per: object) -> None:
     """Raise DeclarationError if `fair` or `fair_per` is invalid."""
     if fair not in (None, "weak", "strong"):
-        raise DeclarationError("Q011", f"fair={fair!r} means nothing", 'fair is "weak" or "strong"')
+        raise DeclarationError("Q011", f"fair={fair!r} is invalid", 'write fair="weak" or fair="strong"')
     if not isinstance(fair_per, tuple | list) or (fair_per and fair is None):
-        raise DeclarationError(
-            "Q011",
-            f"fair_per={fair_per!r} means nothing here",
-            'write fair="weak", fair_per=("i",), with names of arguments',
-        )
+        msg = f"fair_per={fair_per!r} must be a tuple of argument names, used with fair="
+        hint = 'write fair="weak", fair_per=("i",)'
+        raise DeclarationError("Q011", msg, hint)
 
 
 def _validated(action: ActionDeclaration) -> ActionDeclaration:
@@ -262,5 +259,5 @@ def _validated(action: ActionDeclaration) -> ActionDeclaration:
     for name in action.fair_per:
         if name not in arguments:
             hint = f"its arguments are {', '.join(arguments)}" if arguments else "it has no arguments"
-            raise DeclarationError("Q011", f"fair_per names {name}, which is no argument of {action.name}", hint)
+            raise DeclarationError("Q011", f"fair_per names {name}, which is not an argument of {action.name}", hint)
     return action

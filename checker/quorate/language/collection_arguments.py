@@ -99,16 +99,17 @@ def _infer_type(constants: Collection[Any]) -> Declaration:
         return Seq(_infer_type(parts), max(map(len, present)))
     if parts and kinds == {frozenset}:
         return Set(_infer_type(parts))
-    hint = "take their parts as arguments of their own, and write require((a, b) in TABLE)"
+    hint = "declare one argument per element, and write require((a, b) in TABLE)"
     if str in kinds:
         hint = "make them members of an Enum"
-    raise DeclarationError("Q003", "what an argument can be has to be of one type, and so have its parts", hint)
+    raise DeclarationError("Q003", "cannot infer a single type for the values of an argument", hint)
 
 
 def as_domain(kind: Any, *, has_state: bool = True) -> StateDomain | TableDomain | None:
     """Return the domain for a collection variable or constant table, or None for an ordinary type."""
     if isinstance(kind, StateDomain) and not has_state:
-        raise DeclarationError("Q003", "a variable has no elements yet in an @init method", "give the argument a type")
+        hint = "give the argument a type"
+        raise DeclarationError("Q003", "an @init argument cannot range over a state variable", hint)
     if isinstance(kind, StateDomain | TableDomain):
         return kind
     if type(kind) in TABLE_TYPES and kind:
@@ -127,5 +128,5 @@ def elements(variable: Any) -> StateDomain:
     domain = as_domain(variable)
     if not isinstance(domain, StateDomain):
         hint = "write elements(queue), with a state variable that is a Set, Seq or Bag"
-        raise DeclarationError("Q003", "elements takes a collection in the state", hint)
+        raise DeclarationError("Q003", "elements() needs a collection variable", hint)
     return StateDomain(domain.variable)

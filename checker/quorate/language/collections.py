@@ -27,12 +27,12 @@ class Map(Declaration):
         key, value = resolver.type(self.key_type), resolver.type(self.value_type)
         require_ordered(key, f"the key of the map {self.name or ''}")
         if version_types(key):
-            hint = "keep a Set of records, with a field for the version"
-            raise ParameterError(f"the map {self.name or ''} would have a value for each {key.describe()}", hint=hint)
+            hint = "use a Set of records with a version field"
+            msg = f"the map {self.name or ''} cannot have the unbounded key type {key.describe()}"
+            raise ParameterError(msg, hint=hint)
         if key.cardinality > MAX_SIZE:
-            raise ParameterError(
-                f"the map {self.name or ''} has {key.cardinality} keys: at most {MAX_SIZE} are allowed"
-            )
+            msg = f"the map {self.name or ''} has {key.cardinality} keys: at most {MAX_SIZE} are allowed"
+            raise ParameterError(msg)
         return MapType(key, value)
 
 
@@ -66,10 +66,9 @@ def set_type(element: Type, capacity: int | None, name: str | None) -> SetType:
     if capacity is not None and not 0 <= capacity <= MAX_SIZE:
         raise ParameterError(f"the set {name or ''} has capacity={capacity}: it must be 0..{MAX_SIZE}")
     if capacity is None and element.cardinality > MAX_SIZE:
-        raise ParameterError(
-            f"the set {name or ''} has {element.cardinality} possible elements, too many for a bit each",
-            hint="give it capacity=…, the largest number of elements it ever holds",
-        )
+        msg = f"the set {name or ''} has {element.cardinality} possible elements, too many to store as a bit set"
+        hint = "give it capacity=…, the largest number of elements it ever holds"
+        raise ParameterError(msg, hint=hint)
     return SetType(element, capacity=capacity)
 
 
@@ -120,6 +119,6 @@ def bag_type(element: Type, capacity: int, name: str | None) -> BagType:
 def require_ordered(kind: Type, role: str) -> None:
     """Raise ParameterError unless the values of `kind` and of all its parts can be ranked."""
     if not kind.has_order:
-        raise ParameterError(f"{role} cannot be {kind.describe()}", hint="a Set without capacity can")
+        raise ParameterError(f"{role} cannot be {kind.describe()}", hint="use a Set without capacity= in its place")
     for part in kind.parts:
         require_ordered(part, role)

@@ -62,33 +62,29 @@ IMPORTABLE_NAMES = tuple(dict.fromkeys((*DSL, *LTL_USAGE)))
 
 
 ERROR_PATTERNS = {
-    rf"({'|'.join(DECORATORS)})\(\) missing": ("Q011", "@{} is written without brackets", "write @{}"),
-    rf"({'|'.join(LTL_USAGE)})\(\) (?:missing|takes)": (
-        "Q021",
-        "{} has too few conditions, or too many",
-        "write {form}",
-    ),
-    r"(receive)\(\) missing": ("Q010", "@receive is given the message that it receives", "write @receive(Vote)"),
+    rf"({'|'.join(DECORATORS)})\(\) missing": ("Q011", "@{} takes no parentheses", "write @{}"),
+    rf"({'|'.join(LTL_USAGE)})\(\) (?:missing|takes)": ("Q021", "{} has the wrong number of operands", "write {form}"),
+    r"(receive)\(\) missing": ("Q010", "@receive needs a message type", "write @receive(Vote)"),
     r"(transaction|autocommit)\(\) takes 0 positional": (
         "Q703",
-        "@{} says who takes it",
+        "@{} needs a client argument",
         "write @{}(w=Worker), with Worker = Node(2)",
     ),
     r"'(\w+)' object is not callable": (
         "Q003",
-        "a type is not called",
-        "a variable of a named type is Var(T, init=...)",
+        "a type cannot be called",
+        "write Var(T, init=...) to declare a variable of a named type",
     ),
     r"'[<>=]+' not supported between instances of '(\w+)' and": (
         "Q003",
         "a variable has no value in the class body",
-        "compare it in a method, and give its name: def is_low(self): return self.n < 2",
+        "compare it in a method, and pass that method: def is_low(self): return self.n < 2",
     ),
-    r"type '(\w+)' is not subscriptable": ("Q003", "{} is written with round brackets", "write {form}"),
+    r"type '(\w+)' is not subscriptable": ("Q003", "{} takes parentheses, not square brackets", "write {form}"),
     r"'(\w+)' object is not iterable": (
         "Q003",
-        "the values of a type are not known yet where it is declared",
-        "write init=... and assign the value in an @init method; set(self.T) there has all values of a type T",
+        "a type cannot be iterated in the class body",
+        "write init=... and assign the value in an @init method; there, set(self.T) holds all values of a type T",
     ),
 }
 """The code, message and hint for each known Python error message. Group 1 captures the offending name."""
@@ -105,9 +101,7 @@ def to_declaration_error(error: BaseException) -> DeclarationError | None:
             fields = {"form": USAGE.get(match[1]) or LTL_USAGE.get(match[1])}
             return DeclarationError(code, message.format(match[1], **fields), hint.format(match[1], **fields))
     if text.startswith("EnumType.__call__() got an unexpected keyword argument 'init'"):
-        return DeclarationError(
-            "Q003", "an Enum class is a type, and not called", "write Var(E, init=E.A) for an Enum E"
-        )
+        return DeclarationError("Q003", "an Enum class takes no init=", "write Var(E, init=E.A) for an Enum E")
     return _constructor_error(error)
 
 
@@ -150,7 +144,7 @@ def _constructor_error(error: BaseException) -> DeclarationError | None:
         missing = " and ".join(re.findall(r"'(\w+)'", rest))
         return DeclarationError("Q015", f"{name} needs {missing}", hint)
     if problem == "takes":
-        return DeclarationError("Q015", f"{name} is given too many values", hint)
+        return DeclarationError("Q015", f"{name} has too many positional arguments", hint)
     keyword = rest.strip(" '")
     if name in ("Param", "Bound"):
         hint = "write Param(default, minimum=..., maximum=..., doc=...)"
@@ -162,7 +156,7 @@ def _constructor_error(error: BaseException) -> DeclarationError | None:
 def hint_for_name_error(error: NameError) -> str | None:
     """Suggest a fix for an undefined name in a model's class body."""
     if error.name == "self":
-        return "there is no self in a class body: name the type alone, as in @action(w=Worker)"
+        return "remove self. in the class body, as in @action(w=Worker)"
     if error.name in IMPORTABLE_NAMES:
         return f"write from quorate import {error.name}"
     if error.name in vars(enum) and isinstance(vars(enum)[error.name], type):
@@ -177,22 +171,22 @@ def type_error(kind: Any) -> DeclarationError:
     if kind is int:
         return DeclarationError("Q004", "int has infinitely many values", "give it a range: Int(lo, hi)")
     if origin in (str, float, complex, bytes):
-        hint = "make the values members of an Enum" if origin in (str, bytes) else "use Int(lo, hi), scaled if need be"
+        hint = "make the values members of an Enum" if origin in (str, bytes) else "use Int(lo, hi), scaled as needed"
         return DeclarationError("Q005", f"{name} cannot be part of the state", hint)
     if isinstance(kind, str):
         hint = f"write {kind} without quotes" if kind.isidentifier() else "make the values members of an Enum"
-        return DeclarationError("Q005", f"{kind!r} is a string, and no type", hint)
+        return DeclarationError("Q005", f"{kind!r} is a string, not a type", hint)
     if origin in (types.UnionType, typing.Union):
-        hint = "write T | None; or make a Record of each, and write Ask | Vote"
-        return DeclarationError("Q003", "a value is of one type, or None: only records are of several", hint)
+        hint = "write T | None; or wrap each type in a Record, and write Ask | Vote"
+        return DeclarationError("Q003", "a union can join only records, or one type and None", hint)
     if isinstance(kind, enum.Enum):
         enum_name = type(kind).__name__
         msg = f"{enum_name}.{kind.name} is a value, not a type"
-        return DeclarationError("Q003", msg, f"write {enum_name}, and init= for a value")
+        return DeclarationError("Q003", msg, f"write {enum_name}, and pass the value as init=")
     hint = (
         _suggest_type(kind, origin) or "types are Bool, Int, Node, an Enum class, T | None, Record, Map, Set, Seq, Bag"
     )
-    return DeclarationError("Q003", f"{name} is not a type of state", hint)
+    return DeclarationError("Q003", f"{name} is not a valid state type", hint)
 
 
 def _suggest_type(kind: Any, origin: Any) -> str | None:

@@ -48,7 +48,7 @@ class Resolver:
         """Evaluate an integer or parameter expression. Raise ParameterError, naming `role`, if it is no integer."""
         number = evaluate_constant(value, self.values)
         if isinstance(number, bool) or not isinstance(number, int):
-            raise ParameterError(f"{role} must be a whole number, not {number!r}")
+            raise ParameterError(f"{role} must be an integer, not {number!r}")
         return number
 
     def capacity(self, value: Any, role: str) -> int:
@@ -161,12 +161,12 @@ class Int(Declaration):
     ) -> None:
         super().__init__(init=init, durable=durable, hidden=hidden)
         if (lo is None) != (hi is None):
-            raise DeclarationError("Q004", "an Int has a least and a greatest value", "write Int(lo, hi)")
+            raise DeclarationError("Q004", "an Int needs both a lower and an upper bound", "write Int(lo, hi)")
         self.is_endless = lo is None
         bounds: tuple[Any, ...] = (0, 0) if lo is None or hi is None else (lo, hi)
         for bound in bounds:
             if not isinstance(bound, int | Expression):
-                msg = f"the bound of an Int is a whole number, not {bound!r}"
+                msg = f"the bound of an Int must be an integer, not {bound!r}"
                 raise DeclarationError("Q004", msg, "write Int(lo, hi)")
         self.lo: int | Expression = bounds[0]
         self.hi: int | Expression = bounds[1]
@@ -181,7 +181,7 @@ class Members(Declaration):
     def __init__(self, members: type[enum.Enum]) -> None:
         super().__init__()
         if not len(members):
-            raise DeclarationError("Q003", f"{members.__name__} has no members", "an Enum class lists its values")
+            raise DeclarationError("Q003", f"{members.__name__} has no members", "add at least one member")
         self.members = members
 
     def resolve(self, resolver: Resolver) -> Type:
@@ -199,8 +199,8 @@ class Node(Declaration):
         super().__init__()
         count: Any = n
         if not isinstance(count, int | Expression):
-            hint = "write Node(3); things that have names of their own are an Enum class"
-            raise DeclarationError("Q015", "a Node type is declared with the number of its nodes", hint)
+            hint = "write Node(3); use an Enum class for named values"
+            raise DeclarationError("Q015", "Node needs the number of nodes as an integer", hint)
         self.n, self.symmetric, self.prefix = n, symmetric, prefix
 
     def __set_name__(self, owner: type, name: str) -> None:
@@ -217,7 +217,7 @@ class Node(Declaration):
     def __call__(self, *_: Any) -> Any:
         """Raise DeclarationError: nodes cannot be constructed, only chosen as arguments."""
         hint = "choose one in a method under @init(x=T), for a variable that is declared as Var(T, init=...)"
-        raise DeclarationError("Q003", "the nodes of a type are not made one by one", hint)
+        raise DeclarationError("Q003", "a Node type cannot be called to create a node", hint)
 
 
 class Party(Node):
@@ -252,7 +252,7 @@ class Option(Declaration):
     def resolve(self, resolver: Resolver) -> Type:
         inner = resolver.type(self.of)
         if isinstance(inner, OptionType):
-            raise ParameterError("an Option of an Option cannot tell its two Nones apart")
+            raise ParameterError("an Option cannot contain an Option: None would be ambiguous")
         return OptionType(inner)
 
 

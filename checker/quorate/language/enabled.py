@@ -39,7 +39,8 @@ def bound_guard(model: Any, step: Any) -> MethodType:
 def derive_guard(model: Any, body: object) -> FunctionType:
     """Return a cached predicate with the parameters of `body` that is true when the step is enabled."""
     if not isinstance(body, FunctionType) or body.__code__.co_argcount == 0:
-        raise EnabledError(f"{body!r} is no step", hint="name an action of the model: self.enabled(self.enter, i)")
+        hint = "name an action of the model: self.enabled(self.enter, i)"
+        raise EnabledError(f"{body!r} is not an action", hint=hint)
     guards: dict[FunctionType, FunctionType] = model._guards
     if body not in guards:
         # A transformation may have replaced the action's body, and the action's name may differ from its attribute's.
@@ -95,7 +96,7 @@ class _GuardBuilder:
         """Yield the source of the membership tests for the action's arguments."""
         (model,) = self.model_names
         if action.kind == "init":
-            raise EnabledError(f"{action.name} makes initial states, and is no step", hint="name an action")
+            raise EnabledError(f"{action.name} is an @init method, not an action", hint="name an action")
         for name, kind in action.arg_types.items():
             # A version read from the state is in use, so it is always in the argument's domain.
             if not version_types(kind):
@@ -120,10 +121,11 @@ class _GuardBuilder:
             if not isinstance(kind, NetworkType) or not kind.carried_types(action.message):
                 continue
             if kind.form == "fifo":
-                hint = "ask about the state instead: a queue gives its messages one by one"
-                raise EnabledError(f"{action.name} receives from a queue", hint=hint)
+                hint = "write out the condition in place of enabled"
+                msg = f"enabled cannot analyze {action.name}, which receives from a FIFO network"
+                raise EnabledError(msg, hint=hint)
             if kind.form == "bag" and name in self.reachable_names(conditions):
-                msg = f"a condition of {action.name} reads {name} after the received message was taken out of it"
+                msg = f"a condition of {action.name} reads {name} after the received message is consumed"
                 raise EnabledError(msg, hint="write out the condition in place of enabled")
             yield name
 
@@ -248,7 +250,7 @@ class _GuardBuilder:
         for call in _walk_calls([] if node is None else [node]):
             inner = self.analyze_callee(call)
             if inner is not None and inner.has_require:
-                msg = f"{inner.body.__name__} returns a value, and has a require"
+                msg = f"{inner.body.__name__} is called in an expression but contains a require"
                 raise EnabledError(msg, hint=f"move its require to {self.body.__name__}")
             is_write = isinstance(call.func, ast.Attribute) and call.func.attr in MUTATING_METHODS
             result |= is_write if inner is None else inner.has_written
@@ -258,8 +260,8 @@ class _GuardBuilder:
         """Raise EnabledError if the statements `later`, which follow a write, reach a `require`."""
         for call in _walk_calls(later):
             if self.eval_global(call.func) is require or ((inner := self.analyze_callee(call)) and inner.has_require):
-                msg = f"{self.body.__name__} has a condition after a change, in line {call.lineno}"
-                raise EnabledError(msg, hint="put each require before what the step changes")
+                msg = f"{self.body.__name__} has a require after a state change, in line {call.lineno}"
+                raise EnabledError(msg, hint="move every require before the first state change")
 
     def unsupported_error(self, construct: str, node: ast.stmt | ast.expr) -> EnabledError:
         message = f"enabled cannot analyze {construct} in {self.body.__name__}, line {node.lineno}"
@@ -315,7 +317,7 @@ class _GuardBuilder:
     def super_attribute(self, name: str) -> Any:
         mro, owner = type(self.model).__mro__, _namespace(self.body).get("__class__")
         if owner not in mro:
-            raise EnabledError(f"super() in {self.body.__name__} is outside of the model's classes")
+            raise EnabledError(f"super() in {self.body.__name__} is outside the model's classes")
         return next((vars(base)[name] for base in mro[mro.index(owner) + 1 :] if name in vars(base)), None)
 
     def eval_global(self, node: ast.expr) -> Any:

@@ -90,9 +90,7 @@ class Model:
         check_reserved_names(cls, Model)
         for name, hint in FORBIDDEN_METHODS.items():
             if name in vars(cls):
-                raise error_at(
-                    cls, "Q007", f"{cls.__name__} declares {name}, which every model has already", name, hint
-                )
+                raise error_at(cls, "Q007", f"{cls.__name__} cannot override {name}", name, hint)
         if cls._has_database:
             # Imported lazily because most models have no database.
             from quorate.language.database.build import build_database
@@ -111,10 +109,9 @@ class Model:
     def __new__(cls, *_: Any, **values: Any) -> Self:
         """Raise LoadError if a decorator such as `@dataclass` has replaced `__init__`."""
         if cls.__init__ is not Model.__init__:
-            hint = "take @dataclass away: a model has fields of its own"
-            raise error_at(
-                cls, "Q007", f"{cls.__name__} is given an __init__, which every model has already", None, hint
-            )
+            hint = "remove @dataclass; a model declares its own fields"
+            msg = f"{cls.__name__} has a generated __init__, which a model cannot override"
+            raise error_at(cls, "Q007", msg, None, hint)
         return super().__new__(cls)
 
     def __init__(self, **values: Any) -> None:
@@ -131,9 +128,8 @@ class Model:
         put(self, "_frozen", False)
         put(self, "_sent", [])
         if not self.variables:
-            raise error_at(
-                type(self), "Q013", f"{type(self).__name__} has no state variable", None, self._hint_for_no_variables()
-            )
+            msg = f"{type(self).__name__} has no state variable"
+            raise error_at(type(self), "Q013", msg, None, self._hint_for_no_variables())
 
     @classmethod
     def chance_questions(cls) -> tuple[MdpQuery, ...]:
@@ -170,7 +166,7 @@ class Model:
         ordered = sorted(variables, key=lambda name: isinstance(self._declared[name], versions.VersionCounter))
         put(self, "variables", {name: variables[name] for name in ordered})
         if (problem := versions.find_unnamed(self.variables)) is not None:
-            raise error_at(type(self), "Q015", f"{problem[0]} has versions without a name", *problem)
+            raise error_at(type(self), "Q015", f"{problem[0]} uses an unnamed Version type", *problem)
         put(self, "_guards", {})
         put(self, "actions", self._resolve_actions(resolver))
         put(self, "actions", tuple(disambiguate_ranges(self, entry, Model._compiles) for entry in self.actions))
@@ -248,13 +244,13 @@ class Model:
         # User input, so it may have any type.
         declared: Any = getattr(cls, attribute)
         listed: list[Any] = list(declared) if isinstance(declared, list | tuple) else [declared]
-        decorators = "@invariant, @eventually and the like" if attribute == "properties" else "@invariant"
+        decorators = "a property decorator such as @invariant" if attribute == "properties" else "@invariant"
         for entry in listed:
             if not isinstance(entry, Property) or (attribute == "lemmas" and entry.kind != "invariant"):
                 label = getattr(entry, "__name__", None) or getattr(entry, "name", repr(entry))
-                noun = "property" if attribute == "properties" else "invariant"
-                message = f"{cls.__name__}.{attribute} lists {label}, which is no {noun}"
-                raise error_at(cls, "Q008", message, attribute, f"list functions under {decorators}")
+                noun = "a property" if attribute == "properties" else "an invariant"
+                message = f"{cls.__name__}.{attribute} lists {label}, which is not {noun}"
+                raise error_at(cls, "Q008", message, attribute, f"decorate it with {decorators}")
         return [rebind_property(cls, prop) for prop in listed]
 
     @classmethod
@@ -284,8 +280,8 @@ class Model:
         types = {}
         for name, declared in self._declared.items():
             if declared.is_variable and has_unticked_timer(declared):
-                hint = "a Timer is a variable of its own, or the value of a Map"
-                raise error_at(type(self), "Q019", f"the timers in {name} would stand still", name, hint)
+                hint = "declare each Timer as a variable, or as the value of a Map"
+                raise error_at(type(self), "Q019", f"tick cannot advance the timers in {name}", name, hint)
             try:
                 types[name] = resolver.type(declared)
             except LoadError as error:
@@ -300,8 +296,8 @@ class Model:
         for prop in type(self).model_properties():
             names, kinds = [name for name, _ in prop.each], [resolver.type(kind) for _, kind in prop.each]
             if any(map(version_types, kinds)):
-                msg = f"{prop.name} would ask something of each version, and they have no end"
-                raise error_at(type(self), "Q011", msg, prop.name, "ask it of what holds one, such as a node")
+                msg = f"{prop.name} cannot be quantified over an unbounded Version type"
+                raise error_at(type(self), "Q011", msg, prop.name, "quantify over the nodes that hold the versions")
             domains = [kind.values() for kind in kinds]
             choices = [tuple(zip(names, values, strict=True)) for values in itertools.product(*domains)]
             instances += [prop.chosen(values) if values else prop for values in choices]
@@ -311,7 +307,7 @@ class Model:
         actions, by_name = [], dict[str, ActionDeclaration]()
         for name, declared in self._declarations(ActionDeclaration).items():
             if by_name.setdefault(declared.name, declared) is not declared:
-                msg = f"there are two actions named {declared.name}: an action has the name of its function"
+                msg = f"there are two actions named {declared.name}: an action is named after its function"
                 raise error_at(type(self), "Q011", msg, name, f"write def {name}(...), and call a shared helper in it")
             try:
                 actions.append(declared.resolve(resolver))
@@ -380,7 +376,7 @@ class Model:
                 return versions.VersionAllocator(kind, self._working, self._before, self._arguments)
             return kind
         if self._working is None:
-            raise AttributeError(f"{name} is state: use initial_states(), successors(state) or at(state)")
+            raise AttributeError(f"{name} is a state variable: use initial_states(), successors(state) or at(state)")
         kind, value = self.variables[name], self._working[name]
         if value is UNSET:
             raise ModelFault("none", f"{name} has no value yet")
@@ -412,13 +408,13 @@ class Model:
         """
         if data.keys() != self.variables.keys():
             mismatched = sorted(data.keys() ^ self.variables.keys())
-            raise UsageError(f"this is no state of {type(self).__name__}: it differs in {', '.join(mismatched)}")
+            raise UsageError(f"not a state of {type(self).__name__}: the variables differ in {', '.join(mismatched)}")
         values = []
         for name, kind in self.variables.items():
             try:
                 values.append(kind.from_data(data[name]))
             except (ModelFault, TypeError, ValueError, AttributeError) as error:
-                raise UsageError(f"this is no state of {type(self).__name__}: {name}: {error}") from None
+                raise UsageError(f"not a state of {type(self).__name__}: {name}: {error}") from None
         return State(self.variables, tuple(values))
 
     # -- reference semantics
@@ -438,7 +434,8 @@ class Model:
         for name, kind in self.variables.items():
             if self._declared[name].init is ...:
                 if not inits:
-                    raise LoadError(f"nothing initialises {name}", hint="write a value there, or an @init method")
+                    hint = "set its init= to a value, or add an @init method"
+                    raise LoadError(f"{name} is never initialized", hint=hint)
                 declared[name] = kind.unset()
             else:
                 try:
@@ -455,10 +452,9 @@ class Model:
                 raise self._init_error(step.action, step.fault)
             unset = [name for name in self.variables if step.state is not None and not is_initialized(step.state[name])]
             if unset:
-                message = f"@init {step.action} leaves {unset[0]}, or a part of it, without a value"
-                raise error_at(
-                    type(self), "Q606", message, unset[0], f"assign self.{unset[0]} in it, or give it an init="
-                )
+                message = f"@init {step.action} leaves {unset[0]}, or a part of it, unassigned"
+                hint = f"assign self.{unset[0]} in it, or give it an init="
+                raise error_at(type(self), "Q606", message, unset[0], hint)
             yield self._check_version_slots(step)
 
     def _check_version_slots(self, step: Transition) -> Transition:
@@ -468,7 +464,7 @@ class Model:
             and step.state._has_versions
             and (msg := versions.check_slots(step.state)) is not None
         ):
-            raise LoadError(msg, hint="raise the number in Version(...)")
+            raise LoadError(msg, hint="increase the number of slots in Version(...)")
         return step
 
     def _sample_inits(self, inits: list[Action], start: State, rng: Random) -> Iterator[Transition]:
@@ -482,7 +478,9 @@ class Model:
     @staticmethod
     def _init_error(name: str, fault: Fault) -> LoadError:
         where = f" at {fault.span.path}:{fault.span.line}" if fault.span else ""
-        return LoadError(f"@init {name} fails{where}: {fault.message}", hint="initial states are made without failing")
+        return LoadError(
+            f"@init {name} fails{where}: {fault.message}", hint="use require(...) to exclude these arguments"
+        )
 
     def _initial_value(self, name: str) -> Any:
         init = resolve_constant(self._declared[name].init, self._resolver)
@@ -592,7 +590,7 @@ def as_model_instance(model: Model | type[Model]) -> Model:
         return model(**({} if model.expected is None else model.expected.found_at))
     if isinstance(model, Model):
         return model
-    raise UsageError(f"this is no model: {model!r}", hint="give a class below quorate.Model, or an instance of one")
+    raise UsageError(f"{model!r} is not a model", hint="pass a subclass of quorate.Model, or an instance of one")
 
 
 def iter_initial_states(model: Model) -> Iterator[State]:

@@ -41,31 +41,24 @@ class Network(Declaration):
         super().__init__(init=())
         is_param = isinstance(order, Expression)
         if not is_param and order not in DELIVERY_ORDERS:
-            raise DeclarationError(
-                "Q009", f"a network has no order {order!r}", 'write order="fifo", or leave it out for any order'
-            )
+            hint = 'write order="fifo", or omit it for unordered delivery'
+            raise DeclarationError("Q009", f"unknown network order {order!r}", hint)
         groups = ([*message.options] if isinstance(message, Union) else [message] for message in messages)
         carried = dict.fromkeys(option for group in groups for option in group)
         if not carried or not all(isinstance(message, Message) for message in carried):
-            raise DeclarationError(
-                "Q009", "a network is declared with the messages it carries", "write Network(RequestVote, Vote)"
-            )
+            hint = "write Network(RequestVote, Vote)"
+            raise DeclarationError("Q009", "Network needs one or more Message types", hint)
         self.messages, self.order = tuple(option for option in carried if isinstance(option, Message)), order
         # If `order` is a parameter, this is the form that applies when its value is "any".
         self.form = "fifo" if order == "fifo" else "set" if duplicates else "bag"
         self.loss, self.capacity = loss, capacity
         if (is_param or self.form != "set") and capacity is None:
-            raise DeclarationError(
-                "Q009",
-                "this network has no bound",
-                "give it capacity=..., the most messages in it (or on each link) at once",
-            )
+            hint = "add capacity=..., the maximum number of messages in transit (per link if FIFO)"
+            raise DeclarationError("Q009", "this network needs a capacity", hint)
         if self.form == "set" and loss and not is_param:
-            raise DeclarationError(
-                "Q009",
-                "the set of all messages includes loss already: a message may never be received",
-                "remove loss=True",
-            )
+            msg = "the default network already models loss: a message may never be received"
+            hint = "remove loss=True"
+            raise DeclarationError("Q009", msg, hint)
 
     def resolve(self, resolver: Resolver) -> NetworkType:
         messages = tuple(message.resolve(resolver) for message in self.messages)
@@ -86,7 +79,7 @@ class Network(Declaration):
         value = evaluate_constant(self.order, resolver.values)
         order = str(value.value) if isinstance(value, enum.Enum) else value
         if order not in DELIVERY_ORDERS:
-            raise ParameterError(f"a network has no order {order!r}", hint='an order is "any" or "fifo"')
+            raise ParameterError(f"unknown network order {order!r}", hint='use "any" or "fifo"')
         return order
 
 
@@ -96,7 +89,7 @@ def _fifo_type(messages: tuple[MessageType, ...], union: UnionType, capacity: in
     for message in messages:
         src, dst = message.fields.get("src"), message.fields.get("dst")
         if src is None or dst is None:
-            problem = f'with order="fifo" all messages need src and dst, and {message.describe()} has not both'
+            problem = f'with order="fifo" all messages need src and dst, but {message.describe()} lacks one'
             raise ParameterError(problem, hint="write Ask = Message(src=Client, dst=Server, ...)")
         # Each pair of sender and receiver types has its own link type.
         links[f"{src.describe()} to {dst.describe()}"] = RecordType(src=src, dst=dst)

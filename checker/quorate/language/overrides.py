@@ -31,7 +31,7 @@ def rebind_property(model: type, prop: Property) -> Property:
         # A quantified property passes its arguments by name.
         if prop.each and _parameter_names(function) != _parameter_names(override):
             name = str(_method_name(origin, function))
-            msg = f"{prop.name} passes its arguments to {name} by name, and {model.__name__} renames them"
+            msg = f"{prop.name} passes its arguments to {name} by name, but {model.__name__} renames them"
             raise error_at(model, "Q008", msg, name, f"override {name} with a method that has the same parameters")
     bound = prop.with_conditions(overrides)
     return bound if bound.name == prop.name else replace(bound, given=prop.name)
@@ -74,7 +74,7 @@ def _overrides(model: type, origin: type, functions: Iterable[Callable[..., Any]
         if override is function:
             continue
         if override is None or override.__code__.co_argcount != function.__code__.co_argcount:
-            msg = f"a declaration of {origin.__name__} refers to the method {name}, and {model.__name__} replaces it"
+            msg = f"{model.__name__} overrides {name} incompatibly, and a declaration of {origin.__name__} uses it"
             raise error_at(model, "Q008", msg, name, f"override {name} with a method that has the same parameters")
         overrides[function] = override
     return overrides

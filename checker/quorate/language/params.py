@@ -90,7 +90,7 @@ class BinaryExpression(Expression):
         try:
             return self.function(evaluate_constant(self.left, values), evaluate_constant(self.right, values))
         except ZeroDivisionError as error:
-            raise ParameterError("a constant of the model divides by zero at these parameters") from error
+            raise ParameterError("a constant of the model divides by zero with these parameter values") from error
 
 
 def evaluate_constant(value: Any, values: Mapping[str, Constant]) -> Any:
@@ -110,15 +110,13 @@ class Param(Expression):
     def __init__(
         self, default: Constant, *, doc: str = "", minimum: int | None = None, maximum: int | None = None
     ) -> None:
-        if not isinstance(default, int | enum.Enum):
-            raise DeclarationError(
-                "Q012",
-                f"a parameter is an int, a bool or an enum member, not {type(default).__name__}",
-                "write Param(3), or Param(Mode.FAST)",
-            )
+        untrusted: Any = default
+        if not isinstance(untrusted, int | enum.Enum):
+            msg = f"a parameter must be an int, a bool or an enum member, not {type(default).__name__}"
+            raise DeclarationError("Q012", msg, "write Param(3), or Param(Mode.FAST)")
         for name, limit in (("minimum", minimum), ("maximum", maximum)):
             if limit is not None and not isinstance(limit, int):
-                raise DeclarationError("Q012", f"the {name} of a parameter is a whole number, not {limit!r}")
+                raise DeclarationError("Q012", f"the {name} of a parameter must be an integer, not {limit!r}")
         self.default, self.doc, self.minimum, self.maximum = default, doc, minimum, maximum
 
     def __str__(self) -> str:

@@ -140,12 +140,12 @@ def _instantiate_template(
         parameter = name if name in inspect.signature(rule).parameters else next(iter(hints), name)
         takes = next((t for t in getattr(hints.get(parameter), "__metadata__", ()) if isinstance(t, Takes)), None)
         if takes is None:
-            msg = f"the parameter {name} of {rule.__name__} does not say what it takes"
+            msg = f"the parameter {name} of {rule.__name__} has no Takes annotation"
             raise DeclarationError("Q020", msg, "annotate it with Annotated[Any, Takes(...)]")
         _check_argument(rule.__name__, name, takes, variable)
         applied[name] = takes, variable
     if len({_nesting(*argument) for argument in applied.values()} - {0}) > 1:
-        msg = f"{rule.__name__} is given maps of different depths"
+        msg = f"{rule.__name__} received maps of different depths"
         raise DeclarationError("Q020", msg, "give it maps with the same keys, or methods that return one value")
     return TemplateProperty(kind, rule, applied)
 
@@ -173,9 +173,9 @@ def _check_argument(rule: str, name: str, takes: Takes, argument: Any) -> None:
         return
     hint = f"give it {takes.description}, or a method that returns one"
     if not isinstance(argument, Declaration) or not argument.is_variable:
-        raise DeclarationError("Q020", f"{rule} is given what is no variable for {name}: {argument!r}", hint)
+        raise DeclarationError("Q020", f"{rule} needs a state variable for {name}, not {argument!r}", hint)
     if not takes.matches(argument):
-        raise DeclarationError("Q020", f"{rule} is given a variable of another type for {name}", hint)
+        raise DeclarationError("Q020", f"{rule} received a variable of the wrong type for {name}", hint)
 
 
 def _argument_ast(state: str, takes: Takes, argument: Any) -> ast.expr:

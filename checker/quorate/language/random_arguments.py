@@ -43,22 +43,19 @@ class Random:
         if self.weights is None:
             return None
         if not isinstance(self.weights, Mapping) or kind.cardinality > MAX_WEIGHTED_VALUES:
-            raise ProbabilityError(f"the weights of {self!r} are no dict from its values to their chances")
+            raise ProbabilityError(f"the weights of {self!r} must be a dict from its values to probabilities")
         explicit: dict[int, Fraction] = {}
         for value, weight in self.weights.items():
             try:
                 rank = kind.rank(kind.check(value))
             except (ModelFault, TypeError, ValueError, AttributeError) as error:
-                raise ProbabilityError(
-                    f"{value!r} has a weight, and is no value of {kind.describe()}: {error}"
-                ) from None
-            explicit[rank] = resolve_fraction(weight, resolver, f"the chance of {value!r}")
+                raise ProbabilityError(f"{value!r} has a weight but is not in {kind.describe()}: {error}") from None
+            explicit[rank] = resolve_fraction(weight, resolver, f"the probability of {value!r}")
         remainder, unlisted = 1 - sum(explicit.values()), kind.cardinality - len(explicit)
         if remainder < 0 or (remainder and not unlisted):
-            raise ProbabilityError(
-                f"the chances of {self!r} sum to {sum(explicit.values())}, not to 1",
-                hint="leave one value out, which then has the rest; or write Fraction(1, 3) for a third",
-            )
+            msg = f"the probabilities of {self!r} sum to {sum(explicit.values())}, not to 1"
+            hint = "omit one value to give it the remainder, or write Fraction(1, 3) for a third"
+            raise ProbabilityError(msg, hint=hint)
         return tuple(explicit.get(rank, fraction(remainder, unlisted or 1)) for rank in range(kind.cardinality))
 
 
@@ -68,11 +65,11 @@ def resolve_fraction(value: Any, resolver: Resolver, role: str) -> Fraction:
 
     number = evaluate_constant(value, resolver.values)
     if isinstance(number, bool) or not isinstance(number, int | float | Fraction):
-        raise ProbabilityError(f"{role} is {number!r}, which is no number", hint="write Fraction(1, 3), or 0.25")
+        raise ProbabilityError(f"{role} is {number!r}, which is not a number", hint="write Fraction(1, 3), or 0.25")
     try:
         exact = Fraction(str(number))
     except ValueError:
-        raise ProbabilityError(f"{role} is {number}, which is no number") from None
+        raise ProbabilityError(f"{role} is {number}, which is not a number") from None
     if exact < 0:
-        raise ProbabilityError(f"{role} is {number}, and cannot be less than 0")
+        raise ProbabilityError(f"{role} is {number}, but cannot be negative")
     return exact

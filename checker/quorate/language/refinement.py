@@ -39,7 +39,7 @@ class Refinement(Property):
 
     @property
     def doc(self) -> str:
-        return f"Each step is one of {_model_class(self.abstract).__name__}, or changes nothing there."
+        return f"Every step maps to a step of {_model_class(self.abstract).__name__} or to stuttering."
 
     def abstract_model(self, model: Model) -> Model:
         """Instantiate the abstract model, passing on the parameter values that `model` has under the same names."""
@@ -77,10 +77,10 @@ def refines(above: Any, mapping: Callable[..., Any] | None = None, *, name: str 
     """
     if not (isinstance(above, Model) or (isinstance(above, type) and issubclass(above, Model))):
         hint = "write refines(Voting, as_voting), with Voting another model"
-        raise DeclarationError("Q022", f"refines takes a model, and {above!r} is none", hint)
+        raise DeclarationError("Q022", f"refines needs a model, not {above!r}", hint)
     if mapping is not None and not isinstance(mapping, FunctionType):
         hint = "write def as_voting(self): return {...}, and refines(Voting, as_voting)"
-        raise DeclarationError("Q022", f"refines takes a function, and {mapping!r} is none", hint)
+        raise DeclarationError("Q022", f"refines needs a function as its mapping, not {mapping!r}", hint)
     return Refinement(
         "refines", mapping or _identity_mapping, given=name or f"refines_{_model_class(above).__name__}", abstract=above
     )
@@ -100,7 +100,8 @@ def apply_mapping(mapping: Callable[..., Any] | None, view: Any, abstract: Model
     values = {name: result[name] for name in abstract.variables if name in result} if mapping is None else result
     mismatched = [name for name in (*abstract.variables, *values) if (name in abstract.variables) != (name in values)]
     if mismatched:
-        raise UsageError(f"the mapping must give the variables {', '.join(abstract.variables)}; see {mismatched[0]}")
+        names = ", ".join(abstract.variables)
+        raise UsageError(f"the mapping must return the variables {names}; missing or extra: {mismatched[0]}")
     return abstract.state_from_data({name: _to_data(kind, values[name]) for name, kind in abstract.variables.items()})
 
 
@@ -111,7 +112,7 @@ def map_state(mapping: Callable[..., Any] | None, view: Any, abstract: Model) ->
     except UsageError:
         raise
     except Exception as error:  # noqa: BLE001 - report any exception from the user's function
-        raise UsageError(f"the mapping fails: {type(error).__name__}: {error}") from None
+        raise UsageError(f"the refinement mapping raised {type(error).__name__}: {error}") from None
 
 
 def _to_data(kind: Type, value: Any) -> Any:

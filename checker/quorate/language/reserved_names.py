@@ -25,7 +25,7 @@ def check_reserved_names(model: type, base: type) -> None:
     declared = [(name, value) for name, value in vars(model).items() if name in reserved - SHADOWABLE_NAMES]
     shadowed = [name for name, value in declared if name not in SETTABLE_NAMES or isinstance(value, kinds)]
     if shadowed:
-        message = f"{model.__name__} declares {', '.join(shadowed)}, which every model has already"
+        message = f"{model.__name__} declares {', '.join(shadowed)}, which Model reserves"
         needs_list = shadowed[0] in ("properties", "lemmas") and isinstance(vars(model)[shadowed[0]], Property)
         hint = f"{shadowed[0]} is a list: write {shadowed[0]} = [...]" if needs_list else "choose another name"
         raise error_at(model, "Q007", message, shadowed[0], hint)
@@ -41,7 +41,7 @@ def error_at(model: type, code: str, message: str, name: str | None, hint: str) 
 def load_error(model: type, diagnostics: list[Diagnostic]) -> LoadError:
     """Build the LoadError that reports the distinct `diagnostics` of a model class."""
     unique = tuple(dict.fromkeys(diagnostics))
-    return LoadError(f"{model.__name__} has {len(unique)} mistake{'s' * (len(unique) > 1)}", diagnostics=unique)
+    return LoadError(f"{model.__name__} has {len(unique)} error{'s' * (len(unique) > 1)}", diagnostics=unique)
 
 
 def is_dunder(name: str) -> bool:

@@ -62,7 +62,7 @@ class State(Mapping[str, Any]):
         return self[name]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        raise AttributeError("a state does not change")
+        raise AttributeError("a State is immutable")
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._types)

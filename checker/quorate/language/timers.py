@@ -47,7 +47,7 @@ def add_tick_action(model: Any) -> None:
         if timers != _timer_variables(owner):
             setattr(model, TICK, ActionDeclaration("action", _generate_tick(model.__name__, timers)))
     elif timers and all(timers != _timer_variables(base) for base in model.__bases__):
-        msg = f"{model.__name__} has other timers than {owner.__name__}.{TICK} was written for"
+        msg = f"{model.__name__} changes the timers but inherits the handwritten {owner.__name__}.{TICK}"
         raise error_at(model, "Q019", msg, None, f"define {TICK} in {model.__name__}, and advance all timers there")
 
 

@@ -16,4 +16,4 @@ def reject_unbounded_ints(model: Model) -> None:
     for name, kind in model.variables.items():
         if has_unbounded_int(kind):
             msg = f"{name} has infinitely many values, so a search would never end"
-            raise error_at(type(model), "Q004", msg, name, "write Int(lo, hi); only `quorate prove` needs no range")
+            raise error_at(type(model), "Q004", msg, name, "write Int(lo, hi); only `quorate prove` supports Int()")

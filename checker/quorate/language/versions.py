@@ -34,15 +34,15 @@ class Version(Declaration):
         super().__init__()
         count: Any = slots
         if not isinstance(count, int | Expression):
-            hint = "write Version(5), for at most five different ones at once"
-            raise DeclarationError("Q015", "a Version type is declared with how many are in use at once", hint)
+            hint = "write Version(5), for at most five versions in use at once"
+            raise DeclarationError("Q015", "Version needs the number of slots as an integer", hint)
         self.slots, self.plus = slots, plus
 
     def __add__(self, offset: int) -> OffsetVersion:
         """Return the type of these versions with up to `offset` added."""
         if not 1 <= offset <= self.plus:
             hint = f"write Version(..., plus={offset})" if offset > 0 else "write Ver + 1"
-            raise DeclarationError("Q015", f"nothing said that {offset} may be added to this Version", hint)
+            raise DeclarationError("Q015", f"this Version does not allow adding {offset}", hint)
         return OffsetVersion(self, offset)
 
     def resolve(self, resolver: Resolver) -> Type:
@@ -97,19 +97,20 @@ def find_misuse(action: Action) -> tuple[str, str] | None:
         for version in version_types(kind):
             label = version.describe()
             if version.plus:
-                msg = (
-                    f"{name} of {action.name} cannot be {version.noun_phrase()}, to which something is added elsewhere"
-                )
-                return msg, "take the node that has it as an argument"
+                msg = f"{name} of {action.name} cannot be {version.noun_phrase()}, because {label} has plus="
+                return msg, "take the node that holds the version as the argument"
             if action.kind == "init":
-                return f"there is no {label} yet that {action.name} could choose", f"write self.{label}.new() in it"
+                return (
+                    f"@init {action.name} cannot choose a {label}: none exists yet",
+                    f"write self.{label}.new() in it",
+                )
             if name in action.drawn:
-                return f"{name} is {version.noun_phrase()}, and has no end to draw from", f"write {name}={label}"
+                return f"{name} cannot be random, because {label} is unbounded", f"write {name}={label}"
             if action.fair_filter is not None:
-                msg = f"whether a step of {action.name} is fair would depend on its {label}, of which there is no end"
-                return msg, f"say it of all steps of {action.name}"
+                msg = f"the fairness of {action.name} cannot use where= with an argument of the unbounded type {label}"
+                return msg, f"remove where= to cover all steps of {action.name}"
             if name in action.fair_per:
-                msg = f"fairness for each {label} would ask for one after another without an end"
+                msg = f"fairness cannot apply separately to each {label}, because the type is unbounded"
                 return msg, f"leave {name} out of {'per=' if action.fair_as else 'fair_per'}"
     return None
 
@@ -128,7 +129,7 @@ def check_slots(state: State) -> str | None:
     types, values = state._types, state._values
     for kind in types.values():
         if isinstance(kind, GivenType) and len(live_versions(types, values, kind.of, sums=True)) > kind.hi:
-            return f"there are more than {kind.of.slots} different ones of {kind.of.describe()} at the start"
+            return f"an initial state uses more than {kind.of.slots} distinct values of {kind.of.describe()}"
     return None
 
 

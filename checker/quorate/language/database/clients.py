@@ -28,7 +28,7 @@ class DatabaseClients:
             if not any(kind is seen for seen in self.types):
                 self.types.append(kind)
             if len(self.types) > 1 and not all(isinstance(other, Node) for other in self.types):
-                message = f"{name} is taken by another type than the transactions before it"
+                message = f"{name} has a different client type than the preceding transactions"
                 raise error_at(model, "Q703", message, name, "declare both as nodes, as in Admin = Node(1)")
         self.type, self._offsets = self.types[0], [0]
         if len(self.types) > 1:

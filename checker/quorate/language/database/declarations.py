@@ -48,7 +48,7 @@ class Database(_DatabaseDeclaration):
         """Return `isolation` if this system supports that level, and raise DeclarationError otherwise."""
         if isolation not in self.levels:
             hint = f"write {' or '.join(map(repr, self.levels))}"
-            raise DeclarationError("Q701", f"there is no isolation level {isolation!r}", hint)
+            raise DeclarationError("Q701", f"unknown isolation level {isolation!r}", hint)
         return isolation
 
     def atomic(self) -> contextlib.AbstractContextManager[None]:
@@ -163,16 +163,15 @@ def table(record: Any, count: Any = None, *, id: Any = None, rows: Any = ..., un
     with None for an absent row. Used as a type, as in `Payment = Record(job=jobs)`, it is a foreign key.
     """
     if not isinstance(record, Record):
-        raise DeclarationError(
-            "Q702", "a table is declared with its row", "write table(Job, count=2), with Job = Record(...)"
-        )
+        hint = "write table(Job, count=2), with Job = Record(...)"
+        raise DeclarationError("Q702", "table needs a Record as its row type", hint)
     if (count is None) == (id is None):
-        raise DeclarationError("Q702", "a table needs the number of its rows", "write table(Job, count=2)")
+        raise DeclarationError("Q702", "table needs exactly one of count= and id=", "write table(Job, count=2)")
     keys = tuple((key,) if isinstance(key, str) else tuple(key) for key in unique)
     for column in (name for key in keys for name in key):
         if column not in record.fields:
             hint = f"its columns are {join_names([*record.fields])}"
-            raise DeclarationError("Q702", f"unique= names {column}, which is no column", hint)
+            raise DeclarationError("Q702", f"unique= names {column}, which is not a column", hint)
     return DatabaseTable(record, Node(count) if id is None else as_declaration(id), rows, keys)
 
 
@@ -184,7 +183,7 @@ class Transaction(_DatabaseDeclaration):
     ) -> None:
         if not arguments:
             hint = f"write @{'transaction' if is_atomic else 'autocommit'}(w=Worker), with Worker = Node(2)"
-            raise DeclarationError("Q703", f"{body.__name__} does not say who takes it", hint)
+            raise DeclarationError("Q703", f"{body.__name__} needs a client argument", hint)
         if isolation is not None and not any(isolation in system.levels for system in (Postgres, MySQL, SQLite)):
             Postgres().level(isolation)
         self.body, self.isolation, self.fair, self.is_atomic = body, isolation, fair, is_atomic

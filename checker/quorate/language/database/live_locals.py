@@ -71,7 +71,7 @@ class TransactionMethod:
         for name in arguments:
             if name not in parameters:
                 hint = f"write def {self.name}(self, {', '.join(arguments)})"
-                raise self.parser.error("Q602", f"{self.name} takes no {name}", self.tree, hint)
+                raise self.parser.error("Q602", f"{self.name} has no parameter {name}", self.tree, hint)
         for name in parameters:
             if name not in arguments:
                 message = f"the argument {name} of {self.name} has no type"
@@ -118,10 +118,9 @@ class TransactionMethod:
             return
         kind = self.inferrer.join([stmt.value for stmt in assignments])
         if kind is None:
-            hint = f"write {name}: Int(0, 9) = ..., or another type that it has"
-            raise self.parser.error(
-                "Q706", f"what {name} may be after the next statement is not plain", assignments[0], hint
-            )
+            hint = f"write {name}: Int(0, 9) = ..., or another type that fits"
+            msg = f"cannot infer the type of {name}, which a later step uses"
+            raise self.parser.error("Q706", msg, assignments[0], hint)
         self.locals[name] = LiveLocal("value", type=kind)
         raise LocalPromoted
 

@@ -10,7 +10,7 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.errors import TransformError
 
-TRANSACTION_HINT = "make the method a @transaction(w=Worker), whose client waits for locks; or @autocommit"
+TRANSACTION_HINT = "make the method a @transaction(w=Worker), or @autocommit(w=Worker)"
 MAP_READ_METHODS = ("keys", "values", "items")
 
 
@@ -23,7 +23,7 @@ def check_table_access(model: type, tables: Container[str]) -> Iterator[Diagnost
             tree = find_function_def(step.body)
             for node in ast.walk(tree) if tree is not None else ():
                 if isinstance(node, ast.expr) and _is_query_or_write(node, next(iter(code.co_varnames), ""), tables):
-                    message = f"@{step.kind} {name} is outside of a transaction"
+                    message = f"@{step.kind} {name} queries or writes a table outside a transaction"
                     yield TransformError("Q710", message, node, code.co_filename, TRANSACTION_HINT).diagnostic
 
 

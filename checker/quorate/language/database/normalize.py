@@ -74,7 +74,7 @@ class QueryNormalizer:
             case ast.Assign([ast.Name(name)], value) if (query := self.parser.parse(value)) is not None:
                 if query.op == "rows":
                     hint = f"write for job in {ast.unparse(value.args[0])}:"  # type: ignore[attr-defined]
-                    raise error("Q706", "some rows have no name of their own", value, hint)
+                    raise error("Q706", "a list of rows cannot be assigned to a local", value, hint)
                 hoisted = self._hoist_nested(value)
                 self._declare_result(name, query, node)
                 return [*hoisted, node]
@@ -90,24 +90,15 @@ class QueryNormalizer:
             case ast.Expr(value) if self.parser.parse(value) is not None:
                 return [*self._hoist_nested(value), node]
             case ast.While():
-                hoisted, node.test = self._hoist_condition(node.test)
-                node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
-                if hoisted and node.orelse:
-                    hint = "write while True:, and move the else block into an if that ends with break"
-                    raise error("Q706", "a while loop with a query in its condition cannot have an else", node, hint)
-                if hoisted:
-                    # Rerun the condition's queries in every iteration.
-                    stop = ast.copy_location(ast.If(ast.UnaryOp(ast.Not(), node.test), [ast.Break()], []), node)
-                    node.test, node.body = ast.Constant(True), [*hoisted, stop, *node.body]
-                return [ast.fix_missing_locations(node)]
+                return [self._normalize_while(node)]
             case ast.If():
                 hoisted, node.test = self._hoist_condition(node.test)
                 node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
                 return [*hoisted, node]
             case ast.With():
                 if not all(_is_atomic(item.context_expr) for item in node.items):
-                    hint = "write with self.db.atomic():, or take it away"
-                    raise error("Q706", "this with is no transaction", node.items[0].context_expr, hint)
+                    hint = "write with self.db.atomic():, or remove the with"
+                    raise error("Q706", "with supports only self.db.atomic()", node.items[0].context_expr, hint)
                 self.atomic_depth += 1
                 node.body = self.normalize(node.body)
                 self.atomic_depth -= 1
@@ -116,7 +107,8 @@ class QueryNormalizer:
                 return [node]
             case ast.Try():
                 if node.finalbody or node.orelse:
-                    raise error("Q706", "this try has an else or a finally", node, "write what follows behind the try")
+                    hint = "move that code after the try"
+                    raise error("Q706", "try with else or finally is not supported", node, hint)
                 self.try_depth += 1
                 node.body = self.normalize(node.body)
                 self.try_depth -= 1
@@ -130,18 +122,32 @@ class QueryNormalizer:
             ):
                 return self._lower_range_loop(name, count, node)
             case ast.For() | ast.Match() if (first_query := next(self._find_queries(node), None)) is not None:
-                construct, hint = "a for loop", "write a while loop that asks for one row in each turn"
+                construct, hint = "this kind of for loop", "write a while loop that fetches one row per iteration"
                 if isinstance(node, ast.Match):
-                    construct, hint = "a match", "write if, elif and else"
-                raise error("Q706", f"a statement stands in {construct}", first_query, hint)
+                    construct, hint = "a match statement", "write if, elif and else"
+                raise error("Q706", f"a query is not supported in {construct}", first_query, hint)
             case ast.Return(ast.expr()):
-                hint = "keep it in a variable of the model, as in self.answer[w] = ..."
-                raise error("Q706", "nobody gets what a transaction returns", node, hint)
+                hint = "store it in a state variable, as in self.answer[w] = ..."
+                raise error("Q706", "a transaction cannot return a value", node, hint)
             case ast.Return() | ast.Raise() | ast.Pass() | ast.Break() | ast.Continue():
                 return [node]
         hoister = _QueryHoister(self)
         rewritten: Any = hoister.visit(node)
         return [*hoister.hoisted, rewritten]
+
+    def _normalize_while(self, node: ast.While) -> ast.stmt:
+        hoisted, node.test = self._hoist_condition(node.test)
+        node.body, node.orelse = self.normalize(node.body), self.normalize(node.orelse)
+        if hoisted and node.orelse:
+            hint = "write while True:, and move the else block into an if that ends with break"
+            raise self.parser.error(
+                "Q706", "a while loop with a query in its condition cannot have an else", node, hint
+            )
+        if hoisted:
+            # Rerun the condition's queries in every iteration.
+            stop = ast.copy_location(ast.If(ast.UnaryOp(ast.Not(), node.test), [ast.Break()], []), node)
+            node.test, node.body = ast.Constant(True), [*hoisted, stop, *node.body]
+        return ast.fix_missing_locations(node)
 
     def _check_sequential(self, targets: list[ast.expr], values: list[ast.expr], node: ast.stmt) -> None:
         """Raise TransformError unless `a, b = x, y` is equivalent to `a = x` followed by `b = y`."""
@@ -209,8 +215,8 @@ class QueryNormalizer:
         for part in (child for root in roots if root is not None for child in ast.walk(root)):
             match part:
                 case ast.Attribute(ast.Name(name), attribute) if name in self.stale and attribute not in ID_COLUMNS:
-                    message = f"{name} was read in a transaction that is over, and may have changed since"
-                    hint = f"take out what you need before it ends, as in {attribute} = {name}.{attribute}"
+                    message = f"{name} was read in a transaction that has ended, and may be stale"
+                    hint = f"copy the value before the transaction ends, as in {attribute} = {name}.{attribute}"
                     if attribute in ("save", "update", "delete"):
                         hint = "do it before the transaction ends, or read the row again"
                     raise self.parser.error("Q709", message, part, hint)
@@ -221,8 +227,8 @@ class QueryNormalizer:
 
     def _declare_local(self, name: str, local: LiveLocal, node: ast.stmt) -> None:
         if self.parser.locals.setdefault(name, local) != local:
-            hint = "give the second one a name of its own"
-            raise self.parser.error("Q706", f"{name} holds something else before", node, hint)
+            hint = "use a different name here"
+            raise self.parser.error("Q706", f"{name} already holds a different kind of value", node, hint)
 
     def fetch_rows(self, node: ast.expr, loop_var: str) -> tuple[ast.stmt, ast.expr]:
         """Return an assignment that fetches all rows of a query set, and the temporary that holds them."""
@@ -303,10 +309,11 @@ class _QueryHoister(ast.NodeTransformer):
         match node:
             case ast.Subscript(ast.Attribute(ast.Name(), name)) if name in parser.tables:
                 hint = f"write self.{name}.get(id=...), or self.{name}.filter(...).update(...)"
-                raise parser.error("Q704", "this goes past the database", node, hint)
+                raise parser.error("Q704", "indexing a table bypasses the database", node, hint)
             case ast.Call(ast.Attribute(ast.Name(), name)) if name in self.normalizer.querying_methods:
-                hint = "write its statements here, or make it a transaction of its own"
-                raise parser.error("Q706", f"{name} asks the database, and is cut into no steps", node, hint)
+                hint = "inline its queries here, or make it a separate transaction"
+                msg = f"{name} queries the database, but a helper cannot be split into steps"
+                raise parser.error("Q706", msg, node, hint)
         query = parser.parse(node) if isinstance(node, ast.Call) else None
         if query is None:
             self.ancestors.append(node)
@@ -315,11 +322,11 @@ class _QueryHoister(ast.NodeTransformer):
             return rewritten
         assert isinstance(node, ast.Call)
         if any(isinstance(outer, NESTED_SCOPES) for outer in self.ancestors):
-            hint = "write it on a line of its own before, and use its answer here"
-            raise parser.error("Q707", "a statement stands inside a comprehension", node, hint)
+            hint = "assign the query to a local first, and use that here"
+            raise parser.error("Q707", "a query is not supported inside a comprehension", node, hint)
         if any(isinstance(outer, SHORT_CIRCUITS) for outer in self.ancestors):
-            hint = "write it on a line of its own, under an if where it is not always wanted"
-            raise parser.error("Q707", "whether this statement is sent depends on what stands beside it", node, hint)
+            hint = "move it to its own line, under an if statement if it is conditional"
+            raise parser.error("Q707", "a query cannot be conditionally evaluated in an expression", node, hint)
         self.hoist_arguments(node)
         assignment, result = self.normalizer.bind_result(node, query)
         self.hoisted.append(assignment)

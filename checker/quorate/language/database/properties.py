@@ -59,8 +59,8 @@ class _PropertyQueryRewriter(ast.NodeTransformer):
         if query is None:
             return self.generic_visit(node)
         if query.op not in QUERY_EXPRS or not query.is_read_only:
-            hint = "ask with .count() or .exists(), or look at a row, as in self.jobs[j].status"
-            raise self.parser.error("Q704", "a property does not ask the database for this", node, hint)
+            hint = "use .count() or .exists(), or read a row, as in self.jobs[j].status"
+            raise self.parser.error("Q704", "this query is not supported in a property", node, hint)
         self.query_count += 1
         table: Any = next(n for n in ast.walk(node) if isinstance(n, ast.Attribute) and n.attr == query.table)
         where = ast.Constant(True) if query.where is None else query.where

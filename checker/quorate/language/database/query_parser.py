@@ -130,7 +130,7 @@ class QueryParser:
                     return replace(query, op=default_op)
                 if not query.op:
                     hint = "end it with .first(), .get(...), .count(), .exists(), .update(...) or .delete()"
-                    raise self.error("Q704", "this asks the database for nothing yet", calls[-1][1], hint)
+                    raise self.error("Q704", "this query set is never evaluated", calls[-1][1], hint)
                 return query
             case ast.Attribute(ast.Name()) if calls and calls[0][0] in ("advisory_lock", "try_advisory_lock"):
                 return self._parse_advisory_lock(*calls[0])
@@ -143,10 +143,10 @@ class QueryParser:
         table = self.tables[query.table]
         kwargs = {str(keyword.arg): keyword.value for keyword in call.keywords}
         if call.args and name in ("filter", "exclude", "get", "update", "create"):
-            hint = "write filter(status=...) for each condition, and exclude(...) for what is not meant"
-            raise self.error("Q704", f".{name}() is told the columns by name", call.args[0], hint)
+            hint = "write filter(status=...) for each condition, and exclude(...) to negate one"
+            raise self.error("Q704", f".{name}() takes only keyword arguments", call.args[0], hint)
         if query.op:
-            raise self.error("Q704", f"nothing follows .{query.op}()", call, "write two statements")
+            raise self.error("Q704", f"no call can be chained after .{query.op}()", call, "write two statements")
         match name:
             case "all":
                 return query
@@ -185,15 +185,15 @@ class QueryParser:
                 return ""
             case ast.Constant("nothing" | "update" as action):
                 return action
-        raise self.error("Q704", "on_conflict= says what happens", node, 'write "nothing" or "update"')
+        raise self.error("Q704", "on_conflict= has an invalid value", node, 'write "nothing" or "update"')
 
     def _parse_advisory_lock(self, name: str, call: ast.Call) -> TableQuery:
         """Translate an advisory lock to a row lock in the hidden advisory table."""
         if ADVISORY_TABLE not in self.tables:
-            hint = "say which there are: write Postgres(advisory=Int(1, 2)), or advisory=jobs for one for each job"
+            hint = "declare their keys: Postgres(advisory=Int(1, 2)), or advisory=jobs for one lock per job"
             raise self.error("Q704", "this database has no advisory locks", call, hint)
         if len(call.args) != 1:
-            raise self.error("Q704", "an advisory lock has a key", call, f"write self.db.{name}(1)")
+            raise self.error("Q704", "an advisory lock takes exactly one key", call, f"write self.db.{name}(1)")
         key = self.lower_operand(self.tables[ADVISORY_TABLE], "id", call.args[0])
         where = parse_expr("(r_) == KEY", call, {"KEY": key})
         return TableQuery(ADVISORY_TABLE, "exists", where, "skip" if name.startswith("try") else "wait")
@@ -234,7 +234,7 @@ class QueryParser:
                 operator, value = ("" if value.value else "ne"), ast.copy_location(ast.Constant(None), value)
             if operator not in LOOKUPS:
                 hint = did_you_mean(operator, [*filter(None, LOOKUPS)]) or "use gt, gte, lt, lte, ne, in or isnull"
-                raise self.error("Q705", f"there is no condition __{operator}", call, hint)
+                raise self.error("Q705", f"unknown lookup __{operator}", call, hint)
             self._check_column(table, column, call)
             operand = "r_" if column in ID_COLUMNS else f"row_.{column}"
             parts = {"VALUE": self.lower_operand(table, column, value)}
@@ -266,8 +266,8 @@ class QueryParser:
                 matches = [m for m in members.members if text in (m.value, m.name)]
                 if not matches:
                     choices = [str(m.value if isinstance(m.value, str) else m.name) for m in members.members]
-                    hint = did_you_mean(text, choices) or f"it may be {' or '.join(map(repr, choices))}"
-                    raise self.error("Q705", f"{column} is never {text!r}", node, hint)
+                    hint = did_you_mean(text, choices) or f"write {' or '.join(map(repr, choices))}"
+                    raise self.error("Q705", f"{text!r} is not a value of {column}", node, hint)
                 return self.bind_constant(matches[0], node)
             case ast.Name(name) if self.locals.get(name, LiveLocal("value")).kind == "row":
                 return parse_expr(f"{name}.id", node)
@@ -282,7 +282,7 @@ class QueryParser:
     def _default_value(self, table: DatabaseTable, column: str, call: ast.Call) -> ast.expr:
         """Return NULL for a column omitted from `create`. Raises TransformError if it is not nullable."""
         if not isinstance(table.columns[column], Option):
-            raise self.error("Q705", f"the new row has no {column}", call, f"write {column}=...")
+            raise self.error("Q705", f"the new row needs a value for {column}", call, f"write {column}=...")
         return ast.copy_location(ast.Constant(None), call)
 
     def error(self, code: str, message: str, node: ast.expr | ast.stmt, hint: str) -> TransformError:

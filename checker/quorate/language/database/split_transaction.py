@@ -150,11 +150,13 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
                 for handler in block.node.handlers:
                     if _catches(handler, raised):
                         if is_aborted:
-                            hint = "put the statement alone into `with self.db.atomic():`, which is a savepoint"
-                            problem = "the error has broken the transaction: PostgreSQL refuses all that follows"
+                            hint = "wrap the statement in `with self.db.atomic():` to create a savepoint"
+                            problem = "the error aborts the transaction, so PostgreSQL rejects all later statements"
                             if ends_transaction:
-                                problem = f"{message}: the whole transaction is over, and what follows is outside of it"
-                                hint = "put the try around the transaction, and begin it again"
+                                problem = (
+                                    f"{message}: the whole transaction is rolled back, so later code runs outside it"
+                                )
+                                hint = "put the try around the transaction, and retry it"
                             raise self.parser.error("Q708", problem, node, hint)
                         return code + self.lower_rest(
                             Continuation(tuple(handler.body), "branch", node, block.outer), has_queried=True

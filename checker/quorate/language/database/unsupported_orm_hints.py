@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from quorate.data.errors import did_you_mean, join_names
 
-ORDER_HINT = "rows come by their id; a condition can choose another one"
-LOOP_HINT = "write a while loop that asks for one row in each turn"
+ORDER_HINT = "rows are ordered by id; use filter(...) to select another row"
+LOOP_HINT = "write a while loop that fetches one row per iteration"
 METHOD_HINTS = {
     "get_or_create": 'write create(..., on_conflict="nothing"), and get(...)',
     "update_or_create": 'write create(..., on_conflict="update")',
@@ -18,18 +18,18 @@ METHOD_HINTS = {
     "last": ORDER_HINT,
     "latest": ORDER_HINT,
     "earliest": ORDER_HINT,
-    "values": "a row has all its columns",
-    "values_list": "a row has all its columns",
-    "only": "a row has all its columns",
-    "defer": "a row has all its columns",
-    "select_related": "ask for the other row by its id, as in self.orders.get(id=item.order)",
-    "prefetch_related": "ask for the other rows by the id, as in self.items.filter(order=order)",
-    "annotate": "ask for what is counted by itself",
-    "aggregate": "count() and exists() are there; a sum is kept in a column",
+    "values": "remove it: a row always has all its columns",
+    "values_list": "remove it: a row always has all its columns",
+    "only": "remove it: a row always has all its columns",
+    "defer": "remove it: a row always has all its columns",
+    "select_related": "fetch the related row by its id, as in self.orders.get(id=item.order)",
+    "prefetch_related": "fetch the related rows separately, as in self.items.filter(order=order)",
+    "annotate": "compute the value with a separate query",
+    "aggregate": "use count() or exists(), or keep the sum in a column",
     "iterator": LOOP_HINT,
-    "raw": "write it with filter, update and the other words",
-    "extra": "write it with filter, update and the other words",
-    "using": "a model has one database",
+    "raw": "express it with filter, update and the other supported methods",
+    "extra": "express it with filter, update and the other supported methods",
+    "using": "remove it: a model has only one database",
 }
 
 

@@ -133,7 +133,6 @@ def _default_row(model: type, table: DatabaseTable) -> Iterator[tuple[str, Any]]
             case Members():
                 yield name, next(iter(kind.members))
             case _:
-                message = f"what {name} is at first in {table.name} is not plain"
-                raise error_at(
-                    model, "Q702", message, table.name, "write rows=..., with a whole row, or rows=None for none"
-                )
+                message = f"the column {name} of {table.name} has no default initial value"
+                hint = "pass a complete row as rows=, or rows=None for an empty table"
+                raise error_at(model, "Q702", message, table.name, hint)

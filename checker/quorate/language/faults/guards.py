@@ -24,24 +24,24 @@ def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tup
         return next(iter(types.values()), NodeType(1))
     for name in requested:
         if name in declared and name not in types:
-            message = f"no variable of {type(example).__name__} belongs to {name}"
+            message = f"faults cannot affect {name}, which is a Party of {type(example).__name__}"
             hint = f"declare {name.capitalize()} = Node(1), and its state as Map({name.capitalize()}, ...)"
             raise ParameterError(message, hint=hint)
         if name not in types:
             hint = did_you_mean(name, types) or f"it has {join_names([*types]) or 'none'}"
-            raise ParameterError(f"{type(example).__name__} has no nodes {name}", hint=hint)
+            raise ParameterError(f"{type(example).__name__} has no node type {name}", hint=hint)
     if not requested and "crash" in budgets:
         _reject_nodeless_processes(type(example), types, budgets["crash"])
     candidates = list(requested) or _candidate_types(example, types)
     if len(candidates) != 1:
         fault = next(fault for fault in ("crash", "partition") if fault in budgets)
-        alternatives = " or of ".join(types[name].noun_phrase() for name in candidates)
-        problem = f"may be that of {alternatives}" if candidates else "needs nodes"
-        hint = f"write {fault}({candidates[0]})={budgets[fault]}" if candidates else "declare some: Server = Node(2)"
+        alternatives = " or ".join(types[name].noun_phrase() for name in candidates)
+        problem = f"is ambiguous: it could affect {alternatives}" if candidates else "needs a node type"
+        hint = f"write {fault}({candidates[0]})={budgets[fault]}" if candidates else "declare one: Server = Node(2)"
         raise UsageError(f"a {fault} in {type(example).__name__} {problem}", hint=hint)
     if candidates[0] not in example.types:
-        message = f"the nodes that fail in {type(example).__name__} have no name in its class body"
-        raise UsageError(message, hint="declare them there: Server = Node(2)")
+        message = f"the failing node type of {type(example).__name__} is not named in its class body"
+        raise UsageError(message, hint="declare it there: Server = Node(2)")
     return types[candidates[0]]
 
 
@@ -49,7 +49,7 @@ def _reject_nodeless_processes(model: type[Model], types: Mapping[str, NodeType]
     """Reject crashes if no process belongs to a node: users mean to crash the processes, not the data they work on."""
     lone = {name: process for name, process in model._declarations(Process).items() if not process.arguments}
     if lone and len(lone) == len(model._declarations(Process)):
-        alternative = f"; or name who crashes: crash({next(iter(types))})={budget}" if types else ""
+        alternative = f"; or name the node type: crash({next(iter(types))})={budget}" if types else ""
         message = f"{join_names([*lone])} cannot crash: {'it belongs' if len(lone) == 1 else 'they belong'} to no node"
         raise UsageError(message, hint=f"declare Worker = Node(1), and write @process(w=Worker){alternative}")
 

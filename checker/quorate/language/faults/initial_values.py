@@ -37,7 +37,7 @@ _OPERATORS: dict[Any, ast.operator] = {
     operator.floordiv: ast.FloorDiv(),
     operator.mod: ast.Mod(),
 }
-_NOT_UNIFORM = "it has no one initial value", "give it an init= that is the same for every node, or durable=True"
+_NOT_UNIFORM = "its initial value is not unique", "give it an init= that is the same for every node, or durable=True"
 _STALE_VERSION = "its initial Version may no longer be in use", "write durable=True, or `Version | None` with init=None"
 
 

@@ -56,9 +56,9 @@ def with_faults(model: type[Model], **budgets: Any) -> type[Model]:
     for name, budget in budgets.items():
         if name not in BUDGET_PARAMS:
             hint = did_you_mean(name, BUDGET_PARAMS) or f"the faults are {', '.join(BUDGET_PARAMS)}"
-            raise ParameterError(f"there is no fault {name}", hint=hint)
+            raise ParameterError(f"unknown fault {name}", hint=hint)
         if not isinstance(budget, int) or not 1 <= budget <= MAX_BUDGET:
-            raise ParameterError(f"{name}={budget}: the budget of a fault is 1..{MAX_BUDGET}")
+            raise ParameterError(f"{name}={budget}: a fault budget must be 1..{MAX_BUDGET}")
     return _FaultInjector(model, budgets, node_types).build() if budgets else model
 
 
@@ -70,9 +70,9 @@ def _parse_budgets(budgets: Mapping[str, Any]) -> tuple[dict[str, Any], tuple[st
         if isinstance(budget, Mapping) and len(budget) == 1:
             ((node_type, budget),) = budget.items()
         if fault in by_fault:
-            raise ParameterError(f"{fault} is there twice", hint="one kind of nodes can fail at a time")
+            raise ParameterError(f"{fault} is specified twice", hint="name only one node type")
         if node_type and fault not in ("crash", "partition"):
-            raise ParameterError(f"{fault} is of messages, and of no {node_type}", hint=f"write {fault}=1")
+            raise ParameterError(f"{fault} applies to messages, not to {node_type}", hint=f"write {fault}=1")
         by_fault[fault] = budget
         node_types += [node_type] if node_type else []
     return by_fault, tuple(dict.fromkeys(node_types))
@@ -108,7 +108,7 @@ class _FaultInjector:
             assign("_failing", ast.Constant(self.node_type.name)),
         ]
         result = self.subclass.build()
-        result.__doc__ = f"{self.base.__name__}, whose environment may fail: {', '.join(self.budgets)}."
+        result.__doc__ = f"{self.base.__name__} with injected faults: {', '.join(self.budgets)}."
         return result
 
     def _guard_actions(self) -> None:
@@ -135,8 +135,8 @@ class _FaultInjector:
     def _reserve_name(self, name: str) -> None:
         """Reserve the name of a member. Raises UsageError if it is taken."""
         if self.base.lookup(name) is not None:
-            message = f"{self.base.__name__} has a {name} of its own, and its faults need that name"
-            raise UsageError(message, hint="give it another name in the model")
+            message = f"{self.base.__name__} declares {name}, a name that fault injection needs"
+            raise UsageError(message, hint="rename it in the model")
         if name in self.reserved:
             message = f"the faults of {self.base.__name__} need two actions called {name}"
             raise UsageError(message, hint="give each network its own actions, and each message a distinct name")
@@ -196,7 +196,7 @@ class _FaultInjector:
             return []
         if any(part.durable and not part.is_variable for part in _value_types(declared)):
             message = f"durable=True has no effect inside the type of {name}"
-            raise UsageError(message, hint=f"write durable=True beside the init= of {name}")
+            raise UsageError(message, hint=f"write durable=True next to the init= of {name}")
         writer = InitialValueWriter(self.example, self.subclass.module)
         try:
             value = writer.entry_expr(declared.init, kind, subscript(load("self", name), key))
@@ -283,11 +283,11 @@ class _FaultInjector:
         )
 
 
-_SET_NETWORK_REASON = "its network keeps every message: any may be lost, or come twice, already"
+_SET_NETWORK_REASON = "its network keeps every message, which already models loss and duplication"
 
 
 def _inapplicable_error(model: type[Model], fault: str, reason: str) -> UsageError:
-    return UsageError(f"{fault} means nothing for {model.__name__}: {reason}")
+    return UsageError(f"{fault} does not apply to {model.__name__}: {reason}")
 
 
 def _possible_forms(network: Declaration) -> set[str]:

@@ -106,8 +106,8 @@ def _check_step_overrides(model: type, process: Process) -> Iterator[Diagnostic]
     for step in process.steps:
         method = vars(model).get(step)
         if isinstance(method, FunctionType) and "super" not in method.__code__.co_names:
-            message = f"{step} is a step of {process.name}, and this method would take its place"
-            hint = f"write {process.name} anew, or give the method another name"
+            message = f"{step} is a step of {process.name}, and this method would replace it"
+            hint = f"override {process.name} as a whole, or rename the method"
             if (tree := find_function_def(method)) is None:
                 raise error_at(model, "Q615", message, step, hint)
             yield TransformError("Q615", message, tree, method.__code__.co_filename, hint).diagnostic
@@ -122,13 +122,13 @@ class _ProcessBuilder:
         tree = find_function_def(process.body)
         if tree is None:
             message = f"the source of {name} cannot be found in {self.path}"
-            raise error_at(model, "Q610", message, name, "a model is compiled from its text: write it in a .py file")
+            raise error_at(model, "Q610", message, name, "write it in a .py file; models are compiled from source")
         self.tree = tree
         self.parameters = [arg.arg for arg in tree.args.args]
         has_special_args = tree.args.posonlyargs or tree.args.kwonlyargs or tree.args.vararg or tree.args.kwarg
         if has_special_args or self.parameters[1:] != [*process.arguments]:
             signature = ", ".join(["self", *process.arguments])
-            message = f"{name} has other arguments than its decorator"
+            message = f"the parameters of {name} differ from those of its decorator"
             raise TransformError("Q610", message, tree, self.path, f"write def {name}({signature})")
 
     def build(self) -> list[Diagnostic]:
@@ -155,8 +155,8 @@ class _ProcessBuilder:
         reserved = {name for base in self.model.__mro__ for name in vars(base).get("__annotations__", ())}
         for label, point in splitter.points.items():
             if getattr(self.model, label, None) is not None or label in reserved:
-                message = f"a step cannot be called {label}: the model already has something of that name"
-                yield splitter.error("Q611", message, point.node, f"choose another one, such as {self.name}_{label}")
+                message = f"a step cannot be called {label}: the model already uses that name"
+                yield splitter.error("Q611", message, point.node, f"choose another label, such as {self.name}_{label}")
 
     def _add_step(self, point: YieldPoint, body: list[ast.stmt]) -> None:
         """Add the action that resumes the process at a yield point."""
@@ -165,7 +165,7 @@ class _ProcessBuilder:
             domains["m" if "m" not in self.parameters else "message"] = domains.pop("")
         elif "" in domains:
             hint = f'write j = yield "{point.label}", {ast.unparse(point.choices[0][1])}'
-            raise TransformError("Q611", "the choice has no name here", point.node, self.path, hint)
+            raise TransformError("Q611", "the chosen value is not assigned to a name", point.node, self.path, hint)
         received = [name for name, kind in domains.items() if message_types(kind)]
         if received not in ([], [*domains][:1]):
             problem = f"{received[-1]} is a message, and must come first"
@@ -221,7 +221,7 @@ class _ProcessBuilder:
                 if not keys and isinstance(domain, enum.EnumMeta):
                     return domain
         hint = "choose from a type of the model, such as self.Job, or from a collection in its state"
-        raise TransformError("Q611", f"nothing can be chosen from {ast.unparse(node)}", node, self.path, hint)
+        raise TransformError("Q611", f"a yield cannot choose from {ast.unparse(node)}", node, self.path, hint)
 
 
 def _lookup_nonlocal(function: FunctionType, name: str) -> Any:

@@ -36,7 +36,7 @@ class Process(Declaration):
     def __init__(self, body: FunctionType, arguments: Mapping[str, Any], fair: Fairness, *, durable: bool) -> None:
         if inspect.iscoroutinefunction(body) or inspect.isasyncgenfunction(body):
             hint = "write def, and a yield where the code awaits"
-            raise DeclarationError("Q610", f"{body.__name__} is async, and a process is a generator", hint)
+            raise DeclarationError("Q610", f"{body.__name__} is async, but a process must be a plain generator", hint)
         # The initial label is only known once the class is built.
         super().__init__(init=..., durable=durable)
         self.body, self.fair = body, fair
@@ -77,9 +77,8 @@ def process(
     """
     validate_fairness(fair, ())
     if len(arguments) > 1 or not (method is None or isinstance(method, FunctionType)):
-        raise DeclarationError(
-            "Q610", "a process has one argument, its node", "write @process(i=Worker), or @process if there is only one"
-        )
+        hint = "write @process(i=Worker), or @process for a single process"
+        raise DeclarationError("Q610", "@process takes at most one keyword argument, its node", hint)
 
     def declare(body: FunctionType) -> Process:
         return Process(body, arguments, fair, durable=durable)

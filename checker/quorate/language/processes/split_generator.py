@@ -16,7 +16,7 @@ from quorate.language.transform.errors import TransformError
 from quorate.language.transform.splitter import Fragment, Jump, MethodSplitter, is_while_true
 
 BOUNDARY_NODES = ast.Yield | ast.YieldFrom | ast.Return | ast.While
-LOOP_HINT = "begin the loop with a yield, so that others may come between two rounds"
+LOOP_HINT = "begin the loop with a yield, so that other steps can interleave between iterations"
 
 
 class GeneratorSplitter(MethodSplitter):
@@ -35,8 +35,8 @@ class GeneratorSplitter(MethodSplitter):
         while missing := [label for label in self.points if label not in self.steps]:
             self.steps[missing[0]] = self.lower_from(self.points[missing[0]].rest)
         if self.can_terminate and DONE in self.points:
-            message = f"{DONE} is the place of a process that has finished"
-            raise self.error("Q611", message, self.points[DONE].node, "choose another name")
+            message = f"{DONE} is reserved for a process that has terminated"
+            raise self.error("Q611", message, self.points[DONE].node, "choose another label")
 
     def error(self, code: str, message: str, node: ast.expr | ast.stmt, hint: str) -> TransformError:
         return TransformError(code, message, node, self.path, hint)
@@ -47,8 +47,8 @@ class GeneratorSplitter(MethodSplitter):
         while isinstance(node, ast.While) and is_while_true(node):
             node = node.body[0]
         if node is None or as_yield(node) is None:
-            hint = "begin with a yield; initial values belong into an init="
-            message = f"{self.tree.name} does something before it first waits"
+            hint = "begin with a yield; put initial values in init="
+            message = f"{self.tree.name} does not begin with a yield"
             raise self.error("Q612", message, node or self.tree, hint)
         self.lower_from(body)
         return next(iter(self.points))
@@ -76,7 +76,8 @@ class GeneratorSplitter(MethodSplitter):
 
     def lower_loop_head(self, loop: Continuation) -> Fragment:
         if as_yield(loop.node.body[0]) is None:
-            raise self.error("Q612", "a step would run from one round of this loop into the next", loop.node, LOOP_HINT)
+            msg = "a step would run from one iteration of this loop into the next"
+            raise self.error("Q612", msg, loop.node, LOOP_HINT)
         return super().lower_loop_head(loop)
 
     def lower_jump(self, node: Jump, block: Continuation) -> list[ast.stmt]:
@@ -89,8 +90,8 @@ class GeneratorSplitter(MethodSplitter):
         point = parse_yield_point(node, rest, self.path)
         registered = self.points.setdefault(point.label, point)
         if registered.node is not node:
-            message = f"{point.label} is the name of another yield already"
-            raise self.error("Q611", message, node, "give each place a name of its own")
+            message = f"{point.label} already labels another yield"
+            raise self.error("Q611", message, node, "give each yield a unique label")
         return self.emit_suspend(point.label, node)
 
     def emit_suspend(self, label: str, node: ast.stmt) -> list[ast.stmt]:
@@ -109,22 +110,22 @@ class GeneratorSplitter(MethodSplitter):
         culprit = next(n for n in ast.walk(node) if isinstance(n, BOUNDARY_NODES | ast.Break | ast.Continue))
         match node:
             case ast.For() if isinstance(culprit, ast.Return):
-                message, hint = "a process cannot end inside of a for", "write break there, and return after the for"
+                message, hint = (
+                    "a process cannot return inside a for loop",
+                    "write break there, and return after the loop",
+                )
             case ast.For():
-                hint = "keep what is left to do in a Set of the model, and write while self.left[i]: with a yield"
-                message = "a process cannot wait inside of a for"
+                hint = "keep the remaining items in a Set variable, and write while self.left[i]: with a yield"
+                message = "a process cannot yield inside a for loop"
             case ast.Return():
-                message, hint = "a process cannot return a value", "put the result into a variable of the model"
+                message, hint = "a process cannot return a value", "store the result in a state variable"
             case ast.Expr(ast.YieldFrom()):
                 message, hint = "yield from is not supported", "write the yields of the other generator here"
             case ast.Assign() | ast.AugAssign() | ast.AnnAssign() | ast.Expr():
-                message, hint = (
-                    "a yield is a statement of its own",
-                    "write yield ..., or j = yield ..., on a line of its own",
-                )
+                message, hint = ("a yield must be a separate statement", "write yield ... or j = yield ... alone")
             case _:
-                message = f"a process cannot wait inside of a {type(node).__name__.lower()}"
-                hint = "only if and while may have a yield in them"
+                message = f"a process cannot yield inside this {type(node).__name__.lower()} statement"
+                hint = "use yield only inside if and while"
         return self.error("Q613", message, culprit, hint)
 
     # -- local variables
@@ -135,8 +136,8 @@ class GeneratorSplitter(MethodSplitter):
         assigned = {use.id: use for use, is_read in _name_uses(self.tree.body) if not is_read}
         for name in parameters:
             if name in assigned:
-                hint = "take another name for it"
-                yield self.error("Q614", f"{name} is the same in each step of a process", assigned[name], hint)
+                hint = "assign to a different name"
+                yield self.error("Q614", f"the process parameter {name} cannot be reassigned", assigned[name], hint)
         stale: dict[str, ast.Name] = {}
         for label, body in self.steps.items():
             defined = {*parameters, *(name for name, _ in self.points[label].choices)}
@@ -148,8 +149,8 @@ class GeneratorSplitter(MethodSplitter):
                     stale[use.id] = min(use, earliest, key=lambda node: (node.lineno, node.col_offset))
         for use in stale.values():
             key = f"[{parameters[1]}]" if len(parameters) > 1 else ""
-            hint = f"make it a variable of the model: self.{use.id}{key}"
-            yield self.error("Q614", f"{use.id} got its value before a yield, and is gone", use, hint)
+            hint = f"make it a state variable: self.{use.id}{key}"
+            yield self.error("Q614", f"the local {use.id} does not keep its value across a yield", use, hint)
 
 
 def label_variable(label: str) -> str:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from quorate.language.transform.continuations import Continuation
 from quorate.language.transform.errors import TransformError
 
-LABEL_HINT = 'write yield "waiting", with the name of the step that goes on there'
+LABEL_HINT = 'write yield "waiting", with the name of the step that resumes there'
 
 
 @dataclass(frozen=True)
@@ -39,17 +39,18 @@ def parse_yield_point(node: ast.stmt, rest: Continuation, path: str) -> YieldPoi
     if isinstance(label, ast.Tuple) and label.elts:
         label, *domains = label.elts
     if not isinstance(label, ast.Constant) or not isinstance(label.value, str):
-        raise TransformError("Q611", "this yield has no name", node, path, LABEL_HINT)
+        raise TransformError("Q611", "this yield has no label", node, path, LABEL_HINT)
     name = label.value
     if not name.isidentifier() or keyword.iskeyword(name) or name.startswith("_"):
-        raise TransformError("Q611", f"{name!r} is no name for a step", label, path, "use letters, digits and _")
+        hint = "use an identifier that does not start with _"
+        raise TransformError("Q611", f"{name!r} is not a valid step name", label, path, hint)
     names = _target_names(node, path) or [""] * (len(domains) == 1)
     if len(names) != len(domains):
         hint = f'write j = yield "{name}", self.Job'
         if len(names) < len(domains):
-            message = "the choice has no name here"
+            message = "the chosen value is not assigned to a name"
         else:
-            message = f"there is nothing to choose for {names[-1]}"
+            message = f"the yield has no domain to choose {names[-1]} from"
             if len(domains) == 1:
                 hint = f'write pair = yield "{name}", {ast.unparse(domains[0])}, and {", ".join(names)} = pair below it'
         raise TransformError("Q611", message, node, path, hint)

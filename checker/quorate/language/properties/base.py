@@ -119,8 +119,8 @@ class Property:
         Raises DeclarationError for a formula with several atoms, since the override would be ambiguous.
         """
         if len(self.conditions) > 1:
-            msg = f"{self.name} is a formula of several conditions, and cannot be overridden by a method"
-            raise DeclarationError("Q021", msg, f"override one of its conditions, or assign {self.name} anew")
+            msg = f"{self.name} is a formula with several predicates, so a method cannot override it"
+            raise DeclarationError("Q021", msg, f"override one of its predicates, or reassign {self.name}")
         return self.with_conditions({self.predicate: predicate})
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:

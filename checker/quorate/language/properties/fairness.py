@@ -54,8 +54,8 @@ def _as_tuple(per: str | Sequence[str]) -> tuple[str, ...]:
 def _action_names(strength: str, actions: tuple[Any, ...]) -> tuple[str, ...]:
     names = tuple(action.name if isinstance(action, ActionDeclaration) else action for action in actions)
     if not names or not all(isinstance(action, str) for action in names):
-        hint = f"write {strength}(start, stop), with methods that are declared above, or their names as text"
-        raise DeclarationError("Q011", f"{strength}(...) is given the actions that are fair together", hint)
+        hint = f"write {strength}(start, stop), with methods that are declared above, or their names as strings"
+        raise DeclarationError("Q011", f"{strength}(...) needs one or more actions", hint)
     return names
 
 
@@ -63,7 +63,7 @@ def apply_fairness(actions: Iterable[Action], declared: object) -> tuple[Action,
     """Apply a model's `fairness` list to its actions. Raise DeclarationError for an invalid entry."""
     by_name = {action.name: action for action in actions}
     if isinstance(declared, set | frozenset) and any(isinstance(entry, FairnessSpec) for entry in declared):
-        raise DeclarationError("Q011", "fairness is a list, not a set", "write fairness = [weak(start, stop)]")
+        raise DeclarationError("Q011", "fairness must be a list, not a set", "write fairness = [weak(start, stop)]")
     if not isinstance(declared, list | tuple) or not any(isinstance(entry, FairnessSpec) for entry in declared):
         # The model uses the name `fairness` for something else.
         return tuple(by_name.values())
@@ -71,18 +71,19 @@ def apply_fairness(actions: Iterable[Action], declared: object) -> tuple[Action,
     assigned = {name for name, action in by_name.items() if action.fair is not None and not action.fair_as}
     for group in declared:
         if not isinstance(group, FairnessSpec):
-            raise DeclarationError("Q011", f"{group!r} is no fairness", "write fairness = [weak(start, stop)]")
+            hint = "write fairness = [weak(start, stop)]"
+            raise DeclarationError("Q011", f"{group!r} is not a fairness constraint", hint)
         for name in group.actions:
             if name not in by_name or by_name[name].kind == "init":
                 hint = did_you_mean(name, by_name) or f"its actions are {', '.join(by_name)}"
-                raise DeclarationError("Q011", f"fairness names {name}, which is no action", hint)
+                raise DeclarationError("Q011", f"fairness names {name}, which is not an action", hint)
             action = by_name[name]
             if name in assigned:
-                msg = f"{name} has a fairness already"
-                raise DeclarationError("Q011", msg, "say it once: where the action is declared, or in the list")
+                msg = f"{name} already has a fairness constraint"
+                raise DeclarationError("Q011", msg, "declare it once, in the decorator or in the list")
             if missing := [entry for entry in group.per if entry not in action.arg_names]:
                 hint = f"its arguments are {', '.join(action.arg_names)}" if action.arg_names else "it has no arguments"
-                raise DeclarationError("Q011", f"{missing[0]} is no argument of {name}", hint)
+                raise DeclarationError("Q011", f"{missing[0]} is not an argument of {name}", hint)
             assigned.add(name)
             by_name[name] = dataclasses.replace(
                 action, fair=group.strength, fair_per=group.per, fair_filter=group.where, fair_as=group.name

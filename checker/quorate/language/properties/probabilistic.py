@@ -48,10 +48,10 @@ def chance(predicate: Any = None, *, within: int | Expression | None = None, rew
     action. See `expected` for the other forms of `reward`.
     """
     if within is not None and (isinstance(within, bool) or not isinstance(within, int | Expression)):
-        raise DeclarationError("Q018", f"within={within!r} is no whole number", "write @chance(within=9)")
+        raise DeclarationError("Q018", f"within={within!r} is not an integer", "write @chance(within=9)")
     if reward is not None and within is None:
-        hint = "write @chance(within=9, reward=...); @expected(reward=...) asks for their number"
-        raise DeclarationError("Q018", "@chance counts nothing without within=", hint)
+        hint = "write @chance(within=9, reward=...), or @expected(reward=...) for the expected count"
+        raise DeclarationError("Q018", "@chance needs within= when it has reward=", hint)
     if predicate is None:
         return lambda condition: MdpQuery("chance", _as_predicate(condition), reward=_as_reward(reward), within=within)
     return MdpQuery("chance", _as_predicate(predicate))
@@ -71,8 +71,8 @@ def expected(predicate: Any = None, *, reward: Any = None) -> Any:
 def _as_predicate(value: Any) -> Callable[..., bool]:
     predicate = value.predicate if isinstance(value, Property) else value
     if not isinstance(predicate, types.FunctionType):
-        hint = "write it above a method that returns whether it is so"
-        raise DeclarationError("Q018", "@chance and @expected ask about a condition", hint)
+        hint = "apply it to a method that returns a bool"
+        raise DeclarationError("Q018", "@chance and @expected need a predicate", hint)
     return predicate
 
 
@@ -83,5 +83,5 @@ def _as_reward(value: Any) -> str | Callable[..., bool] | None:
         return value.name
     if isinstance(value, Property | types.FunctionType):
         return _as_predicate(value)
-    hint = "a reward is an action of the model, or a condition"
-    raise DeclarationError("Q018", f"{value!r} cannot be counted", hint)
+    hint = "pass an action of the model, or a predicate"
+    raise DeclarationError("Q018", f"{value!r} is not a valid reward", hint)

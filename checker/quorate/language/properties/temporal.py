@@ -57,14 +57,14 @@ def _as_formula(value: Any, operator: str) -> Formula:
         # Python's `not`, applied to a function, yields False.
         hint = "write not_(is_served) for `not`, and and_(is_paid, is_served) for `and`"
     if not isinstance(value, Property) or not isinstance(value.predicate, types.FunctionType):
-        raise DeclarationError("Q021", f"{name} takes conditions, and {value!r} is none", hint)
+        raise DeclarationError("Q021", f"{name} needs predicates or formulas, not {value!r}", hint)
     if value.each:
-        msg, arg = f"{value.name} has an argument {value.each[0][0]}, and cannot stand in {name}", value.each[0][0]
-        raise DeclarationError("Q021", msg, f"give the argument to the whole formula: {name}(..., {arg}=...)")
+        msg, arg = f"{value.name} has an argument {value.each[0][0]}, so {name} cannot use it", value.each[0][0]
+        raise DeclarationError("Q021", msg, f"quantify the whole formula instead: {name}(..., {arg}=...)")
     if value.kind in ("invariant", "reachable") or (value.is_decorator and value.kind in TEMPORAL_KINDS):
         return Formula("is", (value.predicate,))
     if value.kind not in TEMPORAL_KINDS or value.kind in ("recoverable", "refines"):
-        msg = f"{value.name} is a {value.kind.replace('_', ' ')}, and cannot stand in {name}"
+        msg = f"the {value.kind.replace('_', ' ')} property {value.name} cannot be an operand of {name}"
         raise DeclarationError("Q021", msg, hint)
     return value.of_runs
 
@@ -107,7 +107,7 @@ def leads_to(premise: Any, goal: Any, *, name: str = "", **each: Any) -> Propert
     for each order, and either predicate may take `o` as a parameter.
     """
     if not all(isinstance(side, types.FunctionType | Property) for side in (premise, goal)):
-        message = "leads_to takes two conditions"
+        message = "leads_to needs two predicates or formulas"
         raise DeclarationError("Q008", message, "write leads_to(asked, answered), with two functions of the model")
     prop = compose_ltl("always", compose_ltl("implies", premise, compose_ltl("eventually", goal)), name=name, each=each)
     assert prop.formula is not None

@@ -36,8 +36,8 @@ class InsertWriter(LockingWriter):
         # ON CONFLICT DO UPDATE targets one constraint: the primary key, if an id is given.
         on_clash = "UNIQUE" if query.on_conflict == "update" and query.key is not None else self.on_conflict("s_")
         if query.on_conflict == "update" and query.key is None and len(self.table.unique) != 1:
-            hint = "give the id, or unique= with one constraint"
-            raise self.splitter.parser.error("Q704", "which conflict is meant is not plain", self.node, hint)
+            hint = "pass id=, or declare exactly one unique= constraint"
+            raise self.splitter.parser.error("Q704", "the conflict target is ambiguous", self.node, hint)
         checks = f"{self.check_unique(self.table.unique, on_clash)}\n{self.check_parents()}"
         # Without ON CONFLICT, reserve the id first, so that it stays taken while waiting on another constraint.
         reserve = f"{INSERT_ROW}\nself._TABLE_todo[W].add(r_)"

@@ -34,8 +34,8 @@ class BaseStatementWriter:
         # A single-writer database has no row locks.
         has_one_writer = splitter.isolation.has_one_writer
         if has_one_writer and point.op.lock in ("nowait", "skip"):
-            hint = "take it out: who writes has all rows"
-            raise splitter.parser.error("Q704", "SQLite has no locks of rows to look for", point.node, hint)
+            hint = "remove nowait= or skip_locked=; a writer locks the whole database"
+            raise splitter.parser.error("Q704", "SQLite has no row locks", point.node, hint)
         query = replace(point.op, lock=None) if has_one_writer else point.op
         if splitter.isolation.locks_reads and query.is_read_only and point.block.transaction is not None:
             query = replace(query, lock="share")
